@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from .harness.simulator.run import Run, run_plan
     from .harness.swarm import generate_plan
     from .harness.system import Budget, Experiment, System, Variant
-    from .harness.threads import Stressed, exercise, stress
+    from .harness.threads import Stressed, StressResult, exercise, stress
     from .harness.workloads import AddsAndReads, GetsAndPuts
     from .histories.errors import MalformedHistory, NondeterministicRun, UpheldError, UsageError
     from .histories.event import MISSING, Event, Kind, Operation
@@ -89,6 +89,7 @@ __all__ = [
     "SequentialClient",
     "SequentialNode",
     "Server",
+    "StressResult",
     "Stressed",
     "System",
     "Trace",
@@ -116,7 +117,7 @@ __all__ = [
     "write_history",
 ]
 
-_HOMES = {
+_MODULES = {
     "checkers.following": ("Follower",),
     "checkers.assess": ("Consistent", "check_linearizability"),
     "checkers.invariants.final_sums": ("FinalSums",),
@@ -127,7 +128,7 @@ _HOMES = {
     "harness.servers.node": ("Server",),
     "harness.servers.starting": ("cluster",),
     "claims.exhaustive.scope": ("Scope",),
-    "harness.threads": ("Stressed", "exercise", "stress"),
+    "harness.threads": ("StressResult", "Stressed", "exercise", "stress"),
     "harness.swarm": ("generate_plan",),
     "harness.system": ("Budget", "Experiment", "System", "Variant"),
     "harness.simulator.run": ("Run", "run_plan"),
@@ -148,13 +149,13 @@ _HOMES = {
 }
 """The module that defines each public name. Names are imported on first use, so that `import upheld` is fast."""
 
-_HOME_OF = {name: home for home, names in _HOMES.items() for name in names}
+_MODULE_OF = {name: module for module, names in _MODULES.items() for name in names}
 
 
 def __getattr__(name: str) -> Any:
-    if name not in _HOME_OF:
+    if name not in _MODULE_OF:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    found = globals()[name] = getattr(import_module(f".{_HOME_OF[name]}", __name__), name)
+    found = globals()[name] = getattr(import_module(f".{_MODULE_OF[name]}", __name__), name)
     return found
 
 

@@ -20,6 +20,7 @@ def renamed_parameters(**new_names: str) -> Callable[[F], F]:
     def decorate(function: F) -> F:
         @wraps(function)
         def wrapper(*args: Any, **kwargs: Any) -> Any:
+            __tracebackhide__ = True
             for old, new in new_names.items():
                 if old in kwargs:
                     kwargs[new] = kwargs.pop(old)

@@ -40,7 +40,7 @@ from rich.console import Console
 from rich.table import Table
 
 from upheld.checkers.verdict import word
-from upheld.histories.columns import ABSENT, Columns
+from upheld.histories.columnar.columns import ABSENT, Columns
 from upheld.histories.event import MISSING, Kind, Missing
 from upheld.histories.files import read_history, write_history
 from upheld.histories.history import History, HistoryBuilder

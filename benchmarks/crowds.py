@@ -20,7 +20,7 @@ from typing import Any, Final
 from upheld.checkers.linearizability import Linearizable
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.histories.files import read_history
-from upheld.specs.generation import Order, generate
+from upheld.specs.generation import GenerationOptions, generate
 
 OBJECTS: Final[dict[str, dict[str, Any]]] = {
     "counter": {"model": "counter"},
@@ -36,7 +36,7 @@ FIRST_SEED: Final = 100
 """The weights of the beam search and of order repair were tuned on lower seeds."""
 
 
-def seconds(order: Order) -> float | None:
+def seconds(order: GenerationOptions) -> float | None:
     """Return the CPU time needed to uphold the generated history, or None if it is undecided."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "history.jsonl")
@@ -64,7 +64,8 @@ def main() -> None:
             common = {**OBJECTS[name], "operations": arguments.operations, "pending": pending}
             seeds = range(FIRST_SEED, FIRST_SEED + arguments.seeds)
             orders = [
-                [Order(**common, processes=clients, seed=seed) for seed in seeds] for clients in arguments.clients
+                [GenerationOptions(**common, processes=clients, seed=seed) for seed in seeds]
+                for clients in arguments.clients
             ]
             runs = [pool.map(seconds, some) for some in orders]
             cells = [[taken for taken in run if taken is not None] for run in runs]

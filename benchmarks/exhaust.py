@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from time import process_time
 
-from upheld.claims.exhaustive.scoping import scoped, trials_of
+from upheld.claims.exhaustive.scoping import resolve_scope, trials_of
 from upheld.claims.registry import open_registry
 from upheld.harness.exhaustive.schedule import ScheduledPlan
 from upheld.harness.exhaustive.search import SearchOptions, search
@@ -15,7 +15,7 @@ CASES = (("transactions", "crossing", {}), ("raft-kv", "election", {"crashes": 0
 def main() -> None:
     """Print a line for each case."""
     for system, scope, bounds in CASES:
-        problem = scoped(ScheduledPlan(system=system, schedule=()), open_registry(), scope, bounds)
+        problem = resolve_scope(ScheduledPlan(system=system, schedule=()), open_registry(), scope, bounds)
         checkers = {claim.id: trials_of(claim).checker for claim in problem.claims}
         measured = []
         for reduces in (True, False):

@@ -16,13 +16,13 @@ from pathlib import Path
 from statistics import median
 from typing import Final
 
+from upheld.claims.mutant_search import SEEDS_MAX, groups_of, mutations_to_run
 from upheld.claims.registry import Registry
-from upheld.claims.specified import observed, refining
-from upheld.claims.zoo import SEEDS_MAX, groups_of, mutations_to_run
+from upheld.claims.state_coverage import refinement_claim, with_state_coverage
 from upheld.cli.listing import registry_of
 from upheld.harness.campaigns.campaign import Campaign
-from upheld.harness.campaigns.engines import Done
-from upheld.harness.campaigns.guide import UNGUIDED
+from upheld.harness.campaigns.executors import SeedResult
+from upheld.harness.campaigns.guided_search import UNGUIDED_RUNS
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.histories.errors import UsageError, no_such
@@ -71,10 +71,10 @@ def main() -> None:
     medians = {}
     print(f"{'median of runs':<52}{'plain':>8}{'guided':>8}{'ratio':>7}  checked by")
     for name, groups in selected.items():
-        guided = [observed(group, registry, Options(is_guided=True)) for group in groups]
+        guided = [with_state_coverage(group, registry, Options(is_guided=True)) for group in groups]
         without = [searches.took(name, groups, first) for first in starts]
         within = [  # guidance does not affect the first round
-            took if took <= UNGUIDED * len(groups) else searches.took(name, guided, first)
+            took if took <= UNGUIDED_RUNS * len(groups) else searches.took(name, guided, first)
             for first, took in zip(starts, without, strict=True)
         ]
         medians[name] = median(without), median(within)
@@ -91,7 +91,7 @@ def mutants(registry: Registry, names: Sequence[str]) -> Iterator[tuple[str, tup
     Raises:
         UsageError: There is no such system or mutant, or the system has no specification.
     """
-    specified = [system for system in registry.systems if refining(registry, system, "reference")]
+    specified = [system for system in registry.systems if refinement_claim(registry, system, "reference")]
     for name in names or specified:
         system, _, mutant = name.partition(":")
         if system not in specified:
@@ -109,7 +109,7 @@ def refutations(group: RunGroup, seeds: range) -> Iterator[bool]:
     while not campaign.is_over:
         job = campaign.next_round()
         for seed in job.seeds:
-            yield bool(list(campaign.take(Done(job.key, seed, job.work(seed)))))
+            yield bool(list(campaign.take(SeedResult(job.key, seed, job.work(seed)))))
 
 
 def summarise(medians: Mapping[str, tuple[float, float]]) -> None:

@@ -10,7 +10,7 @@ from upheld.histories.event import MISSING, Kind
 from upheld.histories.history import History, HistoryBuilder
 from upheld.specs import objects
 from upheld.specs.model import Model
-from upheld.specs.objects.spoken_counter import SpokenCounter, Word
+from upheld.specs.objects.configurable_counter import ConfigurableCounter, CounterAction
 
 Ask = Callable[[random.Random, int], tuple[str, Any]]
 Answer = Callable[[str, Any], Any]
@@ -71,7 +71,7 @@ def tickets(_: int) -> Subject:
         given[0] += action == "take"
         return given[0] - (action == "take")
 
-    model = SpokenCounter({"take": Word(1, "before"), "look": Word(0, "before")})
+    model = ConfigurableCounter({"take": CounterAction(1, "before"), "look": CounterAction(0, "before")})
     return Subject(model, lambda rng, _: (rng.choice(("take", "look")), MISSING), answer)
 
 

@@ -17,7 +17,7 @@ import time
 from pathlib import Path
 from statistics import median
 
-from upheld.specs.generation import Order, generate
+from upheld.specs.generation import GenerationOptions, generate
 
 
 def waited(path: Path, after_s: float | None) -> float:
@@ -38,10 +38,14 @@ def main() -> None:
     parser.add_argument("--moments", type=int, default=10)
     arguments = parser.parse_args()
     orders = {
-        "monitor": Order(model="queue", operations=arguments.operations, processes=8),
-        "repair and explanation": Order(model="kv", operations=arguments.operations, processes=8, anomaly="stale-read"),
-        "beam search": Order(model="lru-cache", size=4, keys=8, operations=arguments.operations // 10, processes=64),
-        "beam and full search": Order(model="bank", operations=5_000, processes=32),
+        "monitor": GenerationOptions(model="queue", operations=arguments.operations, processes=8),
+        "repair and explanation": GenerationOptions(
+            model="kv", operations=arguments.operations, processes=8, anomaly="stale-read"
+        ),
+        "beam search": GenerationOptions(
+            model="lru-cache", size=4, keys=8, operations=arguments.operations // 10, processes=64
+        ),
+        "beam and full search": GenerationOptions(model="bank", operations=5_000, processes=32),
     }
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "history.jsonl")

@@ -26,7 +26,7 @@ from upheld.checkers.linearizability import Linearizable
 from upheld.checkers.verdict import Upheld
 from upheld.histories.files import read_history
 from upheld.histories.history import History
-from upheld.specs.generation import Order, generate
+from upheld.specs.generation import GenerationOptions, generate
 from upheld.specs.model import Model
 from upheld.specs.objects.registry import MODELS
 
@@ -43,7 +43,9 @@ def make_history(name: str, operations: int, clients: int, pending: int) -> tupl
     if name in SUBJECTS:
         subject = SUBJECTS[name](operations)
         return subject.model, honest(subject, operations, clients, pending)
-    order = Order(model=name, operations=operations, processes=clients, keys=1, pending=pending / operations)
+    order = GenerationOptions(
+        model=name, operations=operations, processes=clients, keys=1, pending=pending / operations
+    )
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "history.jsonl")
         with path.open("wb") as file:

@@ -15,8 +15,8 @@ from concurrent.futures import ProcessPoolExecutor
 from statistics import median
 from typing import Any, Final
 
-from monitors import measured
 from honest import Subject, honest
+from monitors import measured
 
 from upheld.checkers.linearizability.prepare import prepare
 from upheld.checkers.linearizability.search.backend import select_backend

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from upheld.claims.groups import run_groups
 from upheld.claims.registry import open_registry
-from upheld.cli.status import Status, gravest
+from upheld.cli.status import Status, most_severe
 from upheld.harness.campaigns.options import Options
 
 
@@ -25,7 +25,9 @@ def main() -> int:
     parser.add_argument("systems", nargs="*", metavar="SYSTEM", help="all by default")
     parser.add_argument("--runs", type=int, default=5_000, help="runs per system, shared by its run groups")
     options = parser.parse_intermixed_args()
-    return int(gravest(run(name, options.runs, options.folder) for name in options.systems or open_registry().systems))
+    return int(
+        most_severe(run(name, options.runs, options.folder) for name in options.systems or open_registry().systems)
+    )
 
 
 def run(system: str, runs: int, folder: Path) -> Status:

@@ -24,11 +24,13 @@ from selenium.webdriver.chrome.service import Service
 from upheld import read_history
 from upheld.checkers.assess import assess
 from upheld.checkers.verdict import describe
-from upheld.reports.exhibit import Exhibit
+from upheld.reports.inputs import ReportInput
 from upheld.reports.page.write import report_on
-from upheld.specs.generation import Order, generate
+from upheld.specs.generation import GenerationOptions, generate
 
-LONG = Order(model="kv", operations=100_000, processes=20, keys=2_000, pending=0.01, failing=0.02, anomaly="stale-read")
+LONG = GenerationOptions(
+    model="kv", operations=100_000, processes=20, keys=2_000, pending=0.01, failing=0.02, anomaly="stale-read"
+)
 VISITS = 5
 DRAWN = "const done = arguments[0]; requestAnimationFrame(() => requestAnimationFrame(() => done(performance.now())))"
 
@@ -38,7 +40,7 @@ def made(folder: Path) -> Path:
     source, path = folder / "long.jsonl", folder / "long.html"
     source.write_bytes(b"".join(generate(LONG)))
     history = read_history(source)
-    exhibit = Exhibit(path=source.name, history=history, verdicts=[describe(assess(history).verdict)])
+    exhibit = ReportInput(path=source.name, history=history, verdicts=[describe(assess(history).verdict)])
     begun = process_time()
     path.write_bytes(report_on([exhibit]))
     print(f"{process_time() - begun:.1f} s of processor time to write {path.name}")

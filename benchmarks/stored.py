@@ -22,15 +22,15 @@ from typing import Any, Final
 
 import msgspec
 
+from upheld.claims.exhaustive.builtin_scopes import SCOPES
 from upheld.claims.exhaustive.exhaust import exhaust
-from upheld.claims.exhaustive.kept import SHIPPED, StoredSearch, read_searches, sources_of, write_searches
-from upheld.claims.exhaustive.scoping import scoped
-from upheld.claims.exhaustive.shipped import SCOPES
+from upheld.claims.exhaustive.scoping import resolve_scope
+from upheld.claims.exhaustive.stored import SHIPPED, StoredSearch, read_searches, sources_of, write_searches
 from upheld.claims.matrix import collect_kills, kill_jobs, store_kills, weaknesses, with_provenance
-from upheld.claims.power import KILLS, Kills, read_kills
+from upheld.claims.mutant_search import run_jobs
 from upheld.claims.registry import BUILT_IN, Registry, load, open_registry
-from upheld.claims.zoo import work_off
-from upheld.harness.campaigns.engines import Job, Local
+from upheld.claims.stored_kills import KILLS, Kills, read_kills
+from upheld.harness.campaigns.executors import Job, Local
 from upheld.harness.campaigns.store import Store
 from upheld.harness.exhaustive.schedule import ScheduledPlan
 from upheld.harness.exhaustive.search import SearchOptions
@@ -45,7 +45,7 @@ JOB_TIMEOUT_S: Final = 3_600.0
 def search_scope(system: str, scope: str, _seed: int) -> tuple[str, StoredSearch]:
     """Model-check one scope in a worker, and return the overall verdict and the result to store."""
     registry = open_registry()
-    problem = scoped(ScheduledPlan(system=system, schedule=()), registry, scope)
+    problem = resolve_scope(ScheduledPlan(system=system, schedule=()), registry, scope)
     with tempfile.TemporaryDirectory() as folder:
         result = exhaust(problem, SearchOptions(), Store(Path(folder)))
     return result.verdict, result.to_stored(sources_of(system, registry))
@@ -128,7 +128,7 @@ def main() -> int:
         parser.error(f"only {' and '.join(SCOPES)} have stored model checking results")
     executor = Local(options.jobs, hang_s=JOB_TIMEOUT_S)
     try:  # The searches are the longest jobs, so they start first.
-        results = work_off(executor, [*searches, *kill_jobs(registry, mutated)], partial(print, file=sys.stderr))
+        results = run_jobs(executor, [*searches, *kill_jobs(registry, mutated)], partial(print, file=sys.stderr))
     finally:
         executor.cancel()
     failed = check_searches([results.pop(job.key)[0] for job in searches], write=options.write)

@@ -27,15 +27,15 @@ from typing import Final
 from rich.console import Console
 from rich.table import Table
 
+from upheld.claims.corpus import write_corpus
 from upheld.claims.groups import CORPUS
-from upheld.claims.keeping import write_corpus
 from upheld.claims.matrix import measure, store_kills, weaknesses, with_provenance
-from upheld.claims.power import KILLS
+from upheld.claims.mutant_search import SEEDS_MAX, Calibration, calibrate
 from upheld.claims.registry import Registry, open_registry
-from upheld.claims.zoo import SEEDS_MAX, Calibration, calibrate
-from upheld.harness.campaigns.engines import Engine, Local
+from upheld.claims.stored_kills import KILLS
+from upheld.harness.campaigns.executors import Executor, Local
 from upheld.histories.errors import UsageError
-from upheld.reports.words import counted
+from upheld.reports.text import counted
 
 MATRIX: Final = Path(__file__).parents[1] / "claims" / KILLS.name
 """The folder in the repository, even if another copy of upheld is installed."""
@@ -107,7 +107,7 @@ def show(found: Sequence[Calibration]) -> None:
         console.print(line, highlight=False, soft_wrap=True)
 
 
-def keep_all(registry: Registry, systems: Sequence[str], engine: Engine, seeds_max: int) -> int:
+def keep_all(registry: Registry, systems: Sequence[str], engine: Executor, seeds_max: int) -> int:
     """Regenerate the corpus, and list the entries that were not found again."""
     written, left = write_corpus(registry, systems, CORPUS, engine=engine, seeds_max=seeds_max, report=report)
     for path in written:
@@ -117,7 +117,7 @@ def keep_all(registry: Registry, systems: Sequence[str], engine: Engine, seeds_m
     return 1 if left else 0
 
 
-def write_matrix(registry: Registry, systems: Sequence[str], engine: Engine) -> int:
+def write_matrix(registry: Registry, systems: Sequence[str], engine: Executor) -> int:
     """Compute the kill matrices and print their weaknesses. Only those of built-in systems are written."""
     problems = []
     for system, kills in measure(registry, systems, engine=engine, report=report).items():

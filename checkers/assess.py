@@ -27,7 +27,7 @@ from .assessment import Assessment, Question
 from .assumptions import allow_for_omissions, possible_starts, with_initial_value
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import make_self_contained
-from .inference import Recognised, recognise
+from .inference import InferenceResult, infer
 from .linearizability import Linearizable
 from .linearizability.conditions import check_condition
 from .linearizability.portfolio import implied_invariant, invariant_may_be_shorter, quick_step_limit
@@ -97,7 +97,7 @@ class _Assessor:
     def __init__(self, history: History, question: Question, *, is_part: bool = False) -> None:
         _require_clients(history)
         self.question, self.recorded, self.is_part = question, history, is_part
-        self.about = recognise(history, question.model)
+        self.about = infer(history, question.model)
         self.history = self.about.history if self.about.history is history else _with_inference_notes(self.about)
         self.models = ConsistencyCheck(
             history=self.history,
@@ -286,7 +286,7 @@ def _require_clients(history: History) -> None:
     )
 
 
-def _with_inference_notes(about: Recognised) -> History:
+def _with_inference_notes(about: InferenceResult) -> History:
     """Return the normalized history, with notes on how it was interpreted."""
     history = about.history
     notes = tuple(dict.fromkeys((*history.notes, *about.notes)))

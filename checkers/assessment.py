@@ -10,9 +10,9 @@ from ..specs.consistency.lattice import family
 from ..specs.model import Model
 from ..specs.objects.registry import model_named
 from .consistency import LINEARIZABLE, ConsistencyCheck, ModelVerdict
-from .inference import Recognised
+from .inference import InferenceResult
 from .linearizability.conditions import CONDITIONS
-from .reads_from.traced import Outside
+from .reads_from.relation import Outside
 from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
 
 
@@ -75,7 +75,7 @@ class Assessment:
     """
 
     question: Question
-    about: Recognised
+    about: InferenceResult
     models: ConsistencyCheck
     own: Verdict | None = None
     contradiction: str = ""
@@ -106,7 +106,7 @@ class Assessment:
         """Whether the output includes the weakest violated and the strongest satisfied models."""
         return self.question.frontier and self.own is None and not self.contradiction
 
-    def told(self) -> dict[str, Any]:
+    def to_json(self) -> dict[str, Any]:
         """Return the assessment as a JSON object."""
         verdicts = [{**describe(each.verdict), "implied_by": each.implied_by} for each in self.model_verdicts]
         return {"verdicts": verdicts, "frontier": self._frontier() if self.includes_frontier else None}

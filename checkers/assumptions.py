@@ -10,10 +10,10 @@ from ..histories.event import Kind, Missing
 from ..histories.history import History
 from ..histories.values import Value, identity
 from ..specs.model import Model
+from ..specs.objects.configurable_counter import ConfigurableCounter
 from ..specs.objects.counter import Counter
-from ..specs.objects.spoken_counter import SpokenCounter
 from .linearizability.prepare import call_of
-from .reads_from.traced import Outside
+from .reads_from.relation import Outside
 from .verdict import Refuted, Undecided, Verdict
 
 
@@ -28,7 +28,7 @@ def possible_starts(verdict: Refuted, model: Model[Any] | None, history: History
 
     For a counter, return the values that would explain the first observed sum.
     """
-    if isinstance(model, Counter | SpokenCounter):
+    if isinstance(model, Counter | ConfigurableCounter):
         results = [(call_of(model, each), each.result) for each in history.operations if each.outcome is Kind.OK]
         return [value for value in dict.fromkeys(model.may_begin(results)) if value != model.initial()]
     seen: dict[Any, Value] = {}

@@ -12,13 +12,13 @@ from importlib import import_module
 from itertools import groupby
 from typing import Any, Final, NamedTuple
 
-from ..histories.columns import occurring
+from ..histories.columnar.columns import distinct_codes
 from ..histories.errors import UsageError
 from ..histories.history import History
-from ..specs.consistency.lattice import Conclusion, Frontier, frontier, spread, stronger, weaker
+from ..specs.consistency.lattice import Conclusion, Frontier, frontier, propagate, stronger, weaker
 from ..specs.consistency.models import MODELS
 from .linearizability import Linearizable
-from .reads_from.traced import READS, WRITES, Outside
+from .reads_from.relation import READS, WRITES, Outside
 from .verdict import Undecided, Upheld, Verdict, is_vacuous, undecided_on
 
 __all__ = ["BOUNDS", "LINEARIZABLE", "READS_AND_WRITES", "UPDATES", "ConsistencyCheck", "ModelVerdict", "actions_of"]
@@ -125,7 +125,7 @@ class ConsistencyCheck:
             Contradiction: Two checkers contradict each other.
         """
         decided = [name for name in MODELS if name in self.found and not isinstance(self.found[name], Undecided)]
-        return spread({name: "upheld" if isinstance(self.found[name], Upheld) else "refuted" for name in decided})
+        return propagate({name: "upheld" if isinstance(self.found[name], Upheld) else "refuted" for name in decided})
 
     def frontier(self) -> Frontier:
         """Return the weakest refuted and the strongest upheld models."""
@@ -181,7 +181,7 @@ class ConsistencyCheck:
 def actions_of(history: History) -> frozenset[str]:
     """Return the distinct actions of the clients."""
     columns = history.columns
-    return frozenset(columns.actions[action] for action in occurring(columns.action[history.pairing.invocation]))
+    return frozenset(columns.actions[action] for action in distinct_codes(columns.action[history.pairing.invocation]))
 
 
 def _by_checker(ids: Iterable[str]) -> list[tuple[str, list[str]]]:

@@ -40,7 +40,7 @@ def in_graph_order(edges: Collection[Edge]) -> list[Edge]:
     return [edge for ends in between.values() for parallel in ends.values() for edge in parallel]
 
 
-def topological(after: Mapping[V, Collection[V]]) -> tuple[list[V], list[V]]:
+def topological_sort(after: Mapping[V, Collection[V]]) -> tuple[list[V], list[V]]:
     """Return the vertices in topological order (Kahn 1962), and those left over because they are on or after a cycle."""
     in_degree = dict.fromkeys(after, 0)
     for vertex in chain.from_iterable(after.values()):

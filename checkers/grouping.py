@@ -12,7 +12,7 @@ T = TypeVar("T")
 K = TypeVar("K", bound=Hashable)
 
 
-def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
+def group_by(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
     """Group items by `key`. Groups and their items keep their input order."""
     found: dict[K, list[T]] = {}
     for item in items:
@@ -22,12 +22,12 @@ def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
 
 def by_key(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
     """Group operations by the identity of their key."""
-    return grouped(operations, lambda operation: identity(operation.key))
+    return group_by(operations, lambda operation: identity(operation.key))
 
 
 def by_session(operations: Iterable[Operation]) -> Iterable[list[Operation]]:
     """Group operations by session."""
-    return grouped(operations, lambda operation: identity(operation.session)).values()
+    return group_by(operations, lambda operation: identity(operation.session)).values()
 
 
 def element_of(update: Operation) -> tuple[Hashable, Hashable]:

@@ -41,7 +41,7 @@ def consistency_ids(names: str) -> str:
     return ",".join(each for name in map(str.strip, names.split(",")) for each in family(ours.get(name, name)))
 
 
-def consistent(model: str | None, default: str | None, history: History, consistency: str | None) -> Verdict:
+def check_consistency(model: str | None, default: str | None, history: History, consistency: str | None) -> Verdict:
     """Check a history of `model` against the models in `consistency`, or in `default` if that is None.
 
     Transactions are strictly serializable if they are linearizable as operations on a single object.
@@ -52,11 +52,11 @@ def consistent(model: str | None, default: str | None, history: History, consist
     return assess(history, model=model, consistency=asked).verdict
 
 
-def spread(add: str, history: History) -> Verdict:
+def check_delivery(add: str, history: History) -> Verdict:
     """Check that every added element eventually reached every node. An element missing from the final reads is lost."""
     quiescence = Quiescence(history)
     adds, reads = ([each for each in history.operations if each.action == action] for action in (add, "read"))
-    if reason := quiescence.restless(adds) or quiescence.unread(reads, adds):
+    if reason := quiescence.why_not_quiescent(adds) or quiescence.why_final_state_unknown(reads, adds):
         return undecided_on(history, reason, checker=SetFull.name)
     verdict = SetFull(adds=(add,)).check(history)
     if isinstance(verdict, Undecided) and isinstance(last := Set(adds=(add,)).check(history), Refuted):
@@ -66,7 +66,7 @@ def spread(add: str, history: History) -> Verdict:
     return verdict
 
 
-def misbehaviour(evidence: Evidence) -> Refuted | None:
+def find_protocol_violation(evidence: Evidence) -> Refuted | None:
     """Return a refutation for the first time that a program exited by itself or violated the protocol, if any."""
     for note in evidence.trace.of_kind("misbehaved"):
         how, what = map(str, note.facts)

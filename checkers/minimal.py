@@ -29,7 +29,7 @@ def minimal_history(
         begin_with: The operations of the anomaly. If they do not fail by themselves, start from the whole history.
     """
     if begin_with is not None:
-        excerpt = with_the_world(history, begin_with)
+        excerpt = with_non_client_events(history, begin_with)
         history = excerpt if fails(excerpt) else history
     left, parts = history.operations, 2
     while len(left) > 1:
@@ -48,7 +48,7 @@ def minimal_history(
 
 def without_chunks(rest: Sequence[T], size: int, accepts: Callable[[Sequence[T]], bool]) -> list[T]:
     """Remove, from front to back, every chunk of `size` items whose removal is accepted."""
-    return list(followed(_without_each_chunk(tuple(rest), size, list), accepts))
+    return list(run_proposals(_without_each_chunk(tuple(rest), size, list), accepts))
 
 
 def ddmin(items: Sequence[T], proposal: Callable[[tuple[T, ...]], P]) -> Generator[P, bool, tuple[T, ...]]:
@@ -76,7 +76,7 @@ def _without_each_chunk(
     return remaining
 
 
-def followed(proposals: Generator[P, bool, T], accepts: Callable[[P], bool]) -> T:
+def run_proposals(proposals: Generator[P, bool, T], accepts: Callable[[P], bool]) -> T:
     """Drive a shrinking generator by testing each proposal, and return its final result."""
     try:
         proposal = next(proposals)
@@ -93,7 +93,7 @@ def _bounds(size: int, parts: int) -> Sequence[tuple[int, int]]:
     return [(begin, end) for begin, end in pairwise(bounds) if begin < end]
 
 
-def with_the_world(history: History, operations: Collection[Operation]) -> History:
+def with_non_client_events(history: History, operations: Collection[Operation]) -> History:
     """Return the events of `operations`, and all events that belong to no client."""
     remaining = {index for operation in operations for index in (operation.invocation, operation.completion)}
     return history.filter(lambda event: event.index in remaining or event.process not in history.clients)

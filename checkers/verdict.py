@@ -166,7 +166,7 @@ class Anomaly:
         return "\n".join(self.explanation)
 
 
-Objection: TypeAlias = Anomaly | str | None
+CheckResult: TypeAlias = Anomaly | str | None
 """The result of a partial check: an anomaly, the reason why it is undecided, or None if it passed."""
 
 
@@ -186,7 +186,7 @@ class TraceChecker(Protocol):
         ...
 
 
-class Judge(Protocol):
+class RunChecker(Protocol):
     """A checker of one property of a whole run, including its history and its trace."""
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
@@ -216,12 +216,12 @@ class OnTrace:
         return self.checker.check(evidence.trace)
 
 
-def on_history(checker: Checker) -> Judge:
+def on_history(checker: Checker) -> RunChecker:
     """Adapt a history checker, so that it takes the evidence of a run."""
     return OnHistory(checker)
 
 
-def on_trace(checker: TraceChecker) -> Judge:
+def on_trace(checker: TraceChecker) -> RunChecker:
     """Adapt a trace checker, so that it takes the evidence of a run."""
     return OnTrace(checker)
 
@@ -233,14 +233,14 @@ class AllOf:
     A vacuous verdict only adds a note, provided that some other checker is upheld.
     """
 
-    judges: tuple[Judge, ...]
+    checkers: tuple[RunChecker, ...]
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Run the checkers in order, and combine their verdicts."""
         first_undecided: Undecided | None = None
         upheld: list[Upheld] = []
         vacuous: list[Undecided] = []
-        for checker in self.judges:
+        for checker in self.checkers:
             match checker(evidence):
                 case Refuted() as refuted:
                     return refuted
@@ -261,7 +261,7 @@ class AllOf:
         return Upheld(checker="all-of", method=method, operations=operations, evidence=by_checker, notes=notes)
 
 
-def all_of(*checkers: Judge) -> Judge:
+def all_of(*checkers: RunChecker) -> RunChecker:
     """Combine checkers into one that is upheld only if all of them are. See `AllOf` for vacuous verdicts."""
     return AllOf(checkers)
 
@@ -279,21 +279,25 @@ def is_vacuous(verdict: Verdict) -> bool:
     return isinstance(verdict, Undecided) and verdict.is_vacuous
 
 
-def conclude(anomaly: Anomaly | None = None, *, doubt: str = "", vacuous: str = "", **about: Any) -> Verdict:
+def conclude(anomaly: Anomaly | None = None, *, undecided_reason: str = "", vacuous: str = "", **about: Any) -> Verdict:
     """Return Refuted if there is an anomaly, else Undecided if there is a reason, else Upheld.
 
     Args:
         anomaly: The violation, if one was found.
-        doubt: Why the checker cannot decide.
+        undecided_reason: Why the checker cannot decide.
         vacuous: Why no observed result could have been wrong.
         about: The fields of `Finding`.
     """
     if anomaly is not None:
         return Refuted(anomaly, **about)
-    return Undecided(doubt or vacuous, is_vacuous=not doubt, **about) if doubt or vacuous else Upheld(**about)
+    return (
+        Undecided(undecided_reason or vacuous, is_vacuous=not undecided_reason, **about)
+        if undecided_reason or vacuous
+        else Upheld(**about)
+    )
 
 
-def finding_of(verdict: Verdict, **changes: Any) -> dict[str, Any]:
+def finding_fields(verdict: Verdict, **changes: Any) -> dict[str, Any]:
     """Return the `Finding` fields of a verdict with `changes` applied, for building a verdict of another type."""
     return {each.name: getattr(verdict, each.name) for each in fields(Finding)} | changes
 
@@ -303,7 +307,7 @@ def undecided_on(history: History, reason: str, **about: Any) -> Undecided:
     return Undecided(reason, operations=len(history.pairing), notes=history.remarks, **about)
 
 
-def gravest(verdicts: Iterable[Verdict], upheld: Upheld) -> Verdict:
+def most_severe(verdicts: Iterable[Verdict], upheld: Upheld) -> Verdict:
     """Return the first refuted verdict, else the first undecided one, else `upheld`."""
     failures = [verdict for verdict in verdicts if not isinstance(verdict, Upheld)]
     return next((verdict for verdict in failures if isinstance(verdict, Refuted)), failures[0] if failures else upheld)

@@ -7,7 +7,7 @@ from dataclasses import KW_ONLY, dataclass, field
 from typing import Any, Literal, TypeAlias
 
 from ..aliases import renamed_fields
-from ..checkers.verdict import Judge, Verdict
+from ..checkers.verdict import RunChecker, Verdict
 from ..histories.evidence import Evidence
 
 __all__ = ["Antecedent", "Claim", "Derived", "Examination", "Trials"]
@@ -33,7 +33,7 @@ class Trials:
         nodes: The cluster size, or None to draw one of the system's sizes for each run.
     """
 
-    checker: Judge
+    checker: RunChecker
     _: KW_ONLY
     system: str
     workload: str

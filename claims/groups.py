@@ -14,8 +14,8 @@ from ..harness.campaigns.run_group import Property, RunGroup
 from ..harness.plan import Plan, read_plan
 from ..harness.system import System
 from .claim import Claim, Examination, Trials
-from .power import vagueness
 from .registry import Registry, load
+from .stored_kills import vagueness
 
 CORPUS: Final = Path(__file__).parents[1] / "histories" / "corpus"
 """The regression corpus: shrunk failing plans by system, which are rerun before any seed."""
@@ -73,7 +73,7 @@ def _property(claim: Claim, system: str, mutants: Sequence[str]) -> Property:
     assert isinstance(claim.by, Trials), f"{claim.id} must be tested by runs"
     return Property(
         claim=claim.id,
-        judge=claim.by.checker,
+        checker=claim.by.checker,
         antecedent=claim.antecedent,
         blames=claim.by.blames,
         is_sometimes=claim.kind == "sometimes",
@@ -94,7 +94,7 @@ def corpus_groups(groups: Sequence[RunGroup]) -> Iterator[RunGroup]:
     corpus = {group.system.name: _corpus(group.system.name) for group in groups}
     for group in groups:
         if plans := tuple(plan for plan in corpus[group.system.name] if _applies_to(plan, group)):
-            yield replace(group, kept=plans)
+            yield replace(group, saved_plans=plans)
 
 
 def _corpus(system: str) -> tuple[Plan, ...]:

@@ -10,14 +10,14 @@ from typing import Any, Final
 import msgspec
 
 from ..checkers.verdict import Refuted
-from ..harness.campaigns.engines import Engine, Job
+from ..harness.campaigns.executors import Executor, Job
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import RunGroup
 from .claim import Claim, Examination
 from .groups import examine, run_groups
-from .power import Kills, StoredKills, kills_digest
+from .mutant_search import SEEDS_MAX, OnJobDone, mutations, refutable_claims, run_jobs
 from .registry import Registry
-from .zoo import SEEDS_MAX, OnJobDone, mutations, refutable_claims, work_off
+from .stored_kills import Kills, StoredKills, kills_digest
 
 RUNS_MAX: Final = 60
 """Maximum number of seeds on which every claim checks every mutant. They are the first seeds of `upheld verify`."""
@@ -55,14 +55,14 @@ def kills_by_examination(
 
 
 def measure(
-    registry: Registry, systems: Sequence[str], *, engine: Engine, report: OnJobDone = lambda _: None
+    registry: Registry, systems: Sequence[str], *, engine: Executor, report: OnJobDone = lambda _: None
 ) -> dict[str, Kills]:
     """Check every mutant of these systems against every claim that a single run can refute.
 
     Raises:
         RuntimeError: A run killed its worker or hung.
     """
-    return collect_kills(registry, systems, work_off(engine, list(kill_jobs(registry, systems)), report))
+    return collect_kills(registry, systems, run_jobs(engine, list(kill_jobs(registry, systems)), report))
 
 
 def kill_jobs(registry: Registry, systems: Sequence[str]) -> Iterator[Job]:

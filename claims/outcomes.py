@@ -20,9 +20,9 @@ from ..harness.campaigns.campaign import Campaign, ClaimTally
 from ..harness.plan import Plan
 from ..harness.system import AS_STATED
 from .claim import Claim, Derived, Examination
-from .power import killed_by, vagueness
 from .registry import Registry, behaves_as
 from .results import ClaimResult, FailureResult, GroupResult, failures_of, result_of_group
+from .stored_kills import killed_by, vagueness
 
 SEEDS_PER_RUN: Final = 4
 """Number of seeds allowed per required run, since some runs are vacuous or undecided."""
@@ -117,7 +117,7 @@ class Outcomes:
 
     def _decide(self, claim: Claim, campaign: Campaign) -> tuple[str, str]:
         """Return the verdict of the claim as stated, and its reason."""
-        tally, from_corpus = campaign.tallies[claim.id], campaign.group.kept
+        tally, from_corpus = campaign.tallies[claim.id], campaign.group.saved_plans
         if failed := tally.refuted.total():
             origin = "a corpus plan" if from_corpus else "a run" if failed == 1 else f"{failed:,} runs"
             return _claim_verdict(
@@ -143,8 +143,8 @@ class Outcomes:
             return f"no witness in {_runs(tally)}{more}"
         if tally.runs < (needed := self._needed(campaign)):
             return f"only {_runs(tally)} of the {needed} needed{more}"
-        if campaign.quiet_kinds:
-            return f"these faults never had an effect: {', '.join(campaign.quiet_kinds)}"
+        if campaign.unfired_kinds:
+            return f"these faults never had an effect: {', '.join(campaign.unfired_kinds)}"
         if campaign.completed < self.share_min * campaign.taken:
             share = f"{100 * campaign.completed / campaign.taken:.1f}% of {campaign.taken:,} runs"
             return f"only {share} completed the workload's minimum under faults; {100 * self.share_min:g}% required"
@@ -163,7 +163,7 @@ def result_of_verdict(claim: Claim, system: str, variant: str, verdict: Verdict)
         reason=reason,
         operations=verdict.operations,
         anomaly=anomaly.kind if anomaly else None,
-        story=anomaly.story if anomaly else (),
+        story=anomaly.explanation if anomaly else (),
         mutants_killed=killed_by(claim.id, system) if claim.must_kill else None,
         evidence=dict(verdict.evidence),
     )
@@ -194,7 +194,7 @@ def _verdict_of(result: ClaimResult) -> Verdict:
         case "upheld":
             return Upheld(operations=result.operations, evidence={**result.evidence, "runs": result.runs})
         case "refuted":
-            return Refuted(Anomaly(kind=result.anomaly or "refuted", story=result.story))
+            return Refuted(Anomaly(kind=result.anomaly or "refuted", explanation=result.story))
     return Undecided(reason=f"{result.id}: {result.reason}")
 
 
@@ -215,7 +215,7 @@ def _evidence(claim: Claim, campaign: Campaign) -> dict[str, Any]:
     tally = campaign.tallies[claim.id]
     if minimal := campaign.minimal.get((claim.id, next(iter(tally.failures), ""))):
         evidence["replays"] = minimal.replays
-    if tally.failures and not campaign.group.kept:
+    if tally.failures and not campaign.group.saved_plans:
         evidence["failed_in_run"] = 1 + campaign.seeds.index(min(tally.failures.values()))
     if campaign.findings:
         evidence["findings"] = dict(sorted(campaign.findings.items())[:5])

@@ -13,7 +13,7 @@ from functools import cached_property
 from importlib.metadata import EntryPoint, entry_points
 from typing import Final
 
-from ..harness.modules import as_typed, import_plugin, is_module, origin_of_file
+from ..harness.modules import display_path, import_plugin, is_module, origin_of_file
 from ..harness.system import AS_STATED, System
 from ..histories.errors import UsageError, no_such
 from .cap.classes import class_claims
@@ -231,9 +231,9 @@ def load(origin: str) -> Module:
     module = import_plugin(origin)
     system, claims = getattr(module, "SYSTEM", None), getattr(module, "CLAIMS", ())
     if system is None and not claims:
-        raise UsageError(f"{as_typed(origin)}: exports neither SYSTEM nor CLAIMS")
+        raise UsageError(f"{display_path(origin)}: exports neither SYSTEM nor CLAIMS")
     if system is not None and not isinstance(system, System):
-        raise UsageError(f"{as_typed(origin)}: SYSTEM is a {type(system).__name__}; it must be an upheld.System")
+        raise UsageError(f"{display_path(origin)}: SYSTEM is a {type(system).__name__}; it must be an upheld.System")
     invalid = [claim for claim in claims if not isinstance(claim, Claim)]
     if invalid:
         raise UsageError(f"{origin}: {invalid[0]!r} in CLAIMS is not an upheld.Claim")

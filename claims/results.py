@@ -172,7 +172,7 @@ def failures_of(claim: str, campaign: Campaign, module: str) -> tuple[FailureRes
 def _failure(claim: str, campaign: Campaign, kind: str, module: str) -> FailureResult:
     tally, minimal = campaign.tallies[claim], campaign.minimal.get((claim, kind))
     if minimal is None:
-        seed = None if campaign.group.kept else tally.failures[kind]
+        seed = None if campaign.group.saved_plans else tally.failures[kind]
         return FailureResult(anomaly=kind, runs=tally.refuted[kind], seed=seed)
     folder = minimal.folder
     plan = None if folder is None else str(folder / "plan.json")

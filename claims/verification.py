@@ -13,14 +13,14 @@ import msgspec
 
 from ..checkers.verdict import Verdict, describe
 from ..harness.campaigns.campaign import Campaign
-from ..harness.campaigns.journal import open_journal
 from ..harness.campaigns.options import Options
+from ..harness.campaigns.results_file import open_results_file
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.runner import Runner
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
 from ..harness.faults import kinds_of
-from ..harness.modules import as_typed
+from ..harness.modules import display_path
 from ..harness.plan import read_plan
 from ..harness.simulator.run import Run, run_plan
 from ..harness.swarm import kinds_within
@@ -34,7 +34,7 @@ from .outcomes import SEEDS_PER_RUN, Outcomes, result_of_replay
 from .provenance import provenance
 from .registry import Registry, behaves_as
 from .results import ClaimResult, SystemResult
-from .specified import observed, state_coverage
+from .state_coverage import state_coverage, with_state_coverage
 
 RUNS: Final = 1000
 """Default number of seeds per run group."""
@@ -48,7 +48,7 @@ class Interrupted(KeyboardInterrupt):
         self.results = results
 
 
-class Replayed(msgspec.Struct, frozen=True, kw_only=True):
+class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
     """The result of replaying a plan.
 
     Attributes:
@@ -104,7 +104,7 @@ def verify(
             if isinstance(claim.by, Examination):
                 work = partial(examine, registry.origin_of_claim(claim.id), claim.id, tested, tuple(options.mutants))
                 then = partial(examined.__setitem__, (claim.id, tested))
-                runner.also(f"examining {claim.id} ({tested})", work, 0, then)
+                runner.submit(f"examining {claim.id} ({tested})", work, 0, then)
         runner.check(groups)
         runner.run(regressions)
         failed = {(campaign.group.name, claim) for campaign in regressions for claim in campaign.failed}
@@ -124,7 +124,7 @@ def verify(
 
 def _corpus_campaign(group: RunGroup) -> Campaign:
     """Return a campaign over the corpus plans of a group."""
-    return Campaign(group, group.claims, range(len(group.kept)), needed=1, until="failed")
+    return Campaign(group, group.claims, range(len(group.saved_plans)), needed=1, until="failed")
 
 
 def _until_decided(group: RunGroup, failed: Container[tuple[str, str]], options: Options) -> Campaign:
@@ -180,7 +180,7 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     if not claims:
         checked = [claim for claim in checked if _applies_to(claim, options)] or checked
     _check_fault_budget(system, options)
-    groups = [observed(group, registry, options) for group in run_groups(checked, registry, options)]
+    groups = [with_state_coverage(group, registry, options) for group in run_groups(checked, registry, options)]
     seeds = range(options.seed, options.seed + (options.runs or RUNS))
     campaigns = [_over_all(seeds, group, options) for group in groups]
     with Runner(options) as runner:
@@ -189,7 +189,7 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
         elif options.results is None:
             runner.run_to_end(campaigns)
         else:
-            with open_journal(options.results, provenance(groups, registry, seeds), seeds) as journal:
+            with open_results_file(options.results, provenance(groups, registry, seeds), seeds) as journal:
                 runner.run_to_end(campaigns, journal)
     outcomes = Outcomes(registry=registry, campaigns=campaigns, share_min=options.share_min, cut_short=runner.cut_short)
     result = SystemResult(
@@ -231,7 +231,7 @@ def _check_fault_budget(system: System, options: Options) -> None:
         )
 
 
-def replay(path: Path, registry: Registry, store: Store | None = None) -> Replayed:
+def replay(path: Path, registry: Registry, store: Store | None = None) -> ReplayResult:
     """Rerun a plan with a full trace, and check it.
 
     Args:
@@ -245,21 +245,21 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
     plan = read_plan(path)
     if plan.system not in registry.systems:
         raise UsageError(
-            f"{as_typed(path)}: unknown system {plan.system}; name the file that defines it, "
-            f"as in `upheld replay {as_typed(path)} {plan.system.replace('-', '_')}.py`"
+            f"{display_path(path)}: unknown system {plan.system}; name the file that defines it, "
+            f"as in `upheld replay {display_path(path)} {plan.system.replace('-', '_')}.py`"
         )
     system = registry.system(plan.system)
     applicable = [each for each in registry.claims_of(system.name) if registry.is_about(each, plan.variant)]
     claims = [registry.claim(name) for name in plan.claims] or applicable
     run = run_plan(plan, system, trace="full")
     groups = run_groups(claims, registry, Options(variant=plan.variant, mutants=plan.mutants))
-    verdicts = {prop.claim: group.judge(prop, run) for group in groups for prop in group.properties}
+    verdicts = {prop.claim: group.check(prop, run) for group in groups for prop in group.properties}
     rows = [result_of_replay(registry.claim(name), plan, verdict, run.digest) for name, verdict in verdicts.items()]
     if store is not None:
         described = [{"claim": name, **describe(verdict)} for name, verdict in verdicts.items()]
-        store.keep(f"replay-{run.digest[:12]}", run, described)
+        store.save(f"replay-{run.digest[:12]}", run, described)
     source = plan.expect.source
-    return Replayed(
+    return ReplayResult(
         run=run,
         results=rows,
         verdicts=verdicts,

@@ -11,7 +11,7 @@ from ..harness.simulator.run import Run, Simulator
 from ..harness.world import ReplayOptions, World
 from . import verification
 from .registry import Registry, open_registry
-from .verification import Replayed
+from .verification import ReplayResult
 
 
 def open_plan_registry(path: Path, options: ReplayOptions) -> Registry:
@@ -22,16 +22,16 @@ def open_plan_registry(path: Path, options: ReplayOptions) -> Registry:
     return registry
 
 
-class SimulatorWorld(Simulator, World[Plan, Run, Replayed]):
+class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
     """The deterministic simulator. A replay is exact."""
 
     @classmethod
-    def save(cls, checked: Replayed, store: Path, name: str, /) -> Path:
+    def save(cls, checked: ReplayResult, store: Path, name: str, /) -> Path:
         verdicts = [{"claim": claim, **describe(verdict)} for claim, verdict in checked.verdicts.items()]
-        return Store(store).keep(name, checked.run, verdicts, world=cls.name)
+        return Store(store).save(name, checked.run, verdicts, world=cls.name)
 
     @classmethod
-    def replay(cls, path: Path, options: ReplayOptions, /) -> Replayed:
+    def replay(cls, path: Path, options: ReplayOptions, /) -> ReplayResult:
         """Run the plan with a full trace, check its claims, and save the new run."""
         result = verification.replay(path, open_plan_registry(path, options))
         cls.save(result, options.store, f"replay-{result.digest[:12]}")

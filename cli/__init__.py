@@ -18,39 +18,39 @@ from typing import Final, cast
 import click
 
 from ..histories.errors import UpheldError
-from ..histories.standard_output import standard_output
+from ..histories.io.standard_output import standard_output
 from .epilogs import epilog
-from .output import Commands, command, complain, write
+from .output import Commands, command, print_error, write
 from .signals import stopped_by_signals
 from .status import Status
 
-BROKEN: Final = 70
+INTERNAL_ERROR: Final = 70
 """Exit status for a bug in upheld (EX_SOFTWARE in sysexits.h), distinct from the status of every verdict."""
 
-NAMES: Final = (
+COMMAND_NAMES: Final = (
     "verify", "run", "exhaust", "replay", "check", "stress", "live", "maelstrom", "node", "show", "report", "list", "explain",
     "runs", "convert", "generate", "examples", "spec",
 )  # fmt: skip
 
 
-class _Loaded(Mapping[str, click.Command]):
+class _LazyCommands(Mapping[str, click.Command]):
     """The commands by name. A command's module is imported on first use."""
 
     def __getitem__(self, name: str) -> click.Command:
-        if name not in NAMES:
+        if name not in COMMAND_NAMES:
             raise KeyError(name)
         module, function = ("listing", "list_known") if name == "list" else (name, name)
         found = getattr(import_module(f".{module}", __name__), function)
         return found if isinstance(found, click.Group) else command(name, found, epilog(name))
 
     def __iter__(self) -> Iterator[str]:
-        return iter(NAMES)
+        return iter(COMMAND_NAMES)
 
     def __len__(self) -> int:
-        return len(NAMES)
+        return len(COMMAND_NAMES)
 
 
-def _answer(context: click.Context, option: click.Parameter, is_wanted: object) -> None:
+def _handle_eager_option(context: click.Context, option: click.Parameter, is_wanted: object) -> None:
     """Handle an option that replaces the command, such as `--version`."""
     if is_wanted and not context.resilient_parsing:
         from .completion import install, script
@@ -63,13 +63,13 @@ def _answer(context: click.Context, option: click.Parameter, is_wanted: object) 
 
 app: Final = Commands(
     "upheld",
-    cast("dict[str, click.Command]", _Loaded()),  # no command is added later
+    cast("dict[str, click.Command]", _LazyCommands()),  # no command is added later
     help="""Test distributed systems with consistency checking, deterministic simulation, fault injection and model checking.
 
     Exit status: 0 upheld, 1 refuted, 2 invalid usage, invalid input or unwritable output, 3 undecided, 130 interrupted.
     """,
     params=[
-        click.Option([name], is_flag=True, is_eager=True, expose_value=False, callback=_answer, help=text)
+        click.Option([name], is_flag=True, is_eager=True, expose_value=False, callback=_handle_eager_option, help=text)
         for name, text in {
             "--version": "Show the version and the active backend.",
             "--install-completion": "Install completion for the current shell.",
@@ -90,7 +90,7 @@ def main() -> None:
     with stopped_by_signals() as stopped:
         status = _run()
     if status == Status.INTERRUPTED and stopped.by:
-        complain(f"stopped by {stopped.by.name}")
+        print_error(f"stopped by {stopped.by.name}")
         status = 128 + stopped.by
     atexit.register(gc.freeze)  # skip the final garbage collection
     sys.exit(status)
@@ -107,32 +107,32 @@ def _run() -> int:
     except SystemExit as end:
         return int(end.code or 0)
     except UpheldError as error:
-        complain(str(error))
-        return Status.MISUSE
+        print_error(str(error))
+        return Status.USAGE_ERROR
     except KeyboardInterrupt:
         return Status.INTERRUPTED
     except OSError as error:  # a problem in the environment, such as a full disk
-        complain(f"{error.filename}: {error.strerror}" if error.filename else error.strerror or str(error))
-        return Status.MISUSE
+        print_error(f"{error.filename}: {error.strerror}" if error.filename else error.strerror or str(error))
+        return Status.USAGE_ERROR
     except Exception:  # noqa: BLE001  # shown in full; status 1 would say 'refuted'
         import traceback
 
         traceback.print_exc()
-        complain("internal error: this is a bug in upheld, and there is no verdict")
-        return BROKEN
+        print_error("internal error: this is a bug in upheld, and there is no verdict")
+        return INTERNAL_ERROR
 
 
 def _invoke() -> int:
     if (request := os.environ.get("_UPHELD_COMPLETE", "")).startswith("complete_"):
-        from .completion import answer
+        from .completion import complete
 
-        words, succeeds = answer(app, request.removeprefix("complete_"))
+        words, succeeds = complete(app, request.removeprefix("complete_"))
         write(words)
         return int(not succeeds)
     try:
         return int(app.main(prog_name="upheld", standalone_mode=False))
     except click.ClickException as error:
         error.show()
-        return Status.MISUSE
+        return Status.USAGE_ERROR
     except click.Abort as error:  # click raises this for KeyboardInterrupt and EOFError
         raise (error.__cause__ or KeyboardInterrupt) from None

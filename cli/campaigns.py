@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from time import monotonic
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast, get_args
 
-from .options import STORE, StoreOption, seconds, size
-from .output import Output, complain, one_of
+from .options import STORE, StoreOption, parse_seconds, parse_size
+from .output import Output, one_of, print_error
 from .parameters import Option
 
 if TYPE_CHECKING:
@@ -62,22 +62,22 @@ class CampaignOptions:
         Raises:
             UsageError: An option has an invalid value.
         """
-        from ..harness.campaigns.engines import engine
+        from ..harness.campaigns.executors import create_executor
         from ..harness.campaigns.options import Options
         from ..harness.campaigns.store import Store
         from ..harness.plan import Fences
 
         return Options(
-            engine=engine(
+            engine=create_executor(
                 self.executor,
                 jobs=self.jobs or _cores(),
                 scheduler=self.scheduler,
-                memory_max=size(self.memory, "--memory"),
+                memory_max=parse_size(self.memory, "--memory"),
             ),
             seed=output.seed or 0,
             fences=cast("Fences", one_of("--determinism", self.determinism, get_args(Fences))),
             store=Store(self.store),
-            time_limit_s=seconds(self.time_limit, "--time-limit"),
+            time_limit_s=parse_seconds(self.time_limit, "--time-limit"),
             progress=progress_reporter(line),
             **more,
         )
@@ -98,12 +98,12 @@ def progress_reporter(line: ProgressLine) -> Report:
     def report(progress: CampaignProgress) -> None:
         if progress.news:
             line.clear()
-            complain(progress.news)
+            print_error(progress.news)
         rate = (progress.done - progress.resumed) / max(monotonic() - begun, 0.001)
         parts = [f"{progress.done:,} of {progress.planned:,} runs"] if progress.planned else []
         parts += [f"{rate:,.0f}/s"] if progress.done < progress.planned else []
         parts += [f"now {progress.doing}" if parts else progress.doing] if progress.doing else []
-        line.told = ", ".join(parts) + _format_refuted(progress.failures)
+        line.text = ", ".join(parts) + _format_refuted(progress.failures)
 
     return report
 

@@ -8,19 +8,19 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Annotated, Any
 
 from ..histories.errors import UpheldError, UsageError
-from .models import blamed, known_model
+from .models import known_model, report_model_errors
 from .options import (
     ConsistencyOption,
     ExcerptOption,
     ModelOption,
-    seconds,
-    size,
+    parse_seconds,
+    parse_size,
 )
 from .output import Output
 from .parameters import Argument, Option
-from .reading import Reading, files
-from .starting import start_quickly
-from .status import Status, gravest, status_of
+from .reading import Reading, expand_path
+from .startup import start_quickly
+from .status import Status, most_severe, status_of
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -60,8 +60,8 @@ def check(
         consistency=consistency,
         condition=condition,
         steps_max=steps,
-        memory_max=None if memory is None else size(memory, "--memory"),
-        timeout_s=seconds(timeout, "--timeout"),
+        memory_max=None if memory is None else parse_size(memory, "--memory"),
+        timeout_s=parse_seconds(timeout, "--timeout"),
         assumed_initial=reading.assumes_initial,
         outside="anything" if excerpt else reading.outside,
         frontier=consistency is not None or model is None,
@@ -72,8 +72,8 @@ def check(
         return session.end()
     with output.progress("checking") as line:
         for path in session.paths(histories):
-            line.told = f"checking {path} ({session.done + 1})"
-            session.judge(path)
+            line.text = f"checking {path} ({session.done + 1})"
+            session.check(path)
     return session.end()
 
 
@@ -85,7 +85,7 @@ class _Session:
     reading: Reading
     question: Question
     own_model: Sequence[str]
-    judged: list[dict[str, Any]] = field(default_factory=list)
+    results: list[dict[str, Any]] = field(default_factory=list)
     errors: list[dict[str, Any]] = field(default_factory=list)
     interrupted: bool = False
     many: bool = False
@@ -93,15 +93,15 @@ class _Session:
     @property
     def done(self) -> int:
         """The number of histories processed so far."""
-        return len(self.judged) + len(self.errors)
+        return len(self.results) + len(self.errors)
 
     def paths(self, names: Sequence[str]) -> Iterator[str]:
         """Yield the path of every history under these names, until the user interrupts."""
         for name in names:
             try:
-                found = files(name)
+                found = expand_path(name)
             except UpheldError as error:
-                self.refuse(name, error)
+                self.report_error(name, error)
                 continue
             self.many = self.many or len(names) + len(found) > 2
             for path in found:
@@ -109,96 +109,96 @@ class _Session:
                     return
                 yield path
 
-    def judge(self, path: str) -> None:
+    def check(self, path: str) -> None:
         """Read and check one history, and record its verdicts before printing them."""
         from ..checkers.assess import assess
 
         try:
-            with blamed(self.question.model):
+            with report_model_errors(self.question.model):
                 assessment = assess(self.reading.read(path), self.question)
-            report = {**assessment.told(), "jepsen": self._jepsen(path)}
+            report = {**assessment.to_json(), "jepsen": self._jepsen(path)}
         except UpheldError as error:
-            self.refuse(path, error)
+            self.report_error(path, error)
             return
         except KeyboardInterrupt:
             self.interrupted = True
             return
         self.interrupted = assessment.interrupted
-        self.judged.append({"path": path, **report})
-        self.output.show(lambda: _brief(path, report) if self.many else _story(path, report))
+        self.results.append({"path": path, **report})
+        self.output.show(lambda: _render_briefly(path, report) if self.many else _render_details(path, report))
 
     def follow(self, paths: Sequence[str]) -> None:
         """Check one history while it is being written."""
         from ..checkers.verdict import describe
-        from .following import followed
+        from .following import follow_file
 
         if len(paths) != 1:
             raise UsageError("--follow takes one file; run a separate command for each file")
-        with self.output.progress(f"following {paths[0]}") as line, blamed(self.question.model):
-            verdict, self.interrupted = followed(paths[0], self.reading.options(), self.question, line)
+        with self.output.progress(f"following {paths[0]}") as line, report_model_errors(self.question.model):
+            verdict, self.interrupted = follow_file(paths[0], self.reading.options(), self.question, line)
         report = {"verdicts": [{**describe(verdict), "implied_by": ""}], "frontier": None, "jepsen": None}
-        self.judged.append({"path": paths[0], **report})
-        self.output.show(lambda: _story(paths[0], report))
+        self.results.append({"path": paths[0], **report})
+        self.output.show(lambda: _render_details(paths[0], report))
 
     def _jepsen(self, path: str) -> dict[str, Any] | None:
         """Return Jepsen's own result, if its results file is next to the history."""
-        from ..histories.folders import jepsen_result
+        from ..histories.loading.directories import jepsen_result
 
         try:
             result = jepsen_result(path)
         except UpheldError as error:
-            self.output.complain(str(error))
+            self.output.print_error(str(error))
             return None
         return {"path": result.path, "entry": result.entry, "valid": result.valid} if result else None
 
-    def refuse(self, path: str, error: UpheldError) -> None:
+    def report_error(self, path: str, error: UpheldError) -> None:
         """Report a history that is malformed or to which the requested check does not apply."""
         message = str(error) if path in str(error) else f"{path}: {error}"
         self.errors.append({"path": path, "error": message})
-        self.output.complain(message)
+        self.output.print_error(message)
 
     def end(self) -> Status:
         """Print the summary and return the exit status."""
         from ..checkers.verdict import worst
-        from ..reports.story import conclusion
-        from ..reports.words import StyledLine, whole
+        from ..reports.text import StyledLine, unwrapped
+        from ..reports.verdicts import render_totals
 
-        words = [worst(verdict["verdict"] for verdict in result["verdicts"]) for result in self.judged]
+        words = [worst(verdict["verdict"] for verdict in result["verdicts"]) for result in self.results]
         if words or self.done != 1:
-            self.output.show(lambda: conclusion(words, len(self.errors), interrupted=self.interrupted))
+            self.output.show(lambda: render_totals(words, len(self.errors), interrupted=self.interrupted))
         if self.many and {"refuted", "undecided"} & set(words):
             self.output.show(lambda: StyledLine(("for details, run `upheld check` on a single history", "")))
-        elif words == ["refuted"] and self.judged[0]["path"] != "-":
-            show_command = shlex.join(["upheld", "show", self.judged[0]["path"], *self.own_model])
-            self.output.show(lambda: whole(f"to see the timeline, run `{show_command}`", "dim"))
-        self.output.emit_json({"verdict": worst(words), "histories": self.judged, "errors": self.errors})
+        elif words == ["refuted"] and self.results[0]["path"] != "-":
+            show_command = shlex.join(["upheld", "show", self.results[0]["path"], *self.own_model])
+            self.output.show(lambda: unwrapped(f"to see the timeline, run `{show_command}`", "dim"))
+        self.output.emit_json({"verdict": worst(words), "histories": self.results, "errors": self.errors})
         statuses = [status_of(word) for word in words]
-        statuses += [Status.MISUSE] if self.errors else []
+        statuses += [Status.USAGE_ERROR] if self.errors else []
         statuses += [Status.INTERRUPTED] if self.interrupted else []
-        return gravest(statuses)
+        return most_severe(statuses)
 
 
-def _brief(path: str, assessment: dict[str, Any]) -> RenderableType:
+def _render_briefly(path: str, assessment: dict[str, Any]) -> RenderableType:
     """Render each verdict with only the first sentence of its explanation."""
-    from ..reports.story import told_briefly
-    from ..reports.words import Passage
+    from ..reports.text import Passage
+    from ..reports.verdicts import render_verdict_briefly
 
-    return Passage(*(told_briefly(path, verdict) for verdict in assessment["verdicts"]))
+    return Passage(*(render_verdict_briefly(path, verdict) for verdict in assessment["verdicts"]))
 
 
-def _story(path: str, assessment: dict[str, Any]) -> RenderableType:
-    from ..reports.story import jepsen_said, standing, told
-    from ..reports.words import Passage
+def _render_details(path: str, assessment: dict[str, Any]) -> RenderableType:
+    from ..reports.text import Passage
+    from ..reports.verdicts import render_frontier, render_jepsen_result, render_verdict
 
     verdicts, frontier = assessment["verdicts"], assessment["frontier"]
     asked = [verdict.get("consistency", "") for verdict in verdicts]
-    beyond = standing(frontier, asked) if frontier else None
-    shown = (_shown(verdict, verdicts[:place], asked) for place, verdict in enumerate(verdicts))
-    jepsen_lines = [jepsen_said(assessment["jepsen"])] if assessment["jepsen"] else []
-    return Passage(*(told(path, verdict) for verdict in shown), *([beyond] if beyond else []), *jepsen_lines)
+    beyond = render_frontier(frontier, asked) if frontier else None
+    shown = (_without_repetition(verdict, verdicts[:place], asked) for place, verdict in enumerate(verdicts))
+    jepsen_lines = [render_jepsen_result(assessment["jepsen"])] if assessment["jepsen"] else []
+    return Passage(*(render_verdict(path, verdict) for verdict in shown), *([beyond] if beyond else []), *jepsen_lines)
 
 
-def _shown(verdict: dict[str, Any], before: list[dict[str, Any]], asked: list[str]) -> dict[str, Any]:
+def _without_repetition(verdict: dict[str, Any], before: list[dict[str, Any]], asked: list[str]) -> dict[str, Any]:
     """Return the verdict without explanations that an earlier or implying verdict already shows."""
     if verdict["implied_by"] and verdict["implied_by"] in asked:
         return {**verdict, "anomaly": None, "notes": []}

@@ -17,7 +17,7 @@ from ..histories.errors import no_such
 VARIABLE: Final = "_UPHELD_COMPLETE"
 
 _POWERSHELL: Final = ("powershell", "pwsh")
-_STARTS_WITH: Final = {"bash": ".bashrc", "zsh": ".zshrc", "fish": ".config/fish/config.fish"}
+_STARTUP_FILES: Final = {"bash": ".bashrc", "zsh": ".zshrc", "fish": ".config/fish/config.fish"}
 _BASH: Final = f"""_upheld() {{
     local IFS=$'\\n'
     COMPREPLY=($(COMP_WORDS="${{COMP_WORDS[*]}}" COMP_CWORD=$COMP_CWORD {VARIABLE}=complete_bash "$1"))
@@ -27,7 +27,7 @@ complete -o default -F _upheld upheld
 """Unlike click's script, this one falls back to file names and works in the old bash that macOS ships."""
 
 
-def answer(app: click.Command, shell: str) -> tuple[str, bool]:
+def complete(app: click.Command, shell: str) -> tuple[str, bool]:
     """Return the completions and a success flag, for our bash script or a script installed by typer."""
     bash, typed = BashComplete(app, {}, "upheld", VARIABLE), os.environ.get("_TYPER_COMPLETE_ARGS", "")
     before = split_arg_string(typed)[1:]
@@ -54,7 +54,7 @@ def script(app: click.Command) -> str:
 def install(app: click.Command) -> str:
     """Save the script, source it from the shell's start-up file, and return a message for the user."""
     if (shell := _shell()) in _POWERSHELL:
-        profile = subprocess.run(  # noqa: S603  # noqa: S603
+        profile = subprocess.run(  # noqa: S603
             [shell, "-NoProfile", "-Command", "$PROFILE"], capture_output=True, text=True, check=True
         )
         script_path, startup_file = Path(click.get_app_dir("upheld"), "completion.ps1"), Path(profile.stdout.strip())
@@ -62,7 +62,7 @@ def install(app: click.Command) -> str:
     else:
         script_path, startup_file = (
             Path(click.get_app_dir("upheld"), f"completion.{shell}"),
-            Path.home() / _STARTS_WITH[shell],
+            Path.home() / _STARTUP_FILES[shell],
         )
         source_line = f"source {shlex.quote(str(script_path))}"
     for path in (script_path, startup_file):
@@ -77,6 +77,6 @@ def install(app: click.Command) -> str:
 def _shell() -> str:
     above = (Path(each.name()).stem for each in psutil.Process().parents()[:3])  # PowerShell sets no $SHELL
     name = next((each for each in above if each in _POWERSHELL), Path(os.environ.get("SHELL", "bash")).name)
-    if name not in (known := (*_STARTS_WITH, *_POWERSHELL)):
+    if name not in (known := (*_STARTUP_FILES, *_POWERSHELL)):
         raise no_such("shell", name, known, of="$SHELL")
     return name

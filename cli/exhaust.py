@@ -8,16 +8,16 @@ from typing import TYPE_CHECKING, Annotated
 
 from ..histories.errors import UsageError
 from .listing import registry_of
-from .options import STORE, StoreOption, named, seconds
+from .options import STORE, StoreOption, name_completer, parse_seconds
 from .output import Output
 from .parameters import Argument, Option
 from .specifications import bounds_of
 from .status import Status, status_of
 
 if TYPE_CHECKING:
-    from ..claims.exhaustive.exhaust import Exhausted
-    from ..claims.exhaustive.kept import StoredSearch
-    from ..claims.exhaustive.scoping import Scoped
+    from ..claims.exhaustive.exhaust import ExhaustResult
+    from ..claims.exhaustive.scoping import SearchProblem
+    from ..claims.exhaustive.stored import StoredSearch
     from ..claims.registry import Registry
     from ..harness.campaigns.store import Store
     from ..harness.exhaustive.search import SearchOptions
@@ -25,7 +25,9 @@ if TYPE_CHECKING:
 
 def exhaust(
     output: Output,
-    system: Annotated[str | None, Argument(autocompletion=named("systems"), help="System name or file.")] = None,
+    system: Annotated[
+        str | None, Argument(autocompletion=name_completer("systems"), help="System name or file.")
+    ] = None,
     *,
     scope: Annotated[str | None, Option(metavar="NAME", help="Scope to explore. Default: the system's first.")] = None,
     bounds: Annotated[
@@ -37,10 +39,11 @@ def exhaust(
     ] = None,
     variant: Annotated[str, Option(help="Implementation to check.")] = "reference",
     mutant: Annotated[
-        str | None, Option(metavar="A+B", autocompletion=named("mutants"), help="Mutants (planted bugs) to apply.")
+        str | None,
+        Option(metavar="A+B", autocompletion=name_completer("mutants"), help="Mutants (planted bugs) to apply."),
     ] = None,
     claim: Annotated[
-        list[str] | None, Option(autocompletion=named("claims"), help="Check only this claim; repeatable.")
+        list[str] | None, Option(autocompletion=name_completer("claims"), help="Check only this claim; repeatable.")
     ] = None,
     reduce: Annotated[bool, Option(help="Skip schedules that are equivalent to explored ones.")] = True,
     states: Annotated[int, Option(min=1, metavar="N", help="Stop after N states.")] = 2_000_000,
@@ -53,13 +56,13 @@ def exhaust(
     Messages are reordered or lost, timers fire at any time, and nodes crash. A failure is reported with its shortest
     schedule. The result is stored, and `upheld verify` shows it until the code changes.
     """
-    from ..claims.exhaustive.kept import save_search
-    from ..claims.exhaustive.scoping import scoped
+    from ..claims.exhaustive.scoping import resolve_scope
+    from ..claims.exhaustive.stored import save_search
     from ..harness.campaigns.store import Store
     from ..harness.exhaustive.schedule import ScheduledPlan
     from ..harness.exhaustive.search import SearchOptions
 
-    options = SearchOptions(reduces=reduce, states_max=states, seconds_max=seconds(timeout, "--timeout"))
+    options = SearchOptions(reduces=reduce, states_max=states, seconds_max=parse_seconds(timeout, "--timeout"))
     if renew:
         if any((system, scope, bounds, mutant, claim, output.seed, variant != "reference")):
             raise UsageError("--renew recomputes all built-in scopes unchanged; omit it to choose a system or scope")
@@ -71,7 +74,7 @@ def exhaust(
         system=system, variant=variant, mutants=mutants, claims=tuple(claim or ()), seed=output.seed or 0, schedule=()
     )
     registry = registry_of([system])
-    problem = scoped(plan, registry, scope, bounds_of(bounds or []))
+    problem = resolve_scope(plan, registry, scope, bounds_of(bounds or []))
     command = ["upheld", "exhaust", system, "--scope", problem.scope]
     command += ["--variant", variant] if variant != "reference" else []
     command += [word for each in bounds or () for word in ("--bounds", each)]
@@ -83,52 +86,58 @@ def exhaust(
         try:
             save_search(stored, Store(store))
         except OSError as error:
-            output.complain(f"cannot save the result in {store}: {error.strerror}; pass another --store")
+            output.print_error(f"cannot save the result in {store}: {error.strerror}; pass another --store")
     return _finish(output, [result])
 
 
 def _search(
-    output: Output, problem: Scoped, registry: Registry, options: SearchOptions, store: Store, *, command: str = ""
-) -> tuple[Exhausted, StoredSearch]:
+    output: Output,
+    problem: SearchProblem,
+    registry: Registry,
+    options: SearchOptions,
+    store: Store,
+    *,
+    command: str = "",
+) -> tuple[ExhaustResult, StoredSearch]:
     """Search one scope and show the result."""
     from ..claims.exhaustive import exhaust as searching
-    from ..claims.exhaustive.kept import sources_of
-    from ..reports.schedules import exhaust_answer
+    from ..claims.exhaustive.stored import sources_of
+    from ..reports.schedules import render_exhaust_result
 
     before = sources_of(problem.system.name, registry)
     with output.progress(f"searching {problem.system.name}") as line:
 
         def progress(states: int, steps: int) -> None:
-            line.told = f"searching {problem.system.name}: {states:,} states, depth {steps}"
+            line.text = f"searching {problem.system.name}: {states:,} states, depth {steps}"
 
         result = searching.exhaust(problem, replace(options, progress=progress), store)
-    output.show(lambda: exhaust_answer(result))
+    output.show(lambda: render_exhaust_result(result))
     return result, result.to_stored(before.with_later_imports(problem.origin), command)
 
 
 def _renew(output: Output, options: SearchOptions, store: Store) -> Status:
     """Search all built-in scopes. The packaged file is written only if all are upheld."""
-    from ..claims.exhaustive.kept import SHIPPED, write_searches
-    from ..claims.exhaustive.scoping import scoped
-    from ..claims.exhaustive.shipped import SCOPES
+    from ..claims.exhaustive.builtin_scopes import SCOPES
+    from ..claims.exhaustive.scoping import resolve_scope
+    from ..claims.exhaustive.stored import SHIPPED, write_searches
     from ..harness.exhaustive.schedule import ScheduledPlan
-    from ..reports.words import whole
+    from ..reports.text import unwrapped
 
     registry, searches, stored = registry_of(()), [], []
     for system, scopes in SCOPES.items():
         for scope in scopes:
-            problem = scoped(ScheduledPlan(system=system, schedule=()), registry, scope.name)
+            problem = resolve_scope(ScheduledPlan(system=system, schedule=()), registry, scope.name)
             result, to_store = _search(output, problem, registry, options, store)
             searches.append(result)
             stored.append(to_store)
             if result.verdict != "upheld":
                 return _finish(output, searches)
     write_searches(SHIPPED, stored)
-    output.show(lambda: whole(f"stored in {SHIPPED}"))
+    output.show(lambda: unwrapped(f"stored in {SHIPPED}"))
     return _finish(output, searches)
 
 
-def _finish(output: Output, searches: list[Exhausted]) -> Status:
+def _finish(output: Output, searches: list[ExhaustResult]) -> Status:
     """Print the JSON and return the exit status. All searches but the last are upheld."""
     from ..harness.exhaustive.search import INTERRUPTED
 

@@ -6,12 +6,12 @@ from typing import Annotated, Any, Final
 
 from ..histories.errors import no_such
 from .listing import LABELS, LISTS, cell
-from .options import named
+from .options import name_completer
 from .output import Output
 from .parameters import Argument
 from .status import Status
 
-ELSEWHERE: Final = ("claims", "mutants", "systems", "models", "faults", "profiles")
+LISTED_KINDS: Final = ("claims", "mutants", "systems", "models", "faults", "profiles")
 """The lists whose entries are described by their row in `upheld list`."""
 
 
@@ -20,7 +20,7 @@ def explain(
     name: Annotated[
         str,
         Argument(
-            autocompletion=named("consistency", "claims", "mutants", "systems", "models", "faults"),
+            autocompletion=name_completer("consistency", "claims", "mutants", "systems", "models", "faults"),
             help="A consistency model, an anomaly such as G-single, or any name from `upheld list`.",
         ),
     ],
@@ -44,7 +44,7 @@ def explain(
         return Status.UPHELD
     listed = _listed(name)
     if not listed:
-        known = (row[what.removesuffix("s")] for what in ELSEWHERE for row in LISTS[what]([]))
+        known = (row[what.removesuffix("s")] for what in LISTED_KINDS for row in LISTS[what]([]))
         raise no_such("consistency model, anomaly, claim or system", name, (*MODELS, *ANOMALIES, *dict.fromkeys(known)))
     facts = [
         facts_table({LABELS.get(key, key): [cell(value)] for key, value in row.items() if value})
@@ -58,7 +58,7 @@ def explain(
 
 def _listed(name: str) -> dict[str, Any]:
     """Return the rows with this name, grouped by list."""
-    found = {what: [row for row in LISTS[what]([]) if row[what.removesuffix("s")] == name] for what in ELSEWHERE}
+    found = {what: [row for row in LISTS[what]([]) if row[what.removesuffix("s")] == name] for what in LISTED_KINDS}
     return {what: rows for what, rows in found.items() if rows}
 
 

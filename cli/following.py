@@ -18,16 +18,16 @@ from ..checkers.assessment import Question
 from ..checkers.following import Follower
 from ..checkers.verdict import Verdict
 from ..histories.errors import UsageError
-from ..histories.reading import ReadingOptions
-from ..histories.sources import STANDARD_INPUT
+from ..histories.io.sources import STANDARD_INPUT
+from ..histories.loading.options import ReadingOptions
 from .progress import ProgressLine
 
-PIECE_BYTES: Final = 1 << 16
-PAUSE_S: Final = 0.2
+CHUNK_BYTES: Final = 1 << 16
+POLL_INTERVAL_S: Final = 0.2
 """Polling interval for new input, and the minimum time between two checks."""
 
 
-def followed(path: str, reading: ReadingOptions, question: Question, line: ProgressLine) -> tuple[Verdict, bool]:
+def follow_file(path: str, reading: ReadingOptions, question: Question, line: ProgressLine) -> tuple[Verdict, bool]:
     """Check the input until the first violation, the end of the pipe or the timeout.
 
     Returns:
@@ -42,13 +42,13 @@ def followed(path: str, reading: ReadingOptions, question: Question, line: Progr
         nullcontext(sys.stdin.buffer) if path == "-" else Path(path).open("rb") as file,
         Follower(question=question, reading=reading, name=STANDARD_INPUT if path == "-" else path) as follower,
     ):
-        due, unread = monotonic() + PAUSE_S, tuple[str, ...]()
+        due, unread = monotonic() + POLL_INTERVAL_S, tuple[str, ...]()
         try:
             for lines, rest in _lines(file.fileno(), path, reading, until):
                 unread = ("the last line is incomplete and was not checked",) if rest.strip() else ()
                 if not follower.add_lines(lines) and (began := monotonic()) > due:
-                    line.told = f"following {path}: {follower.verdict().operations:,} operations"
-                    due = monotonic() + max(PAUSE_S, 4 * (monotonic() - began))
+                    line.text = f"following {path}: {follower.verdict().operations:,} operations"
+                    due = monotonic() + max(POLL_INTERVAL_S, 4 * (monotonic() - began))
                 if follower.is_refuted:
                     break
         except KeyboardInterrupt:
@@ -68,13 +68,13 @@ def _lines(file: int, path: str, reading: ReadingOptions, until: float) -> Itera
         size = os.fstat(file).st_size if is_in_time else size
         if is_file and os.fstat(file).st_size < taken:
             raise UsageError(f"{path} was truncated while it was being followed; run the command again")
-        is_ready = is_file or bool(select.select([file], [], [], PAUSE_S)[0])
-        more = os.read(file, PIECE_BYTES) if is_ready else b""
+        is_ready = is_file or bool(select.select([file], [], [], POLL_INTERVAL_S)[0])
+        more = os.read(file, CHUNK_BYTES) if is_ready else b""
         if is_ready and not more:
             if not is_file or path == "-":
                 yield rest, b""
                 return
-            sleep(PAUSE_S)
+            sleep(POLL_INTERVAL_S)
         taken += len(more)
         lines, end, rest = (rest + more).rpartition(b"\n")
         if len(rest) > reading.limits.line_bytes_max:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 from ..histories.errors import UsageError
-from .options import named
+from .options import name_completer
 from .output import Output
 from .parameters import Argument, Option
 from .status import Status
@@ -19,7 +19,7 @@ def generate(
     *,
     model: Annotated[
         str,
-        Option("--model", metavar="M", autocompletion=named("models"), help="Model of the objects."),
+        Option("--model", metavar="M", autocompletion=name_completer("models"), help="Model of the objects."),
     ] = "register",
     operations: Annotated[int, Option(min=1, metavar="N", help="Number of operations.")] = 1000,
     processes: Annotated[int, Option(min=1, metavar="N", help="Number of concurrent clients.")] = 5,
@@ -48,13 +48,13 @@ def generate(
     The header records the anomaly and its position; `upheld check` ignores both. The output is streamed, and the same
     options produce the same bytes.
     """
-    from ..histories.sinks import write_pieces
-    from ..specs.generation import Order
+    from ..histories.io.sinks import write_pieces
+    from ..specs.generation import GenerationOptions
     from ..specs.generation import generate as pieces
 
     if output.json and target == "-":
         raise UsageError("--json and - both write to standard output; name an output file")
-    order = Order(
+    order = GenerationOptions(
         model=model,
         operations=operations,
         processes=processes,

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Annotated, Any, Final, TypeAlias
 
-from .output import Output, complain, one_of
+from .output import Output, one_of, print_error
 from .parameters import Argument, Option
 from .status import Status
 
 if TYPE_CHECKING:
+    from rich.console import RenderableType
+
     from ..claims.registry import Registry
     from ..reports.lists import Entry
 
@@ -73,7 +75,10 @@ def list_known(
     )
     command = ["upheld", "list", what, *(["--matrix"] if matrix else []), *requested]
     output.show(lambda: table if details else Listed(table, entries, " ".join(command)))
-    output.emit_json({what: rows})
+    stored = _stored_kills(rows, requested) if matrix else {}
+    if stored:
+        output.show(lambda: _stored_notes(stored))
+    output.emit_json({what: rows, **({"stored_kills": stored} if matrix else {})})
     return Status.UPHELD
 
 
@@ -89,7 +94,7 @@ def registry_of(names: Iterable[str]) -> Registry:
 
     registry = open_registry(names)
     for problem in registry.problems:
-        complain(problem)
+        print_error(problem)
     return registry
 
 
@@ -144,7 +149,7 @@ def _workloads(modules: list[str]) -> Rows:
 
 
 def _mutants(modules: list[str]) -> Rows:
-    from ..claims.zoo import mutations
+    from ..claims.mutant_search import mutations
     from ..harness.system import kebab
 
     return [
@@ -162,13 +167,30 @@ def _mutants(modules: list[str]) -> Rows:
 
 
 def _matrix(modules: list[str]) -> Rows:
-    from ..claims.power import kills_of
+    from ..claims.stored_kills import kills_of
 
     return [
         {"system": system, "mutant": mutant, "refuted by": [f"{claim} ({seeds:,})" for claim, seeds in claims.items()]}
         for system in registry_of(modules).systems
         for mutant, claims in (kills_of(system) or {}).items()
     ]
+
+
+def _stored_kills(rows: Rows, modules: list[str]) -> dict[str, Any]:
+    """Return the provenance of the stored kill matrix of each system among the rows."""
+    from ..claims.registry import open_registry
+    from ..claims.stored_kills import kills_provenance
+
+    registry = open_registry(modules)
+    return {system: kills_provenance(system, registry) for system in dict.fromkeys(row["system"] for row in rows)}
+
+
+def _stored_notes(stored: Mapping[str, Any]) -> RenderableType:
+    from rich.text import Text
+
+    from ..reports.stored import kills_note
+
+    return Text("\n".join(f"{system}: {kills_note(provenance)}" for system, provenance in stored.items()), "dim")
 
 
 def _models(_modules: list[str]) -> Rows:

@@ -72,14 +72,14 @@ def live(
     Each server runs on loopback in its own folder, and stops when this command ends. The logs, plan and history are
     saved in the store.
     """
-    from ..harness.modules import fetch, model_of
+    from ..harness.modules import load_object, resolve_model
     from ..harness.servers.generation import fault_names
     from ..harness.servers.world import ClusterConfig, run_on_new_cluster
 
-    model_of(model)  # fail before any server is started
+    resolve_model(model)  # fail before any server is started
     workload = {
         "actions": [action.strip() for action in actions.split(",")] if actions else None,
-        "draw": fetch(draw) if draw else None,
+        "draw": load_object(draw) if draw else None,
         "consistency": consistency,
         "faults": faults,
         "seconds": seconds,
@@ -97,14 +97,14 @@ def live(
             fault_names(faults),
             lambda cluster, **client: cluster.exercise(model=model, **client, **workload),
             store,
-            output.complain,
+            output.print_error,
         )
     return print_servers_result(output, result)
 
 
 def print_servers_result(output: Output, result: ServersResult) -> Status:
     from ..checkers.verdict import describe, word
-    from ..reports.answers import short_replay
+    from ..reports.summaries import short_replay
 
     folder = result.folder
     fields, replay = describe(result.verdict), short_replay(folder)
@@ -118,13 +118,13 @@ def _render(nodes: int, verdict: dict[str, Any], replay: str) -> RenderableType:
     from rich.console import Group
     from rich.text import Text
 
-    from ..reports.story import told
-    from ..reports.words import counted, to_type
+    from ..reports.text import command_line, counted
+    from ..reports.verdicts import render_verdict
 
     return Group(
-        told(counted(nodes, "server"), verdict),
+        render_verdict(counted(nodes, "server"), verdict),
         Text("run the same plan again:"),
-        to_type(replay),
+        command_line(replay),
         Text("view the operations and faults:"),
-        to_type(replay.replace("replay", "report", 1)),
+        command_line(replay.replace("replay", "report", 1)),
     )

@@ -166,7 +166,7 @@ def maelstrom(
     with output.progress(f"running {options.bin}") as line:
 
         def show_progress(text: str) -> None:
-            line.told = text
+            line.text = text
 
         trial = run_campaign(
             setup,

@@ -18,16 +18,16 @@ def known_model(name: str | None) -> Model[Any] | str | None:
     from ..specs.objects.registry import MODELS
 
     if name is not None and (":" in name or name.endswith(".py")):
-        from ..harness.modules import fetch, model_of
+        from ..harness.modules import load_object, resolve_model
 
-        return model_of(
-            name if ":" in name else fetch(name)
-        )  # without a colon, `fetch` raises an error that explains the syntax
+        return resolve_model(
+            name if ":" in name else load_object(name)
+        )  # without a colon, `load_object` raises an error that explains the syntax
     return None if name is None else one_of("--model", name, tuple(MODELS))
 
 
 @contextmanager
-def blamed(model: Model[Any] | str | None) -> Iterator[None]:
+def report_model_errors(model: Model[Any] | str | None) -> Iterator[None]:
     """Convert an exception caused by a user's model, or by what its `step` yields, to a `UsageError`."""
     try:
         yield
@@ -37,13 +37,13 @@ def blamed(model: Model[Any] | str | None) -> Iterator[None]:
         from traceback import walk_tb
 
         from ..checkers.linearizability import transitions
-        from ..harness.modules import as_typed
+        from ..harness.modules import display_path
 
         frames, what = [*walk_tb(error.__traceback__)], f"{type(error).__name__}: {error}"
         for frame, line in reversed(frames):
             if frame.f_locals.get("self") is model:
                 raise UsageError(
-                    f"{as_typed(frame.f_code.co_filename)}, line {line}: the model raised {what}"
+                    f"{display_path(frame.f_code.co_filename)}, line {line}: the model raised {what}"
                 ) from error
         if any(frame.f_globals is vars(transitions) for frame, _ in frames):
             rule = "`step` must yield (state, result) pairs, and states must be hashable"

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from ..histories.values import Value
 
 
-def named(*lists: str) -> Callable[[str], list[str]]:
+def name_completer(*lists: str) -> Callable[[str], list[str]]:
     """Return a shell completer for the names in these lists. In a comma-separated value it completes the last name."""
 
     def complete(incomplete: str) -> list[str]:
@@ -37,7 +37,7 @@ ModelOption = Annotated[
     Option(
         "--model",
         metavar="NAME",
-        autocompletion=named("models"),
+        autocompletion=name_completer("models"),
         help="Model from `upheld list models`, or file.py:Model.",
     ),
 ]
@@ -46,7 +46,7 @@ ConsistencyOption = Annotated[
     Option(
         "--consistency",
         metavar="C,...",
-        autocompletion=named("consistency"),
+        autocompletion=name_completer("consistency"),
         help="Consistency models to check: ids, or families such as causal.",
     ),
 ]
@@ -61,7 +61,7 @@ _TIMES_NS: Final = {"ns": 1, "us": 1_000, "ms": 1_000_000, "s": 1_000_000_000, "
 _SIZES: Final = {"M": 1 << 20, "G": 1 << 30, "T": 1 << 40}
 
 
-def seconds(text: str | None, option: str) -> float | None:
+def parse_seconds(text: str | None, option: str) -> float | None:
     """Parse a duration such as `90`, `90s`, `2m` or `1h` into seconds, or raise `UsageError`."""
     if text is None:
         return None
@@ -71,7 +71,7 @@ def seconds(text: str | None, option: str) -> float | None:
     return float(match[1]) * _UNITS[match[2]]
 
 
-def times(text: str | None, option: str) -> tuple[int | None, int | None]:
+def parse_time_range(text: str | None, option: str) -> tuple[int | None, int | None]:
     """Parse a range such as `80ms..1.5s` or `2s..` into nanoseconds (None if open), or raise `UsageError`."""
     if text is None:
         return None, None
@@ -83,7 +83,7 @@ def times(text: str | None, option: str) -> tuple[int | None, int | None]:
     return _nanoseconds(*since), _nanoseconds(*until)
 
 
-def nanoseconds(text: str | None, option: str) -> int | None:
+def parse_nanoseconds(text: str | None, option: str) -> int | None:
     """Parse a duration such as `5ms` or `1.5s` into nanoseconds, or raise `UsageError`."""
     if text is None:
         return None
@@ -97,7 +97,7 @@ def _nanoseconds(number: str | None, unit: str) -> int | None:
     return None if number is None else round(float(number) * _TIMES_NS[unit])
 
 
-def size(text: str, option: str) -> int:
+def parse_size(text: str, option: str) -> int:
     """Parse a memory size such as `800M` or `4G` into bytes, or raise `UsageError`."""
     match = re.fullmatch(r"([1-9]\d*)([MGT])", text)
     if match is None:

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Annotated, Any, Concatenate, Final
 import click
 
 from ..histories.errors import no_such
-from ..histories.standard_output import standard_output
+from ..histories.io.standard_output import standard_output
 from .parameters import Option, for_click
 from .progress import ProgressLine
 from .status import Status
@@ -26,10 +26,10 @@ if TYPE_CHECKING:
     from rich.console import Console, RenderableType
 
 
-UNLIMITED: Final = 100_000
+UNLIMITED_WIDTH: Final = 100_000
 """Line width if the output is not a terminal. Lines are not wrapped, so that they can be searched."""
 
-SHARED: Final[Mapping[str, Any]] = {
+SHARED_OPTIONS: Final[Mapping[str, Any]] = {
     "json": Annotated[bool, Option("--json", help="Print the result as one JSON object.")],
     "seed": Annotated[int | None, Option("--seed", help="Random seed of the first run.", min=0)],
     "quiet": Annotated[bool, Option("--quiet", "-q", help="Print nothing; only set the exit status.")],
@@ -37,7 +37,9 @@ SHARED: Final[Mapping[str, Any]] = {
 }
 """The options that every command accepts."""
 
-SEEDED: Final = frozenset({"verify", "run", "exhaust", "stress", "live", "maelstrom", "node", "generate", "trace"})
+SEEDED_COMMANDS: Final = frozenset(
+    {"verify", "run", "exhaust", "stress", "live", "maelstrom", "node", "generate", "trace"}
+)
 """The commands that use `--seed`. The others accept it but leave it out of their help."""
 
 _HIDDEN_SEED: Final = Annotated[int | None, Option("--seed", help="", min=0, hidden=True)]
@@ -69,7 +71,7 @@ class Output:
             file=io.TextIOWrapper(io.BytesIO(), sys.stdout.encoding),  # the output is captured, never written here
             force_terminal=is_terminal or None,
             color_system="auto" if self.color else None,
-            width=None if is_terminal else UNLIMITED,
+            width=None if is_terminal else UNLIMITED_WIDTH,
             highlight=False,
             markup=False,
             emoji=False,
@@ -85,14 +87,16 @@ class Output:
         try:
             lines = self._lines(draw())
         except Exception as error:  # noqa: BLE001  # a rendering error must not lose the verdict
-            self.complain(f"could not render the output ({type(error).__name__}: {error}); the verdict is unaffected")
+            self.print_error(
+                f"could not render the output ({type(error).__name__}: {error}); the verdict is unaffected"
+            )
             return
         if self.line is not None:
             self.line.clear()
         write("".join(f"{line.rstrip()}\n" for line in lines))
 
     def _lines(self, drawing: RenderableType) -> list[str]:
-        from ..reports.words import Prose
+        from ..reports.text import Prose
 
         is_styled = sys.stdout.isatty() or not os.environ.keys().isdisjoint(("FORCE_COLOR", "TTY_COMPATIBLE"))
         if isinstance(drawing, Prose) and not is_styled:
@@ -101,18 +105,20 @@ class Output:
             self._console.print(drawing, soft_wrap=False, crop=False)
         return drawn.get().splitlines()
 
-    def complain(self, message: str) -> None:
+    def print_error(self, message: str) -> None:
         """Print an error message to standard error."""
         if self.line is not None:
             self.line.clear()
-        complain(message)
+        print_error(message)
 
     def emit_json(self, result: Mapping[str, Any]) -> None:
         """Print `result` with a final `timing` field, if `--json` was given."""
         if self.json:
             timing = {"seconds": round(monotonic() - self.started, 3)}
             is_unicode = (sys.stdout.encoding or "").lower().startswith("utf")
-            write(json_text.dumps({**result, "timing": timing}, ensure_ascii=not is_unicode, default=_plain) + "\n")
+            write(
+                json_text.dumps({**result, "timing": timing}, ensure_ascii=not is_unicode, default=_to_builtins) + "\n"
+            )
 
     def progress(self, text: str) -> ProgressLine:
         """Return a context manager that shows progress on standard error."""
@@ -120,7 +126,7 @@ class Output:
         return self.line
 
 
-def _plain(value: Any) -> Any:
+def _to_builtins(value: Any) -> Any:
     """Convert structs and paths to JSON-compatible values."""
     import msgspec  # only when JSON is asked for
 
@@ -137,7 +143,7 @@ def write(text: str) -> None:
         out.write(text)
 
 
-def complain(message: str) -> None:
+def print_error(message: str) -> None:
     """Print an error message to standard error, unless that is closed."""
     with suppress(OSError):
         sys.stderr.write(f"upheld: {message}\n")
@@ -177,7 +183,7 @@ def command(
         )
     ]
     defaults = {"json": False, "seed": None, "quiet": False, "no_color": False}
-    annotations = SHARED if name in SEEDED else {**SHARED, "seed": _HIDDEN_SEED}
+    annotations = SHARED_OPTIONS if name in SEEDED_COMMANDS else {**SHARED_OPTIONS, "seed": _HIDDEN_SEED}
     shared = [
         inspect.Parameter(option, inspect.Parameter.KEYWORD_ONLY, default=defaults[option], annotation=annotation)
         for option, annotation in annotations.items()

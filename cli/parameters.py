@@ -47,7 +47,7 @@ class Option:
 
     def _type(self, kind: type) -> Any:
         if self._bounds != (None, None):
-            return _Whole(*self._bounds) if kind is int else _Number(*self._bounds)
+            return _IntegerRange(*self._bounds) if kind is int else _NumberRange(*self._bounds)
         return click.Path(path_type=Path, readable=False) if kind is Path else kind
 
     def _build(self, name: str, settings: dict[str, Any], *, is_list: bool) -> click.Parameter:
@@ -66,11 +66,11 @@ class Argument(Option):
         return click.Argument([name], nargs=-1 if is_list else 1, **settings)
 
 
-class _Whole(click.IntRange):
+class _IntegerRange(click.IntRange):
     name = "integer"
 
 
-class _Number(click.FloatRange):
+class _NumberRange(click.FloatRange):
     name = "number"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:

@@ -9,7 +9,7 @@ from time import monotonic
 from types import TracebackType
 from typing import Final, Self
 
-PATIENCE_S: Final = 2.0
+INITIAL_DELAY_S: Final = 2.0
 """Delay before the first progress line; faster commands print none."""
 
 PERIOD_S: Final = {True: 0.5, False: 15.0}
@@ -23,7 +23,7 @@ class ProgressLine:
     """
 
     def __init__(self, text: str, *, silent: bool = False) -> None:
-        self.told = text
+        self.text = text
         self._silent = silent
         self._started = monotonic()
         self._over = Event()
@@ -51,10 +51,10 @@ class ProgressLine:
 
     def _print_periodically(self) -> None:
         terminal = sys.stderr.isatty()
-        wait = PATIENCE_S
+        wait = INITIAL_DELAY_S
         while not self._over.wait(wait):
             wait = PERIOD_S[terminal]
-            line = f"{self.told} ... {monotonic() - self._started:.0f} s"
+            line = f"{self.text} ... {monotonic() - self._started:.0f} s"
             sys.stderr.write(f"\r\x1b[K{line[: get_terminal_size().columns - 1]}" if terminal else f"{line}\n")
             sys.stderr.flush()
             self._has_printed = True

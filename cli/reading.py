@@ -8,14 +8,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast
 
 from ..histories.errors import UsageError
-from .options import json_value, named, nanoseconds
+from .options import json_value, name_completer, parse_nanoseconds
 from .output import one_of
 from .parameters import Option
 
 if TYPE_CHECKING:
-    from ..checkers.reads_from.traced import Outside
+    from ..checkers.reads_from.relation import Outside
     from ..histories.history import History
-    from ..histories.reading import ReadingOptions
+    from ..histories.loading.options import ReadingOptions
 
 UNKNOWN: Final = "unknown"
 """The value of `--initial` for an unknown initial value. For the string, pass `'"unknown"'` as JSON."""
@@ -30,7 +30,7 @@ class Reading:
         Option(
             "--format",
             metavar="F",
-            autocompletion=named("formats"),
+            autocompletion=name_completer("formats"),
             help="Input format. Default: detected from the content.",
         ),
     ] = None
@@ -87,7 +87,7 @@ class Reading:
             one_of("--order", self.order, ("lines", "time"))
         if self.dates is not None:
             one_of("--dates", self.dates, ("day", "month"))
-        nanoseconds(self.clock_error, "--clock-error")
+        parse_nanoseconds(self.clock_error, "--clock-error")
 
     @property
     def assumes_initial(self) -> bool:
@@ -102,7 +102,7 @@ class Reading:
     def options(self) -> ReadingOptions:
         """Convert to the library's `ReadingOptions`, or raise `UsageError` if an option is invalid."""
         from ..histories.event import MISSING
-        from ..histories.reading import ReadingOptions
+        from ..histories.loading.options import ReadingOptions
 
         return ReadingOptions(
             format=self.format,
@@ -110,11 +110,11 @@ class Reading:
             initial=json_value(self.initial) if self.initial and self.assumes_initial else MISSING,
             failed_cas=cast("Any", self.failed_cas),
             nil_read=cast("Any", self.nil_read),
-            columns=columns_named(self.columns),
+            columns=parse_columns(self.columns),
             encoding=self.encoding,
             dates=cast("Any", self.dates),
             order=cast("Any", self.order),
-            clock_error_ns=nanoseconds(self.clock_error, "--clock-error"),
+            clock_error_ns=parse_nanoseconds(self.clock_error, "--clock-error"),
         )
 
     def read(self, path: str) -> History:
@@ -127,7 +127,7 @@ class Reading:
         return self.options().read(path)
 
 
-def columns_named(text: str | None) -> dict[str, str]:
+def parse_columns(text: str | None) -> dict[str, str]:
     """Parse `process=worker,action=verb` into column names by role, or raise `UsageError`."""
     parts = [part.partition("=") for part in (text or "").split(",") if part.strip()]
     if not all(meaning.strip() and name.strip() for meaning, _, name in parts):
@@ -137,12 +137,12 @@ def columns_named(text: str | None) -> dict[str, str]:
     return {meaning.strip(): name.strip() for meaning, _, name in parts}
 
 
-def files(path: str) -> Sequence[str]:
+def expand_path(path: str) -> Sequence[str]:
     """Return `path`, or every history below it if it is a directory.
 
     Raises:
         UsageError: The directory contains no history.
     """
-    from ..histories.folders import find_histories
+    from ..histories.loading.directories import find_histories
 
     return [str(found) for found in find_histories(path)] if Path(path).is_dir() else [path]

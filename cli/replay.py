@@ -35,7 +35,7 @@ def replay(
     if not plan.exists() and plan.suffix != ".json":
         plan = Store(store).find(str(plan))
     saved = find_plan(plan)
-    options = ReplayOptions(store=store, modules=modules or (), warn=output.complain)
+    options = ReplayOptions(store=store, modules=modules or (), warn=output.print_error)
     with output.progress(f"replaying {saved.path}"):
         result = load_world(saved.world, options.modules).replay(saved.path, options)
     printer = PRINTERS.get(saved.world, print_verdict)

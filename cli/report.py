@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
-from .models import blamed, known_model
+from .models import known_model, report_model_errors
 from .options import (
     STORE,
     ConsistencyOption,
@@ -15,7 +15,7 @@ from .options import (
 from .output import Output
 from .parameters import Argument, Option
 from .reading import Reading
-from .show import find
+from .show import load_subject
 from .status import Status
 
 
@@ -42,9 +42,9 @@ def report(
     """
     from ..checkers.assessment import Question
     from ..claims.registry import open_registry
-    from ..harness.modules import as_typed
+    from ..harness.modules import display_path
     from ..reports.page.write import report_on
-    from ..reports.words import whole
+    from ..reports.text import unwrapped
 
     question = Question(
         model=known_model(model),
@@ -52,16 +52,16 @@ def report(
         outside=reading.outside,
         consistency=consistency,
     )
-    with out.progress("writing the report") as line, blamed(question.model):
+    with out.progress("writing the report") as line, report_model_errors(question.model):
         inputs = []
         for subject in subjects:
-            line.told = f"reading {subject}"
-            inputs.append(find(subject, store, reading, question))
+            line.text = f"reading {subject}"
+            inputs.append(load_subject(subject, store, reading, question))
         folder = Path(inputs[0].path).parent if len(inputs) == 1 and inputs[0].plan else Path()
         path = output or folder / "report.html"
         is_run = any(item.plan for item in inputs)
         save(path, report_on(inputs, open_registry().claims if is_run else {}))
-    out.show(lambda: whole(as_typed(path)))
+    out.show(lambda: unwrapped(display_path(path)))
     out.emit_json({"report": str(path.absolute()), "histories": [item.path for item in inputs]})
     return Status.UPHELD
 
@@ -73,7 +73,7 @@ def save(path: Path, page: bytes) -> None:
         UsageError: The file cannot be written.
     """
     from ..histories.errors import UsageError
-    from ..histories.sinks import write_pieces
+    from ..histories.io.sinks import write_pieces
 
     try:
         path.parent.mkdir(parents=True, exist_ok=True)

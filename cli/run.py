@@ -7,31 +7,34 @@ from typing import Annotated
 
 from .campaigns import CampaignOptions
 from .listing import registry_of
-from .options import named
+from .options import name_completer
 from .output import Output, one_of
 from .parameters import Argument, Option
-from .status import Status, gravest, status_of
+from .status import Status, most_severe, status_of
 
 
 def run(
     output: Output,
     system: Annotated[
         str,
-        Argument(autocompletion=named("systems"), help="System name or file; see `upheld list systems`."),
+        Argument(autocompletion=name_completer("systems"), help="System name or file; see `upheld list systems`."),
     ],
     *,
     variant: Annotated[str, Option(help="Implementation to run.")] = "reference",
     mutant: Annotated[
-        str | None, Option(metavar="A+B", autocompletion=named("mutants"), help="Mutants (planted bugs) to apply.")
+        str | None,
+        Option(metavar="A+B", autocompletion=name_completer("mutants"), help="Mutants (planted bugs) to apply."),
     ] = None,
     workload: Annotated[str | None, Option(help="Workload to use. Default: that of each claim.")] = None,
     faults: Annotated[
         str | None,
-        Option(autocompletion=named("profiles", "faults"), help="Fault profile, or comma-separated fault kinds."),
+        Option(
+            autocompletion=name_completer("profiles", "faults"), help="Fault profile, or comma-separated fault kinds."
+        ),
     ] = None,
     nodes: Annotated[int | None, Option(min=1, help="Cluster size. Default: random for each run.")] = None,
     claim: Annotated[
-        list[str] | None, Option(autocompletion=named("claims"), help="Check only this claim; repeatable.")
+        list[str] | None, Option(autocompletion=name_completer("claims"), help="Check only this claim; repeatable.")
     ] = None,
     runs: Annotated[int, Option(min=1, help="Maximum number of runs.")] = 1000,
     keep_going: Annotated[bool, Option("--keep-going", "-k", help="Run all seeds, even after a failure.")] = False,
@@ -60,10 +63,10 @@ def run(
     the finished file is byte-identical to that of an uninterrupted one.
     """
     from ..claims import verification
-    from ..claims.power import with_kills_provenance
+    from ..claims.stored_kills import with_kills_provenance
     from ..histories.errors import UsageError
-    from ..reports.answers import render_run
-    from ..reports.reached import states_told
+    from ..reports.reached import render_coverage
+    from ..reports.summaries import render_run
     from ..reports.tables import claims_table, groups_table
 
     if not keep_going and (results or require_share or not shrink):
@@ -98,8 +101,8 @@ def run(
         output.show(lambda: claims_table(with_kills_provenance(found.claims, registry), mutants))
         output.show(lambda: groups_table(found.groups))
         if states := found.states:
-            output.show(lambda: states_told(states))
+            output.show(lambda: render_coverage(states))
     output.emit_json(
         {"claims": found.claims, "groups": found.groups, **({"states": found.states} if found.states else {})}
     )
-    return status or gravest(status_of(row.verdict) for row in found.claims if row.required)
+    return status or most_severe(status_of(row.verdict) for row in found.claims if row.required)

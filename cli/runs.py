@@ -16,7 +16,7 @@ def runs(output: Output, *, store: StoreOption = STORE) -> Status:
     from ..harness.campaigns.store import Store
     from ..reports.tables import runs_table
 
-    saved = [*Store(store).runs(), *stress.kept(Store(store))]
+    saved = [*Store(store).runs(), *stress.list_saved_failures(Store(store))]
     output.show(lambda: runs_table(saved))
     output.emit_json({"store": str(store.absolute()), "runs": saved})
     return Status.UPHELD

@@ -6,13 +6,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 from ..histories.errors import UsageError
-from .models import blamed, known_model
+from .models import known_model, report_model_errors
 from .options import (
     STORE,
     ModelOption,
     StoreOption,
-    seconds,
-    times,
+    parse_seconds,
+    parse_time_range,
 )
 from .output import Output
 from .parameters import Argument, Option
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from rich.console import RenderableType
 
     from ..checkers.assessment import Question
-    from ..reports.exhibit import Exhibit
+    from ..reports.inputs import ReportInput
     from ..reports.timeline import View
 
 
@@ -57,15 +57,15 @@ def show(
     from ..checkers.assessment import Question
     from ..reports.timeline import View
 
-    since_ns, until_ns = times(time, "--time")
+    since_ns, until_ns = parse_time_range(time, "--time")
     question = Question(
         model=known_model(model),
         assumed_initial=reading.assumes_initial,
         outside=reading.outside,
-        timeout_s=seconds(timeout, "--timeout"),
+        timeout_s=parse_seconds(timeout, "--timeout"),
     )
-    with output.progress(f"reading {subject}"), blamed(question.model):
-        report_input = find(subject, store, reading, question)
+    with output.progress(f"reading {subject}"), report_model_errors(question.model):
+        report_input = load_subject(subject, store, reading, question)
     view = View(
         processes=tuple(process or ()),
         nodes=tuple(node or ()),
@@ -75,29 +75,29 @@ def show(
         around=around,
         whole=all,
     )
-    output.show(lambda: _drawn(report_input, view))
+    output.show(lambda: _render(report_input, view))
     if output.json:  # expensive: it contains every event
-        output.emit_json(report_input.told())
+        output.emit_json(report_input.to_json())
     return Status.UPHELD
 
 
-def find(subject: str, store: Path, reading: Reading, question: Question) -> Exhibit:
+def load_subject(subject: str, store: Path, reading: Reading, question: Question) -> ReportInput:
     """Load `subject`, which is a history file, a run's directory or the name of a saved run.
 
     Raises:
         UsageError: There is no such file or run.
     """
-    from ..reports.exhibit import kept
+    from ..reports.inputs import load_run
 
     if subject == "-" or Path(subject).is_file():
-        return _judged(subject, reading, question)
+        return _read_and_check(subject, reading, question)
     folder = Path(subject)
     if not (folder / "history.jsonl").is_file():
         folder = _in_store(subject, store)
     path = str(folder / "history.jsonl")
     if not (folder / "verdicts.json").is_file():  # a run that was killed
-        return _judged(path, reading, question)
-    return kept(folder, reading.read(path))
+        return _read_and_check(path, reading, question)
+    return load_run(folder, reading.read(path))
 
 
 def _in_store(name: str, store: Path) -> Path:
@@ -109,30 +109,30 @@ def _in_store(name: str, store: Path) -> Path:
         raise UsageError(f"{name}: no such file, and {error}") from error
 
 
-def _judged(path: str, reading: Reading, question: Question) -> Exhibit:
+def _read_and_check(path: str, reading: Reading, question: Question) -> ReportInput:
     from ..checkers.assess import assess
-    from ..reports.exhibit import Exhibit
+    from ..reports.inputs import ReportInput
 
     history = reading.read(path)
-    return Exhibit(path=path, history=history, verdicts=assess(history, question).told()["verdicts"])
+    return ReportInput(path=path, history=history, verdicts=assess(history, question).to_json()["verdicts"])
 
 
-def _drawn(report_input: Exhibit, view: View) -> RenderableType:
+def _render(report_input: ReportInput, view: View) -> RenderableType:
     from rich.console import Group
     from rich.text import Text
 
-    from ..harness.modules import as_typed
-    from ..reports.story import told
-    from ..reports.timeline import DrawnHistory
-    from ..reports.words import subject, tally, whole
+    from ..harness.modules import display_path
+    from ..reports.text import subject, tally, unwrapped
+    from ..reports.timeline import HistoryTimeline
+    from ..reports.verdicts import render_verdict
 
     plan = report_input.plan
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}" if plan else ""
     words = [verdict["verdict"] for verdict in report_input.verdicts]
     explanations = [
-        told(verdict.get("claim", report_input.path), verdict, about)
+        render_verdict(verdict.get("claim", report_input.path), verdict, about)
         for verdict in report_input.verdicts
         if verdict["verdict"] != "upheld"
     ]
-    drawing = DrawnHistory(report_input.history, marked=report_input.marked, facts=report_input.facts, view=view)
-    return Group(drawing, Text(), *explanations, whole(f"{as_typed(report_input.path)}: {tally(words)}"))
+    drawing = HistoryTimeline(report_input.history, marked=report_input.marked, facts=report_input.facts, view=view)
+    return Group(drawing, Text(), *explanations, unwrapped(f"{display_path(report_input.path)}: {tally(words)}"))

@@ -14,7 +14,7 @@ from typing import Final
 SIGNALS: Final = tuple(getattr(signal, name) for name in ("SIGTERM", "SIGHUP") if hasattr(signal, name))
 
 
-SAME_S: Final = 1.0
+DEBOUNCE_S: Final = 1.0
 """Signals within this interval count as one, because some programs send each signal twice."""
 
 
@@ -23,7 +23,7 @@ class Stopped:
     """The last signal received, if any, and its time."""
 
     by: signal.Signals | None = None
-    at: float = -SAME_S
+    at: float = -DEBOUNCE_S
 
 
 @contextmanager
@@ -39,7 +39,7 @@ def stopped_by_signals() -> Iterator[Stopped]:
 
     def stop(number: int, _frame: FrameType | None) -> None:
         now = os.times().elapsed  # the determinism guards block `time` while a simulated node runs
-        if now - stopped.at >= SAME_S:
+        if now - stopped.at >= DEBOUNCE_S:
             stopped.by, stopped.at = signal.Signals(number), now
             raise KeyboardInterrupt
 

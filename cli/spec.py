@@ -6,11 +6,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
 from .epilogs import epilog
-from .options import nanoseconds, seconds
+from .options import parse_nanoseconds, parse_seconds
 from .output import Commands, Output, command
 from .parameters import Argument, Option
 from .specifications import bounds_of, map_of, report_user_errors, specification_of
-from .status import Status, gravest, status_of
+from .status import Status, most_severe, status_of
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -113,7 +113,7 @@ def explore(
         symmetric=symmetry,
         states_max=states,
         jobs=jobs,
-        timeout_s=seconds(timeout, "--timeout"),
+        timeout_s=parse_seconds(timeout, "--timeout"),
     )
     subject = " ".join(
         [found.name, *([variant] if variant else []), *(f"{name}={bound}" for name, bound in all_bounds.items())]
@@ -122,7 +122,7 @@ def explore(
     with output.progress(f"exploring {subject}") as line, report_user_errors(found.protocol):
 
         def on_progress(count: int, depth: int) -> None:
-            line.told = f"exploring {subject}: {count:,} states in {depth:,} steps"
+            line.text = f"exploring {subject}: {count:,} states in {depth:,} steps"
 
         for result in check(rules_of(found.built(variant, all_bounds)), options, on_progress):
             results.append(result)
@@ -151,9 +151,9 @@ def trace(
     """
     from ..checkers.traces.check import check
     from ..checkers.verdict import describe, word
-    from ..reports.story import told
+    from ..reports.verdicts import render_verdict
 
-    found, window_ns = map_of(map), nanoseconds(window, "--window")
+    found, window_ns = map_of(map), parse_nanoseconds(window, "--window")
     with output.progress(f"validating {', '.join(logs)}"), report_user_errors(type(found), always=True):
         result = check(
             found,
@@ -162,24 +162,24 @@ def trace(
             mutations=mutations,
             seed=output.seed or 0,
         )
-    output.show(lambda: told(", ".join(logs), describe(result)))
+    output.show(lambda: render_verdict(", ".join(logs), describe(result)))
     output.emit_json({"logs": logs, **describe(result)})
     return status_of(word(result))
 
 
 def _shown(subject: str, result: PropertyResult) -> RenderableType:
     from ..checkers.verdict import describe
-    from ..reports.story import told
+    from ..reports.verdicts import render_verdict
 
     about = "" if result.about == "invariants" else f": {result.about}"
-    return told(subject + about, describe(result.verdict))
+    return render_verdict(subject + about, describe(result.verdict))
 
 
 def _write(path: Path | None, results: list[PropertyResult]) -> None:
     """Write the first counterexample to `path`, if both exist."""
     import json
 
-    from ..histories.sinks import write_pieces
+    from ..histories.io.sinks import write_pieces
 
     run = next((result.run for result in results if result.run), None)
     if path is not None and run is not None:
@@ -192,7 +192,7 @@ def _end(output: Output, about: dict[str, Any], results: list[PropertyResult]) -
     words = [word(result.verdict) for result in results]
     verdicts = [{"about": result.about, **describe(result.verdict), "run": result.run} for result in results]
     output.emit_json({**about, "verdict": worst(words), "verdicts": verdicts})
-    return gravest(map(status_of, words))
+    return most_severe(map(status_of, words))
 
 
 for name, function in (("list", list_protocols), ("show", show), ("explore", explore), ("trace", trace)):

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from ..histories.errors import UpheldError, UsageError
 
 if TYPE_CHECKING:
-    from ..checkers.traces import LogMap
+    from ..checkers.traces import TraceMapping
     from ..specs.protocols import Specification
 
 
@@ -31,11 +31,11 @@ def specification_of(name: str) -> Specification:
     return found
 
 
-def map_of(name: str) -> LogMap:
+def map_of(name: str) -> TraceMapping:
     """Return the `MAP` of a file or module. Raise `UsageError` if there is none, or if it is incomplete."""
     from ..checkers.traces.mapping import missing_members
 
-    found: LogMap = exported(name, "MAP")
+    found: TraceMapping = exported(name, "MAP")
     if missing := missing_members(found):
         raise UsageError(f"{name}: MAP has no {missing[0]!r}; see upheld.checkers.traces.TraceMapping")
     return found

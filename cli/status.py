@@ -12,19 +12,19 @@ class Status(IntEnum):
 
     UPHELD = 0
     REFUTED = 1
-    MISUSE = 2  # invalid usage or malformed input
+    USAGE_ERROR = 2  # invalid usage or malformed input
     UNDECIDED = 3
     INTERRUPTED = 130
 
 
-GRAVITY: Final = (Status.INTERRUPTED, Status.MISUSE, Status.REFUTED, Status.UNDECIDED, Status.UPHELD)
+SEVERITY_ORDER: Final = (Status.INTERRUPTED, Status.USAGE_ERROR, Status.REFUTED, Status.UNDECIDED, Status.UPHELD)
 """The statuses from most to least severe."""
 
 
-def gravest(statuses: Iterable[Status]) -> Status:
+def most_severe(statuses: Iterable[Status]) -> Status:
     """Return the most severe status, or UPHELD if there is none."""
     found = set(statuses)
-    return next((status for status in GRAVITY if status in found), Status.UPHELD)
+    return next((status for status in SEVERITY_ORDER if status in found), Status.UPHELD)
 
 
 def status_of(word: str) -> Status:

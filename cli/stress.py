@@ -100,15 +100,15 @@ def _render(subject: str, verdict: dict[str, Any], result: StressResult) -> Rend
     from rich.console import Group
     from rich.text import Text
 
-    from ..reports.answers import short_replay
-    from ..reports.story import told
-    from ..reports.timeline import DrawnHistory
-    from ..reports.words import to_type
+    from ..reports.summaries import short_replay
+    from ..reports.text import command_line
+    from ..reports.timeline import HistoryTimeline
+    from ..reports.verdicts import render_verdict
 
-    parts: list[RenderableType] = [told(subject, verdict)]
+    parts: list[RenderableType] = [render_verdict(subject, verdict)]
     if result.replay and result.folder:
-        parts += [Text("replay it:"), to_type(short_replay(result.folder))]
+        parts += [Text("replay it:"), command_line(short_replay(result.folder))]
     if result.history is not None and verdict["anomaly"]:
         marked = verdict["anomaly"]["operations"]
-        parts += [Text(), DrawnHistory(result.history, marked=marked)]
+        parts += [Text(), HistoryTimeline(result.history, marked=marked)]
     return Group(*parts)

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Annotated, Final
 
 from .campaigns import CampaignOptions
 from .listing import registry_of
-from .options import named
+from .options import name_completer
 from .output import Output, one_of
 from .parameters import Argument, Option
-from .status import Status, gravest, status_of
+from .status import Status, most_severe, status_of
 
 if TYPE_CHECKING:
     from ..claims.results import ClaimResult
@@ -23,7 +23,7 @@ def verify(
     names: Annotated[
         list[str] | None,
         Argument(
-            autocompletion=named("systems", "claims"),
+            autocompletion=name_completer("systems", "claims"),
             metavar="[CLAIM | SYSTEM | CHAPTER | MODULE]...",
             help="What to verify. Default: all claims.",
         ),
@@ -40,12 +40,12 @@ def verify(
     violation in the guide's code is a finding, not an error.
     """
     from ..claims import verification
-    from ..claims.exhaustive.kept import with_stored_searches
-    from ..claims.power import with_kills_provenance
+    from ..claims.exhaustive.stored import with_stored_searches
+    from ..claims.stored_kills import with_kills_provenance
     from ..harness.campaigns.store import Store
-    from ..reports.answers import render_verify
     from ..reports.overview import overview
-    from ..reports.words import whole
+    from ..reports.summaries import render_verify
+    from ..reports.text import unwrapped
 
     one_of("--variant", variant, (*VARIANTS, "all"))
     registry = registry_of(names or ())
@@ -61,7 +61,7 @@ def verify(
     if options.details:
         output.show(lambda: overview(results))
     path = _report(output, results, options.store)
-    output.show(lambda: whole(f"report: {path}"))
+    output.show(lambda: unwrapped(f"report: {path}"))
     output.emit_json({"claims": results, "report": path and str(path.absolute())})
     return status or reference_status(results)
 
@@ -69,7 +69,7 @@ def verify(
 def _report(output: Output, results: list[ClaimResult], store: Path) -> Path | None:
     """Write the HTML report and return its path, or None on failure. A failure does not affect the verdicts."""
     from ..histories.errors import UpheldError
-    from ..reports.exhibit import load_runs
+    from ..reports.inputs import load_runs
     from ..reports.page.write import report_on_claims
     from .report import save
 
@@ -77,11 +77,11 @@ def _report(output: Output, results: list[ClaimResult], store: Path) -> Path | N
     try:
         save(path, report_on_claims(results, load_runs(results)))
     except UpheldError as error:
-        output.complain(f"cannot write the report: {error}")
+        output.print_error(f"cannot write the report: {error}")
         return None
     return path
 
 
 def reference_status(results: list[ClaimResult]) -> Status:
     """Return the most severe status among the required claims about references."""
-    return gravest(status_of(row.verdict) for row in results if row.variant == "reference" and row.required)
+    return most_severe(status_of(row.verdict) for row in results if row.variant == "reference" and row.required)

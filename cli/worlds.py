@@ -9,31 +9,31 @@ from typing import TYPE_CHECKING, Any, Final
 from .live import print_servers_result
 from .maelstrom import print_maelstrom_result
 from .output import Output
-from .status import Status, gravest, status_of
+from .status import Status, most_severe, status_of
 from .stress import print_stress_result
 
 if TYPE_CHECKING:
     from ..checkers.verdict import Verdict
     from ..claims.exhaustive.counterexample import ScheduleReplayResult
-    from ..claims.verification import Replayed
+    from ..claims.verification import ReplayResult
 
 
 def print_verdict(output: Output, path: Path, verdict: Verdict) -> Status:
     """Print a plain verdict. This is the printer for worlds that are not in `PRINTERS`."""
     from ..checkers.verdict import describe, word
-    from ..harness.modules import as_typed
-    from ..reports.story import told
+    from ..harness.modules import display_path
+    from ..reports.verdicts import render_verdict
 
     fields = describe(verdict)
-    output.show(lambda: told(as_typed(path), fields))
+    output.show(lambda: render_verdict(display_path(path), fields))
     output.emit_json({**fields, "plan": str(path.absolute())})
     return status_of(word(verdict))
 
 
-def _print_simulation(output: Output, path: Path, result: Replayed) -> Status:
-    from ..reports.answers import replay_answer
+def _print_simulation(output: Output, path: Path, result: ReplayResult) -> Status:
+    from ..reports.summaries import render_replay
 
-    output.show(lambda: replay_answer(result))
+    output.show(lambda: render_replay(result))
     return _report_claims(output, path, result)
 
 
@@ -44,7 +44,7 @@ def _print_schedule(output: Output, path: Path, result: ScheduleReplayResult) ->
     return _report_claims(output, path, result.replayed)
 
 
-def _report_claims(output: Output, path: Path, result: Replayed) -> Status:
+def _report_claims(output: Output, path: Path, result: ReplayResult) -> Status:
     """Emit the JSON and return the exit status. A different digest from unchanged code is a usage error."""
     output.emit_json(
         {
@@ -55,14 +55,14 @@ def _report_claims(output: Output, path: Path, result: Replayed) -> Status:
             "claims": result.results,
         }
     )
-    status = gravest(status_of(row.verdict) for row in result.results)
+    status = most_severe(status_of(row.verdict) for row in result.results)
     if not result.is_same_code or result.expected in {"", result.digest}:
         return status
-    output.complain(
+    output.print_error(
         f"{path}: the replay differs from the saved run: digest {result.digest}, expected {result.expected}. "
         "The code has not changed; does the system use the system clock or its own random number generator?"
     )
-    return gravest([status, Status.MISUSE])
+    return most_severe([status, Status.USAGE_ERROR])
 
 
 PRINTERS: Final[Mapping[str, Callable[[Output, Path, Any], Status]]] = {

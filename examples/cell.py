@@ -154,7 +154,7 @@ CLAIMS = (
         kind="always",
         statement="the cell is linearizable, and survives a crash",
         source="this file",
-        by=Trials(system="cell", workload="cell", faults="crashes", judge=on_history(Linearizable(Register()))),
+        by=Trials(system="cell", workload="cell", faults="crashes", checker=on_history(Linearizable(Register()))),
         antecedent=restarts,
     ),
 )

@@ -91,7 +91,7 @@ SYSTEM = System(
 
 
 def _claim(name: str, statement: str, consistency: str) -> Claim:
-    by = Trials(system="my-kv", workload="usual", faults="storm", judge=on_history(Consistent(consistency)))
+    by = Trials(system="my-kv", workload="usual", faults="storm", checker=on_history(Consistent(consistency)))
     return Claim(id=f"my-kv.{name}", kind="always", statement=statement, by=by)
 
 

@@ -29,7 +29,7 @@ def import_origin(origin: str) -> ModuleType:
     if not origin.endswith(".py"):
         return importlib.import_module(origin)
     if not Path(origin).exists():
-        raise UsageError(f"no such file: {as_typed(origin)}")
+        raise UsageError(f"no such file: {display_path(origin)}")
     return _import_file(Path(origin))
 
 
@@ -40,10 +40,10 @@ def import_plugin(origin: str) -> ModuleType:
     except UsageError:
         raise
     except Exception as error:  # a module may raise anything
-        raise UsageError(f"{as_typed(origin)}: cannot be imported: {type(error).__name__}: {error}") from error
+        raise UsageError(f"{display_path(origin)}: cannot be imported: {type(error).__name__}: {error}") from error
 
 
-def fetch(source: str) -> Any:
+def load_object(source: str) -> Any:
     """Return the object that `source` names, as `file.py:Name` or `module:Name`.
 
     Raises:
@@ -60,13 +60,13 @@ def fetch(source: str) -> Any:
         if not hasattr(found, part):
             own = [each for each, value in vars(found).items() if getattr(value, "__module__", None) == found.__name__]
             raise UsageError(
-                f"{as_typed(origin)} has no {name!r}; it defines {', '.join(own) or 'no class or function'}"
+                f"{display_path(origin)} has no {name!r}; it defines {', '.join(own) or 'no class or function'}"
             )
         found = getattr(found, part)
     return found
 
 
-def model_of(model: Model[Any] | str) -> Model[Any]:
+def resolve_model(model: Model[Any] | str) -> Model[Any]:
     """Return the model for a built-in model's name, for `file.py:Model`, or for a model instance.
 
     Raises:
@@ -76,7 +76,7 @@ def model_of(model: Model[Any] | str) -> Model[Any]:
         return model
     if ":" not in model:
         return model_named(model)
-    found = fetch(model)
+    found = load_object(model)
     try:
         instance: Model[Any] = found() if isinstance(found, type) else found
     except Exception as error:  # it may raise anything
@@ -88,7 +88,7 @@ def model_of(model: Model[Any] | str) -> Model[Any]:
     return instance
 
 
-def as_typed(path: Path | str) -> str:
+def display_path(path: Path | str) -> str:
     """Return `path` relative to the working directory if it is inside it, and unchanged otherwise."""
     here = Path.cwd()
     return str(Path(path).relative_to(here)) if Path(path).is_relative_to(here) else str(path)

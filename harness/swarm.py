@@ -15,7 +15,7 @@ from ..histories.errors import UsageError, no_such
 from ..impl.node import MS, SECOND
 from .faults import kinds_of
 from .faults.drawing import draw_faults
-from .faults.storm import Bounds, Storm
+from .faults.generator import Bounds, FaultGenerator
 from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
 from .randomness import QUANTILES, SeededRng, delays, stream
 from .system import Budget, Stage, System, Variant, Workload
@@ -42,7 +42,7 @@ def generate_plan(
     beyond_budget: bool = False,
     claims: Sequence[str] = (),
     settings: Mapping[str, Any] | None = None,
-    faults_of: Callable[[Storm], tuple[Fault, ...]] = draw_faults,
+    faults_of: Callable[[FaultGenerator], tuple[Fault, ...]] = draw_faults,
 ) -> Plan:
     """Generate the plan for a seed. The same arguments give the same plan on every platform.
 
@@ -85,7 +85,7 @@ def generate_plan(
         settings=settings,
         intensity=rng.logarithmic(40, 150) // clients,
     )
-    generator = Storm(
+    generator = FaultGenerator(
         SeededRng(stream(seed, "swarm", "faults")),
         kinds_within(system.budget, built, profile, beyond_budget=beyond_budget),
         _bounds(system.budget, built, size, beyond_budget=beyond_budget),

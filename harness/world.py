@@ -18,7 +18,7 @@ from typing import Any, ClassVar, Final, Generic, TypeAlias, TypeVar
 import msgspec
 
 from ..histories.errors import UsageError
-from .modules import fetch, import_plugin, origin_of_file
+from .modules import import_plugin, load_object, origin_of_file
 
 __all__ = ["PlanRunner", "ReplayOptions", "SavedPlan", "World", "find_plan", "load_world", "register_world"]
 
@@ -158,7 +158,7 @@ def _load_installed(name: str) -> AnyWorld:
     from importlib.metadata import entry_points  # noqa: PLC0415  # slow to import, and rarely needed
 
     for point in entry_points(group=ENTRY_POINT_GROUP, name=name):
-        world = fetch(point.value)
+        world = load_object(point.value)
         if not (isinstance(world, type) and issubclass(world, World)):
             raise UsageError(f"the entry point {point.value} must be a subclass of upheld.harness.world.World")
         return world

@@ -150,6 +150,6 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True):
         return f"process {self.process}: {self.action}({', '.join(arguments)}){suffix}"
 
 
-def repeats(operation: Operation) -> bool:
+def echoes_argument(operation: Operation) -> bool:
     """Return whether the result carries no information: it is missing, or equals the argument."""
     return isinstance(operation.result, Missing) or same(operation.result, operation.argument)

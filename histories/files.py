@@ -15,9 +15,9 @@ from .formats.codec import FailedCas
 from .formats.parsing.dates import DateOrder
 from .formats.registry import WRITERS, find_format
 from .history import History, NilRead, Order
-from .reading import DEFAULT_OPTIONS, ReadingOptions
-from .sinks import write_pieces
-from .sources import DEFAULT_LIMITS, Limits, open_source
+from .io.sinks import write_pieces
+from .io.sources import DEFAULT_LIMITS, Limits, open_source
+from .loading.options import DEFAULT_OPTIONS, ReadingOptions
 from .trace import Trace
 from .values import Value
 

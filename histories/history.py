@@ -11,22 +11,16 @@ import numpy.typing as npt
 
 from . import export
 from .columnar.builder import ColumnsBuilder
+from .columnar.columns import ABSENT, CODES, KINDS, NO_TIME, Columns
 from .columnar.pages import Page
-from .columns import ABSENT, CODES, KINDS, NO_TIME, Columns
+from .columnar.pairing import Pairing, nil_reads, operations, pair, times_go_back
+from .columnar.real_time import keeps_own_order, ranks, real_time_places
 from .event import Event, Missing, Operation, Process
 from .header import EMPTY_HEADER, Header, NilRead, Order
-from .pairing import (
-    Pairing,
-    nil_reads,
-    operations,
-    pair,
-    times_go_back,
-)
-from .real_time import keeps_own_order, ranks, real_time_places
 from .values import Value, identity
 
 if TYPE_CHECKING:
-    from .formats.codec import Draft
+    from .formats.codec import PartialHistory
 
 __all__ = (
     "ABSENT",
@@ -99,7 +93,7 @@ class History(Sequence[Event]):
         return cls.of_draft(draft, draft.header)
 
     @classmethod
-    def of_draft(cls, draft: Draft, header: Header, path: str | None = None) -> History:
+    def of_draft(cls, draft: PartialHistory, header: Header, path: str | None = None) -> History:
         """Return the history that a format reader has collected in `draft`.
 
         Raises:

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from .columnar.matching import READS
 from .errors import MalformedHistory, UsageError
 from .event import MISSING, Kind, Missing, Process
-from .turns import READS
 from .values import Value, freeze
 
 
@@ -73,16 +73,16 @@ class OpenOperation:
             return kind, MISSING, why
         if self.action in READS and isinstance(self.result, Missing):
             raise UsageError(f"this {self.action} has no result; assign operation.result (None if it found nothing)")
-        return kind, told(self.result), None
+        return kind, freeze_for_recording(self.result), None
 
 
-def describe(error: BaseException) -> str:
+def describe_exception(error: BaseException) -> str:
     """Format an exception as one line of valid Unicode, with at most 500 characters."""
     text = " ".join(f"{type(error).__name__}: {error}".split()).rstrip(": ")
     return text[:500].encode(errors="replace").decode()
 
 
-def told(value: Any) -> Any:
+def freeze_for_recording(value: Any) -> Any:
     """Freeze `value` for recording. MISSING is returned unchanged.
 
     Raises:

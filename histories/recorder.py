@@ -33,10 +33,10 @@ import msgspec
 
 from .errors import MalformedHistory, UsageError
 from .event import MISSING, NOTHING, Event, Kind, Missing, Process
-from .formats.jsonl import decode_object, encode_event, encode_header
+from .formats.json.jsonl import decode_object, encode_event, encode_header
 from .history import EMPTY_HEADER, Header
-from .open_operation import OpenOperation, describe, told
-from .sources import open_source
+from .io.sources import open_source
+from .open_operation import OpenOperation, describe_exception, freeze_for_recording
 from .values import Map, Value
 
 __all__ = ["ORIGIN", "SUCCESSOR", "Clock", "Fsync", "OpenOperation", "Recorder", "record"]
@@ -216,12 +216,14 @@ class Recorder:
             UsageError: The process already has an open operation, the argument or result is not a JSON value, or an ok
                 read has no result (it is then recorded as `info`).
         """
-        operation = self._invoke(process, action, told(key), told(argument), session, node)
+        operation = self._invoke(
+            process, action, freeze_for_recording(key), freeze_for_recording(argument), session, node
+        )
         try:
             yield operation
             kind, value, problem = operation.ending()
         except BaseException as error:
-            self._complete(operation, operation.failure(error), MISSING, describe(error))
+            self._complete(operation, operation.failure(error), MISSING, describe_exception(error))
             raise
         self._complete(operation, kind, value, problem)
 

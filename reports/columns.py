@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Final, TypeAlias
 
-from ..histories.event import Event, Kind, Missing, Operation, Process, repeats
+from ..histories.event import Event, Kind, Missing, Operation, Process, echoes_argument
 from ..histories.values import to_json
-from .words import plain, shortened
+from .text import plain, shortened
 
 RETRIES: Final = "retries"
 """The pseudo-process that records retries. The value of each event is the process that retried."""
@@ -58,7 +58,7 @@ class Column:
             text = f"{who}{event.action}({parts})"
         elif event.kind is not Kind.OK:
             text = str(event.kind) + ("" if event.error is None else f" {to_json(event.error)}")
-        elif isinstance(event.value, Missing) or (operation.argument is not None and repeats(operation)):
+        elif isinstance(event.value, Missing) or (operation.argument is not None and echoes_argument(operation)):
             text = "ok"
         else:
             text = f"ok {to_json(event.value)}"

@@ -16,7 +16,7 @@ from ..claims.cap.classes import CLAIM_PREFIX
 from ..claims.claim import Claim
 from ..claims.results import ClaimResult
 from ..harness.system import AS_STATED
-from .words import tally
+from .text import tally
 
 OTHER_SYSTEMS_MAX: Final = 5
 """Maximum number of findings about systems that belong to no topic."""

@@ -11,7 +11,7 @@ from rich.console import Console, ConsoleOptions, RenderableType
 from rich.text import Text
 
 from .rows import GAP, Rows
-from .words import plain, whole
+from .text import plain, unwrapped
 
 PAGE: Final = 40
 """Number of lines that fit on a screen."""
@@ -56,7 +56,7 @@ class Listed:
         for name, about in lines:
             text = shorten(about, max(options.max_width - width, GAP), placeholder=" …", break_on_hyphens=False)
             yield Text.assemble((plain(name).ljust(width), "bold"), plain(text))
-        yield whole(f"more: `{self.more}{f' {lines[0][0]}' if is_long else ' --details'}`", "dim")
+        yield unwrapped(f"more: `{self.more}{f' {lines[0][0]}' if is_long else ' --details'}`", "dim")
 
     def _groups(self) -> list[tuple[str, str]]:
         found: dict[str, list[str]] = {}

@@ -11,9 +11,9 @@ from rich.table import Table
 from rich.text import Text
 
 from ..claims.results import ClaimResult
-from .exhaustive import kills_notes, stored_search_lines
+from .stored import kills_notes, stored_search_lines
 from .tables import claims_table, summary
-from .words import SIGNS, STYLES, indented, listed, to_type, whole_ms
+from .text import SIGNS, STYLES, command_line, format_counts, indented, whole_ms
 
 EXPLAINED_MAX: Final = 12
 """Maximum number of results shown with explanations. More are shown as a table with replay commands."""
@@ -109,7 +109,7 @@ def _times(rows: Sequence[ClaimResult], width: int) -> Table:
 def _made_of(row: ClaimResult) -> str:
     if row.verdict == "upheld" and not row.runs:
         return row.reason
-    return "; ".join(filter(None, (f"{row.operations:,}" if row.operations else "", listed(row.faults))))
+    return "; ".join(filter(None, (f"{row.operations:,}" if row.operations else "", format_counts(row.faults))))
 
 
 def _reason(row: ClaimResult) -> Iterator[RenderableType]:
@@ -117,4 +117,4 @@ def _reason(row: ClaimResult) -> Iterator[RenderableType]:
     why = row.reason if row.verdict == "undecided" else row.anomaly or row.reason
     yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id} {row.variant}: {why}")
     if row.replay:
-        yield to_type(row.replay)
+        yield command_line(row.replay)

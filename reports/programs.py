@@ -12,11 +12,11 @@ from rich.text import Text
 
 from ..checkers.verdict import describe
 from ..harness.maelstrom.world import MaelstromResult
-from ..harness.modules import as_typed
-from .answers import STORY_LINES, short_replay
+from ..harness.modules import display_path
 from .faults import faults_in
-from .story import told
-from .words import counted, indented, listed, shortened, to_type, whole
+from .summaries import EXPLANATION_LINES_MAX, short_replay
+from .text import command_line, counted, format_counts, indented, shortened, unwrapped
+from .verdicts import render_verdict
 
 TIME_MODE_NOTES: Final = {
     "says": "virtual time (cooperative): the program signals when it is idle",
@@ -78,24 +78,28 @@ def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> Render
     if checked.anomaly:
         lines = [line for piece in verdict["anomaly"]["story"] for line in piece.split("\n")]
         lines += [f"  {line}" for line in checked.log_tail]
-        if len(lines) > STORY_LINES:
-            lines = [*lines[: STORY_LINES - 2], f"  ... and {len(lines) - STORY_LINES + 1} more lines", lines[-1]]
+        if len(lines) > EXPLANATION_LINES_MAX:
+            lines = [
+                *lines[: EXPLANATION_LINES_MAX - 2],
+                f"  ... and {len(lines) - EXPLANATION_LINES_MAX + 1} more lines",
+                lines[-1],
+            ]
         verdict = {**verdict, "anomaly": {"story": [shortened(line, WIDTH_MAX) for line in lines]}}
     sizes = ((run.plan.nodes, "node"), (len(run.evidence.history.operations), "operation"), (run.messages, "message"))
     about = ", ".join(counted(*size) for size in sizes) + (
         f", in one of {result.runs:,} runs" if result.runs > 1 else ""
     )
     parts: list[RenderableType] = [
-        told(f"{run.plan.workload} of {shlex.join(checked.program.command)}", verdict, about)
+        render_verdict(f"{run.plan.workload} of {shlex.join(checked.program.command)}", verdict, about)
     ]
     if faults := faults_in(event for event in run.evidence.history.nemesis() if event.process == "nemesis"):
         is_named = checked.anomaly and len(faults) <= FAULTS_NAMED
         named = (
             "; ".join(shortened(fault.name, WIDTH_MAX) for fault in faults)
             if is_named
-            else listed(Counter(fault.action for fault in faults))
+            else format_counts(Counter(fault.action for fault in faults))
         )
         parts.append(indented([f"faults: {named}"]))
     if checked.anomaly and not run.plan.expect.anomaly:
-        parts += [Text("replay it:" if result.repeats else "run its plan again:"), to_type(verdict["replay"])]
-    return Group(*parts, whole(f"history and logs: {as_typed(result.folder)}", "dim"))
+        parts += [Text("replay it:" if result.repeats else "run its plan again:"), command_line(verdict["replay"])]
+    return Group(*parts, unwrapped(f"history and logs: {display_path(result.folder)}", "dim"))

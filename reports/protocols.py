@@ -14,7 +14,7 @@ from rich.text import Text
 from ..checkers.exploration import build_graph, explore
 from ..specs.protocols import Rules, Specification
 from .rows import Rows
-from .words import counted, indented, plain
+from .text import counted, indented, plain
 
 DRAWN_MAX: Final = 40
 """The most states that are drawn."""

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING
 from rich.console import Group, RenderableType
 from rich.text import Text
 
-from .words import counted, indented
+from .text import counted, indented
 
 if TYPE_CHECKING:
     from ..checkers.traces.reached import StatesReached
 
 
-def states_told(states: StatesReached) -> RenderableType:
+def render_coverage(states: StatesReached) -> RenderableType:
     """Render the number of states reached, and the steps to the nearest unreached state."""
     lines = [
         f"the runs reached {counted(states.reached, 'kind')} of state",

@@ -11,7 +11,7 @@ from rich.console import Console, ConsoleOptions, RenderableType
 from rich.table import Table
 from rich.text import Text
 
-from .words import Headed, Indented, plain
+from .text import Headed, Indented, plain
 
 GAP: Final = 2
 SHORT: Final = 36

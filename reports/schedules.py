@@ -9,21 +9,21 @@ from typing import Final
 from rich.console import Group, RenderableType
 from rich.text import Text
 
-from ..claims.exhaustive.exhaust import Exhausted
+from ..claims.exhaustive.exhaust import ExhaustResult
 from ..claims.results import ClaimResult
-from ..claims.verification import Replayed
+from ..claims.verification import ReplayResult
 from ..harness.exhaustive.schedule import Move, ScheduledPlan
-from .answers import short_replay, some_names, story_lines
-from .exhaustive import assigned
 from .findings import by_reason
-from .words import Headed, counted, indented, subject, to_type, verdict_word
+from .stored import assigned
+from .summaries import explanation_lines, short_replay, some_names
+from .text import Headed, command_line, counted, indented, subject, verdict_word
 
 STEPS_MAX: Final = 16
 NOTES_MAX: Final = 3
 """The number of steps and notes to print. A replay shows all steps, and `--json` has all notes."""
 
 
-def exhaust_answer(result: Exhausted) -> RenderableType:
+def render_exhaust_result(result: ExhaustResult) -> RenderableType:
     """Render the verdict and its bounds. A refutation includes the explanation and the shortest schedule."""
     about = f"about {subject(result.system, result.variant, result.mutants)}"
     refuted = [row for row in result.claims if row.verdict == "refuted"]
@@ -44,12 +44,12 @@ def exhaust_answer(result: Exhausted) -> RenderableType:
         within,
         notes,
         Text("replay it:"),
-        to_type(short_replay(Path(first.plan or "").parent)),
+        command_line(short_replay(Path(first.plan or "").parent)),
         *([Text(f"it also refutes {some_names(row.id for row in others)}")] if others else []),
     )
 
 
-def render_schedule_replay(replayed: Replayed, skipped: Sequence[int]) -> RenderableType:
+def render_schedule_replay(replayed: ReplayResult, skipped: Sequence[int]) -> RenderableType:
     """Render the verdicts and the steps of a replayed schedule."""
     plan = replayed.run.plan
     assert isinstance(plan, ScheduledPlan), "the run must have a schedule"
@@ -69,7 +69,7 @@ def _head(row: ClaimResult, about: str) -> Headed:
 
 
 def _refutation(row: ClaimResult, about: str) -> list[RenderableType]:
-    return [_head(row, about), indented([f"Claimed: {row.statement}", *story_lines(row.story)])]
+    return [_head(row, about), indented([f"Claimed: {row.statement}", *explanation_lines(row.story)])]
 
 
 def _steps(schedule: Sequence[Move], skipped: Sequence[int] = ()) -> list[str]:
@@ -79,7 +79,7 @@ def _steps(schedule: Sequence[Move], skipped: Sequence[int] = ()) -> list[str]:
     ]
 
 
-def _unrefuted(result: Exhausted, about: str) -> Iterator[RenderableType]:
+def _unrefuted(result: ExhaustResult, about: str) -> Iterator[RenderableType]:
     upheld, undecided = ([row for row in result.claims if row.verdict == word] for word in ("upheld", "undecided"))
     claims = (f"{len(undecided)} of " if undecided else "") + counted(len(result.claims), "claim")
     states = f"{'in all' if result.is_complete else 'after'} {counted(result.states, 'state')}"
@@ -89,7 +89,7 @@ def _unrefuted(result: Exhausted, about: str) -> Iterator[RenderableType]:
     yield indented([f"{some_names(row.id for row in rows)}: {reason}" for reason, rows in by_reason(undecided).items()])
 
 
-def _limits(result: Exhausted) -> Iterator[RenderableType]:
+def _limits(result: ExhaustResult) -> Iterator[RenderableType]:
     """Yield the lines that state what the search did not cover."""
     if not result.is_complete:
         yield indented([f"no failure found in schedules of up to {counted(max(result.depth - 1, 0), 'step')}"])

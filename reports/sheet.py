@@ -10,7 +10,7 @@ from rich.text import Text
 from ..histories.event import PHASES, Event, Missing
 from .columns import PENDING_LABEL, Column, Owners, columns_of, fit_columns
 from .faults import ShownFault
-from .words import counted, plain, shortened
+from .text import counted, plain, shortened
 
 LIGHT: Final = "┌│└"
 HEAVY: Final = "┏┃┗"

@@ -14,10 +14,10 @@ from rich.text import Text
 
 from ..claims.results import ClaimResult, FailureResult, GroupResult
 from ..harness.campaigns.store import StoredRun
-from ..harness.modules import as_typed
-from .exhaustive import kills_label, kills_notes, stored_search_lines
+from ..harness.modules import display_path
 from .rows import Rows
-from .words import counted, indented, listed, plain, tally, to_type, variant_label, verdict_word, whole_ms
+from .stored import kills_label, kills_notes, stored_search_lines
+from .text import command_line, counted, format_counts, indented, plain, tally, variant_label, verdict_word, whole_ms
 
 REASONS_SHOWN: Final = 5
 """Maximum number of reasons listed, most frequent first. `--json` has all of them."""
@@ -60,7 +60,7 @@ def _below(row: ClaimResult) -> list[RenderableType]:
     if row.reason and row.verdict == "undecided":
         parts.append(indented([row.reason], style="dim"))
     if row.replay:
-        parts.append(to_type(row.replay))
+        parts.append(command_line(row.replay))
     if sum(failure.runs for failure in row.failures) > 1:
         parts += [part for failure in row.failures for part in _failure(failure, is_shown=failure.replay == row.replay)]
     return parts
@@ -71,7 +71,7 @@ def _failure(failure: FailureResult, *, is_shown: bool) -> list[RenderableType]:
     seed = "" if failure.seed is None else f", first with seed {failure.seed}"
     parts: list[RenderableType] = [indented([f"{failure.anomaly}: {counted(failure.runs, 'run')}{seed}"])]
     if failure.replay and not is_shown:
-        parts.append(to_type(failure.replay))
+        parts.append(command_line(failure.replay))
     return parts
 
 
@@ -92,7 +92,7 @@ def evidence(row: ClaimResult) -> str:
     if row.mutants_killed is not None:
         parts.append(f"kills {', '.join(row.mutants_killed) or 'no mutant: untested'} ({kills_label(row)})")
     if row.faults:
-        parts.append(listed(row.faults))
+        parts.append(format_counts(row.faults))
     return "; ".join(parts)
 
 
@@ -134,7 +134,7 @@ def _group(group: GroupResult) -> list[RenderableType]:
             f"{counted(count, 'run was', 'runs were')} ignored: {reason}"
             for reason, count in _by_number(group.unproven)
         ),
-        f"faults that fired: {listed(fired) or 'none'}" + (f"; never: {never}" if never else ""),
+        f"faults that fired: {format_counts(fired) or 'none'}" + (f"; never: {never}" if never else ""),
         *([f"skipped as outside the fault budget: {', '.join(group.spared)}"] if group.spared else []),
         *(f"{count:,} times raised in a handler: {finding}" for finding, count in _by_number(group.findings)),
     ]
@@ -152,7 +152,7 @@ def runs_table(runs: Sequence[StoredRun]) -> RenderableType:
         [
             (
                 f"{run.system}/{run.run}",
-                as_typed(run.variant) if ":" in run.variant else variant_label(run.variant, run.mutants),
+                display_path(run.variant) if ":" in run.variant else variant_label(run.variant, run.mutants),
                 "" if run.seed is None else str(run.seed),
                 f"{counted(run.operations, 'operation')}, {counted(run.faults, 'fault')}",
                 "in progress, or killed" if run.is_running else _outcomes(run),

@@ -30,7 +30,7 @@ from ..histories.values import to_json
 from .columns import RETRIES, Owners
 from .faults import faults_in
 from .sheet import FACTS, Sheet
-from .words import counted, shortened
+from .text import counted, shortened
 
 WHOLE_MAX: Final = 200
 """Maximum number of events drawn in full. A longer history without an anomaly is cut off there."""
@@ -82,7 +82,7 @@ EVERYTHING: Final = View()
 
 
 @dataclass(frozen=True)
-class DrawnHistory:
+class HistoryTimeline:
     """A timeline that adapts to the terminal width.
 
     Attributes:

@@ -109,7 +109,7 @@ class Shift(NamedTuple):
     most: int | None = None
 
 
-NO_SUCH_SUM: Final = Shift(least=1, most=0)
+IMPOSSIBLE_SHIFT: Final = Shift(least=1, most=0)
 """An unsatisfiable `Shift`, for a result that is impossible in every state."""
 
 
@@ -363,7 +363,7 @@ def get_for_history(model: Model[Any]) -> Callable[[History], Model[Any]] | None
     return getattr(model, _defined_name(model, "for_history"), None)
 
 
-def started(model: Model[Any], history: History) -> Model[Any]:
+def with_initial_state(model: Model[Any], history: History) -> Model[Any]:
     """Return the model set up for `history`: apply `with_initial` to the header's initial value, then `for_history`."""
     initial = history.header.initial
     if not isinstance(initial, Missing) and (with_initial := get_with_initial(model)) is not None:

@@ -15,7 +15,7 @@ from ..aliases import renamed_parameters
 from ..claims.registry import Registry, load, open_registry
 from ..claims.results import ClaimResult
 from ..claims.verification import verify
-from ..harness.campaigns.engines import engine
+from ..harness.campaigns.executors import create_executor
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.store import Store
 from ..harness.plan import Fences
@@ -134,7 +134,7 @@ def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> list[
     options = Options(
         mutants=mutants,
         runs=arguments.runs,
-        engine=engine("inline" if arguments.jobs == 1 else "local", jobs=arguments.jobs),
+        engine=create_executor("inline" if arguments.jobs == 1 else "local", jobs=arguments.jobs),
         seed=seed,
         fences=arguments.fences,
         store=Store(store),

@@ -31,7 +31,7 @@ from ..histories.errors import UpheldError
 from ..histories.files import read_history, write_history
 from ..histories.history import History
 from ..histories.recorder import Recorder, record
-from ..reports.story import told
+from ..reports.verdicts import render_verdict
 from ..specs.model import Model, model_name
 from ..specs.objects import MODELS
 from .campaign import registry_of, render_text, resolve_system
@@ -110,7 +110,7 @@ class Simulate:
         run, module = self._last
         plan = msgspec.structs.replace(run.plan, expect=Expectation(digest=run.digest))
         name = f"{'+'.join((plan.variant, *plan.mutants))}-{plan.seed}"
-        folder = store.keep(name, dataclasses.replace(run, plan=store.told(plan, name, module)), [])
+        folder = store.save(name, dataclasses.replace(run, plan=store.with_source(plan, name, module)), [])
         return shlex.join(["upheld", "replay", str(folder / "plan.json"), *filter(None, [module])])
 
     keep = save
@@ -154,7 +154,9 @@ class CheckHistory:
             path = path or self._write(loaded)
             command_lines = [] if by else _recheck_lines(path, model, consistency)
             pytest.fail(
-                "\n".join([render_text(told(str(path), describe(verdict)) for verdict in failed), *command_lines])
+                "\n".join(
+                    [render_text(render_verdict(str(path), describe(verdict)) for verdict in failed), *command_lines]
+                )
             )
 
     def _write(self, history: History) -> Path:
@@ -252,4 +254,4 @@ class Stress:
         if not isinstance(result.verdict, Upheld):
             subject = factory if isinstance(factory, str) else getattr(factory, "__qualname__", repr(factory))
             command_lines = ["replay it:", f"    {result.replay}"] if result.replay else []
-            pytest.fail("\n".join([render_text([told(subject, describe(result.verdict))]), *command_lines]))
+            pytest.fail("\n".join([render_text([render_verdict(subject, describe(result.verdict))]), *command_lines]))

@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from ..harness.faults import FAULTS, kinds_of
-from ..harness.faults.storm import Bounds, Storm
+from ..harness.faults.generator import Bounds, FaultGenerator
 from ..harness.plan import Fault, Plan
 from ..harness.randomness import SeededRng
 from ..harness.swarm import generate_plan
@@ -40,7 +40,7 @@ def fault_schedules(
         heal_ns: The time at which all faults end.
     """
     kinds = kinds_of(faults)
-    storm = Storm(
+    storm = FaultGenerator(
         _HypothesisRng(draw),
         kinds,
         Bounds(down_max=nodes, lost_max=(nodes - 1) // 2),

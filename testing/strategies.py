@@ -21,7 +21,7 @@ from typing import Any, Final, TypeVar
 from hypothesis import strategies as st
 
 from ..aliases import renamed_parameters
-from ..checkers.linearizability.observed import observed
+from ..checkers.linearizability.observed import count_informative_results
 from ..checkers.linearizability.prepare import prepare
 from ..histories.errors import UsageError
 from ..histories.event import MISSING, Event, Kind, Operation
@@ -214,7 +214,7 @@ def linearizable_histories(
         operations_max: The maximum number of operations.
     """
     candidates = built(Execution.history, _executions(model, calls, processes_max, operations_max))
-    return candidates.filter(lambda history: any(observed(prepare(history, model))))
+    return candidates.filter(lambda history: any(count_informative_results(prepare(history, model))))
 
 
 @renamed_parameters(asked="calls")

@@ -24,8 +24,8 @@ settings.register_profile(
 settings.register_profile(
     "long", max_examples=20_000, deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
 )
-LAWS = os.environ.get("UPHELD_LAWS", "normal")
-settings.load_profile(LAWS)
+PROFILE = os.environ.setdefault("UPHELD_DIFFERENTIAL", os.environ.get("UPHELD_LAWS", "normal"))
+settings.load_profile(PROFILE)
 
 TIMES_LONGER = 12
 """The patience with a test that is marked `long`, and with laws that get many examples."""
@@ -65,7 +65,7 @@ STDERR = pytest.StashKey[int]()
 @contextmanager
 def ended_in_time(item: pytest.Item) -> Iterator[None]:
     """pytest-xdist reports the test whose process has ended, and goes on with the others."""
-    is_long = LAWS == "long" or item.get_closest_marker("long")
+    is_long = PROFILE == "long" or item.get_closest_marker("long")
     limit_s = item.config.getoption("--patience") * (TIMES_LONGER if is_long else 1)
     faulthandler.dump_traceback_later(limit_s, exit=True, file=item.config.stash[STDERR])
     try:
@@ -117,23 +117,24 @@ def golden(request: pytest.FixtureRequest) -> Callable[[str, str], None]:
 @pytest.fixture(scope="module")
 def one_process() -> Iterator[None]:
     """All runs are made in this process. That others come to the same is tested with the engines, and with determinism."""
-    from upheld.harness.campaigns import determinism, engines
+    from upheld.harness.campaigns import determinism
+    from upheld.harness.campaigns import executors as engines
     from upheld.harness.simulator.run import run_plan
 
-    real_engine, real_process = engines.engine, determinism._from_fresh_process
+    real_engine, real_process = engines.create_executor, determinism._from_fresh_process
 
-    def engine(name: str, **how: Any) -> engines.Engine:
+    def engine(name: str, **how: Any) -> engines.Executor:
         asked = real_engine(name, **how)
         return engines.Inline() if isinstance(asked, engines.Local) else asked
 
-    def told(trials: Sequence[determinism.Trial], hash_seed: str, asked: Any) -> bytes:
+    def told(trials: Sequence[determinism.PlanWithSystem], hash_seed: str, asked: Any) -> bytes:
         if asked != "digests":
             return real_process(trials, hash_seed, asked)
         runs = (run_plan(plan, determinism.load_system(reference)) for plan, reference in trials)
         return msgspec.msgpack.encode([run.digest for run in runs])
 
     with pytest.MonkeyPatch.context() as patched:
-        patched.setattr(engines, "engine", engine)
+        patched.setattr(engines, "create_executor", engine)
         patched.setattr(determinism, "_from_fresh_process", told)
         yield
 

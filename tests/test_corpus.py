@@ -16,7 +16,7 @@ import upheld
 from upheld.checkers.assess import check_linearizability
 from upheld.checkers.verdict import Refuted, Verdict, word
 from upheld.claims.claim import Trials
-from upheld.claims.keeping import history_beside
+from upheld.claims.corpus import history_path_of
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.verification import replay
 from upheld.harness.plan import Plan, read_plan
@@ -28,7 +28,7 @@ from upheld.specs.consistency.models import MODELS
 
 CORPUS = Path(str(upheld.__file__)).parent / "histories" / "corpus"
 PLANS = sorted(CORPUS.rglob("*.plan.json"))
-KEPT = {path: history for path in PLANS if (history := history_beside(path)).exists()}
+KEPT = {path: history for path in PLANS if (history := history_path_of(path)).exists()}
 """The history beside a plan."""
 OF_LATTICE = sorted(path for path in CORPUS.rglob("*.jsonl") if path.parent.name == "consistency")
 HISTORIES = sorted({*CORPUS.rglob("*.jsonl")} - {*OF_LATTICE} - {*KEPT.values()})
@@ -104,4 +104,4 @@ def test_what_a_claim_blames_on_a_fault_is_gone_without_it(path: Path, registry:
     by = registry.claim(*plan.claims).by
     assert isinstance(by, Trials)
     spared = run_plan(without_kinds(plan, by.blames), registry.system(plan.system))
-    assert not isinstance(by.judge(spared.evidence), Refuted)
+    assert not isinstance(by.checker(spared.evidence), Refuted)

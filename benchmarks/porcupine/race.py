@@ -28,7 +28,7 @@ from time import perf_counter, process_time
 from typing import NamedTuple
 
 from upheld import Linearizable, check_linearizability, read_history, write_history
-from upheld.specs.generation import Order, generate
+from upheld.specs.generation import GenerationOptions, generate
 from upheld.specs.generation.planting import SCENES
 
 HERE = Path(__file__).parent
@@ -121,7 +121,7 @@ def generate_case(folder: Path, model: str, operations: int, clients: int, pendi
     if not path.exists():
         shape = {"operations": operations, "processes": clients, "pending": pending, "size": SIZES.get(model)}
         with (folder / "part").open("wb") as file:
-            file.writelines(generate(Order(model=model, anomaly=anomaly, keys=KEYS.get(model), **shape)))
+            file.writelines(generate(GenerationOptions(model=model, anomaly=anomaly, keys=KEYS.get(model), **shape)))
         (folder / "part").rename(path)
     return Case(path, model, f"{model}, {operations:,} operations, {clients} clients", verdict)
 

@@ -10,9 +10,9 @@ from typing import Final, Literal, TypeAlias
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import sorted_by
-from ..reads_from.reading import Hop
-from ..reads_from.traced import INITIAL, Numbers, ReadsFrom, chain_offsets, positions
+from ...histories.columnar.columns import stable_argsort
+from ..reads_from.explain import Hop
+from ..reads_from.relation import INITIAL, Numbers, ReadsFrom, chain_offsets, positions
 from .order import Clocks, Conflicts, Precedence, concatenate_edges, conflicts, precedes
 from .paths import Predecessors
 
@@ -131,7 +131,7 @@ class CausalOrder:
             return traced.session, traced.position
         chain = traced.session.copy()
         chain[leaves] = len(traced.sessions) + np.arange(np.count_nonzero(leaves))
-        return chain, positions(chain, sorted_by(chain))
+        return chain, positions(chain, stable_argsort(chain))
 
     @property
     def chain(self) -> Numbers:

@@ -121,7 +121,7 @@ def _explain_lost(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
     wrong = f"the clock {_format_clock(first)} is not less than {_format_clock(last)}"
     return Anomaly(
         kind="causality-lost",
-        story=(*explain_path(path), f"But {wrong}"),
+        explanation=(*explain_path(path), f"But {wrong}"),
         facts=(first.note, last.note),
         graph=graph_of(path, (last.note, first.note, wrong)),
     )
@@ -134,7 +134,7 @@ def _explain_invented(order: HappensBefore, first: Posted, last: Posted) -> Anom
     in_time = sorted((first, last), key=lambda post: post.at)
     return Anomaly(
         kind="causality-invented",
-        story=(
+        explanation=(
             *(f"{format_note(post.note)} {format_time(post.note)}" for post in in_time),
             f"The clock {_format_clock(first)} is less than {_format_clock(last)}, which implies that {first} happened before {last}",
             f"But {extent} had reached {last.note.node} by then",

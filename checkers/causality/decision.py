@@ -15,9 +15,9 @@ import numpy as np
 from ...histories.history import History
 from ...histories.values import identity
 from ..reads_from.assumptions import explaining_assumption
+from ..reads_from.explain import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
 from ..reads_from.inference import reads_from
-from ..reads_from.reading import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
-from ..reads_from.traced import NO_CLOCK, NotApplicable, Numbers, Outside, ReadAnomalyKind, ReadsFrom
+from ..reads_from.relation import NO_CLOCK, NotApplicable, Numbers, Outside, ReadAnomalyKind, ReadsFrom
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .explain import explain_pattern, involved_rows
 from .order import check_clock_size
@@ -81,7 +81,7 @@ class _Checker:
             return self._refuted(self._anomaly(*found), condition, metadata)
         if self.traced.read_anomalies:
             return Undecided("a read matches no committed write, so the causal order is incomplete", **metadata)
-        if condition == "real-time" and not self.traced.history.header.tells_real_time:
+        if condition == "real-time" and not self.traced.history.header.has_real_time:
             return Undecided(f"not applicable: {NO_CLOCK}", **metadata)
         metadata["evidence"] = {**metadata["evidence"], **self._counts(condition)}
         upheld = Upheld(**metadata, witness=CausalWitness(self._order(condition), condition, self.outside))
@@ -169,7 +169,7 @@ def _find_pattern(patterns: BadPatterns, condition: Condition) -> tuple[Conditio
         return None
     if patterns.cyclic_arbitration is not None:
         return "arbitration", patterns.cyclic_arbitration
-    if condition == "real-time" and patterns.traced.history.header.tells_real_time:
+    if condition == "real-time" and patterns.traced.history.header.has_real_time:
         in_time = patterns.cyclic_real_time
         return None if in_time is None else ("real-time", in_time)
     return None

@@ -106,7 +106,7 @@ def _explain_early_show(notes: Sequence[Note], order: HappensBefore, post: Poste
     ending = f"shows {lacking} only {format_time(later)}" if later else f"never shows {lacking}"
     return Anomaly(
         kind="shown-before-its-cause",
-        story=(*explain_path(path), f"But {format_note(shown)} {format_time(shown)}, and {ending}"),
+        explanation=(*explain_path(path), f"But {format_note(shown)} {format_time(shown)}, and {ending}"),
         facts=(lacking.note, post.note, shown),
         graph=graph_of(path, *edges),
     )

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ..reads_from.reading import Explainer, Hop, rows_of
-from ..reads_from.traced import INITIAL, ReadsFrom
+from ..reads_from.explain import Explainer, Hop, rows_of
+from ..reads_from.relation import INITIAL, ReadsFrom
 from ..verdict import Anomaly
 from .patterns import BadPattern
 

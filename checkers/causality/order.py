@@ -18,7 +18,7 @@ import numpy as np
 import numpy.typing as npt
 
 from ... import native
-from ..reads_from.traced import INITIAL, Numbers
+from ..reads_from.relation import INITIAL, Numbers
 
 Clocks = npt.NDArray[np.int32]
 

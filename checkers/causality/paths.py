@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from math import inf
 from typing import Final
 
-from ..reads_from.traced import Numbers
+from ..reads_from.relation import Numbers
 from .order import group_by_row
 
 _CYCLE_SHORTENINGS_MAX: Final = 16

@@ -17,8 +17,8 @@ from typing import Final
 
 import numpy as np
 
-from ..reads_from.reading import Hop
-from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
+from ..reads_from.explain import Hop
+from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
 from .causal_order import CausalOrder, Edges, Relation, real_time_edges
 from .order import Precedence
 

@@ -9,8 +9,8 @@ import numpy as np
 
 from ...histories.event import Operation
 from ...histories.values import identity, to_json
-from ..reads_from.reading import attach_history
-from ..reads_from.traced import INITIAL, ReadAnomaly, ReadAnomalyKind, ReadsFrom
+from ..reads_from.explain import attach_history
+from ..reads_from.relation import INITIAL, ReadAnomaly, ReadAnomalyKind, ReadsFrom
 from ..verdict import Anomaly
 
 _Explanation: TypeAlias = tuple[tuple[Operation, ...], tuple[str, ...]]

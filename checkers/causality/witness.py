@@ -11,7 +11,7 @@ import numpy as np
 
 from ...histories.history import History
 from ..reads_from.inference import reads_from
-from ..reads_from.traced import INITIAL, NEVER, Numbers, Outside, ReadsFrom
+from ..reads_from.relation import INITIAL, NEVER, Numbers, Outside, ReadsFrom
 
 Condition: TypeAlias = Literal["causes", "past", "arbitration", "real-time"]
 

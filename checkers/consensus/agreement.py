@@ -14,7 +14,7 @@ from ...histories.history import History
 from ...histories.trace import Note
 from ...histories.values import Value, identity, to_json
 from ..runs.monitor import SafetyProperty
-from ..runs.notes import number, tell
+from ..runs.notes import anomaly_from_notes, number
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .log_state import LogChange, is_same
 from .replicas import LogProperty
@@ -34,11 +34,11 @@ class Agreement(LogProperty):
     """
 
     name = "agreement"
-    looks_at = ("decided", "committed", "applied")
+    required_notes = ("decided", "committed", "applied")
 
     def _begin(self) -> None:
         super()._begin()
-        self._first: dict[str, dict[Any, _Decision]] = {source: {} for source in self.looks_at}
+        self._first: dict[str, dict[Any, _Decision]] = {source: {} for source in self.required_notes}
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Compare each decision in the note with the first decision for its slot."""
@@ -68,7 +68,7 @@ def _explain_disagreement(first: _Decision, second: _Decision) -> Anomaly:
         f"and {second.note.node} decides {to_json(second.value)}:"
     )
     rule = "All nodes must decide the same value for a slot."
-    return tell("two-decisions", headline, first.note, second.note, because=rule)
+    return anomaly_from_notes("two-decisions", headline, first.note, second.note, because=rule)
 
 
 class Validity(SafetyProperty):
@@ -80,8 +80,8 @@ class Validity(SafetyProperty):
     """
 
     name = "validity"
-    looks_at = ("decided", "applied")
-    heeds = frozenset({"proposed", "decided", "leads", "crash", "appended", "applied"})
+    required_notes = ("decided", "applied")
+    observed_notes = frozenset({"proposed", "decided", "leads", "crash", "appended", "applied"})
 
     def _begin(self) -> None:
         self._proposed: set[Any] = set()
@@ -114,7 +114,7 @@ class Validity(SafetyProperty):
         if identity(value) in self._proposed:
             return None
         headline = f"{note.node} decides {to_json(value)}, which was never proposed:"
-        return tell("not-proposed", headline, note, because="Only a proposed value may be decided.")
+        return anomaly_from_notes("not-proposed", headline, note, because="Only a proposed value may be decided.")
 
     def _apply(self, note: Note) -> Anomaly | None:
         term, command = number(note, "term"), note.facts[2]
@@ -126,7 +126,7 @@ class Validity(SafetyProperty):
             return None
         headline = f"{note.node} applies {to_json(command)} of term {term}, which no leader of that term had appended:"
         rule = "Only entries that a leader appended may be applied."
-        return tell("not-proposed", headline, leader, note, because=rule)
+        return anomaly_from_notes("not-proposed", headline, leader, note, because=rule)
 
 
 class OneAnswer:

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from ...histories.trace import LIFECYCLE, Note
 from ..runs.monitor import SafetyProperty
-from ..runs.notes import number, tell
+from ..runs.notes import anomaly_from_notes, number
 from ..verdict import Anomaly
 from .log_state import is_same
 
@@ -24,8 +24,8 @@ class StateMachineSafety(SafetyProperty):
     """
 
     name = "state-machine-safety"
-    looks_at = ("applied",)
-    heeds = frozenset(looks_at)
+    required_notes = ("applied",)
+    observed_notes = frozenset(required_notes)
 
     def _begin(self) -> None:
         self._first: dict[int, Note] = {}
@@ -39,7 +39,7 @@ class StateMachineSafety(SafetyProperty):
         if first is note or all(map(is_same, first.facts, note.facts)):
             return None
         headline = f"{first.node} and {note.node} apply different entries at index {index}:"
-        return tell(
+        return anomaly_from_notes(
             "two-commands", headline, first, note, because="All state machines must apply the same entry at an index."
         )
 
@@ -68,8 +68,8 @@ class AppliesInOrder(SafetyProperty):
     """
 
     name = "applies-in-order"
-    looks_at = ("applied",)
-    heeds = frozenset({"applied", "installed", "restored", *LIFECYCLE})
+    required_notes = ("applied",)
+    observed_notes = frozenset({"applied", "installed", "restored", *LIFECYCLE})
 
     def _begin(self) -> None:
         self._at: dict[str, _Position] = {}
@@ -138,13 +138,13 @@ def _explain_regression(before: _Position, note: Note) -> Anomaly:
     else:
         headline, kind = f"{note.node} {verb} index {index} after index {before.at}:", "out-of-order"
     rule = "A node must apply indices in ascending order, once per incarnation."
-    return tell(kind, headline, before.note, note, because=rule)
+    return anomaly_from_notes(kind, headline, before.note, note, because=rule)
 
 
 def _explain_gap(skip: _Skip, effect: Note) -> Anomaly:
     index, skipping = number(effect, "index"), skip.note
     before = f"after index {skip.after}" if skip.after else "first"
-    return tell(
+    return anomaly_from_notes(
         "gap",
         f"{skipping.node} applies index {skip.before} {before} but skips index {index}, which {effect.node} applied:",
         skipping,

@@ -11,9 +11,9 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import LIFECYCLE, Note
 from ...histories.values import Value, identity, to_json
-from ..grouping import element_of, grouped
+from ..grouping import element_of, group_by
 from ..runs.monitor import SafetyProperty
-from ..runs.notes import number, tell
+from ..runs.notes import anomaly_from_notes, number
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 
 
@@ -28,8 +28,8 @@ class AtMostOnce(SafetyProperty):
     """
 
     name = "at-most-once"
-    looks_at = ("applied",)
-    heeds = frozenset({"applied", "acknowledged", *LIFECYCLE})
+    required_notes = ("applied",)
+    observed_notes = frozenset({"applied", "acknowledged", *LIFECYCLE})
 
     def _begin(self) -> None:
         self._effects: dict[Any, Note] = {}
@@ -90,7 +90,9 @@ def _command(note: Note) -> Any:
 
 def _explain_duplicate(what: str, first: Note, second: Note) -> Anomaly:
     headline = f"Command {to_json(first.fact('msg_id'))} of {first.fact('client')} {what}:"
-    return tell("two-effects", headline, first, second, because="A command must take effect at most once.")
+    return anomaly_from_notes(
+        "two-effects", headline, first, second, because="A command must take effect at most once."
+    )
 
 
 def _explain_missing(acknowledged: Note, passed: Note) -> Anomaly:
@@ -99,7 +101,7 @@ def _explain_missing(acknowledged: Note, passed: Note) -> Anomaly:
         f"{number(acknowledged, 'index')}; index {number(passed, 'index')} was applied, but the command was not:"
     )
     rule = "An acknowledged command must take effect exactly once."
-    return tell("no-effect", headline, acknowledged, passed, because=rule)
+    return anomaly_from_notes("no-effect", headline, acknowledged, passed, because=rule)
 
 
 class TokensOnce:
@@ -136,7 +138,7 @@ class TokensOnce:
 
 def _tokens(operations: Iterable[Operation]) -> dict[Any, Operation]:
     """Return the operation of each (key, argument) that was sent exactly once."""
-    senders = grouped((each for each in operations if each.argument is not None), element_of)
+    senders = group_by((each for each in operations if each.argument is not None), element_of)
     return {token: sent[0] for token, sent in senders.items() if len(sent) == 1}
 
 

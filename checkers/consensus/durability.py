@@ -7,9 +7,9 @@ from typing import Any, Final, NamedTuple
 
 from ...histories.trace import LIFECYCLE, TRANSPORT, Note
 from ...histories.values import identity
-from ..grouping import grouped
+from ..grouping import group_by
 from ..runs.monitor import SafetyProperty
-from ..runs.notes import number, tell
+from ..runs.notes import anomaly_from_notes, number
 from ..verdict import Anomaly
 from .log_state import KnownLog, LogChange, LogEntry, Members, Quorum
 from .paxos import ballot_of
@@ -38,7 +38,7 @@ class Durable(LogProperty):
     """
 
     name = "durable"
-    looks_at = ("acknowledged", "appended")
+    required_notes = ("acknowledged", "appended")
 
     def _begin(self) -> None:
         super()._begin()
@@ -64,7 +64,9 @@ class Durable(LogProperty):
             return None
         count = _describe_holders(quorum.holders, quorum.in_force)
         headline = f"{note.node} acknowledges index {index} of term {term}; {count}:"
-        return tell("too-few-disks", headline, *_notes_of(quorum.holders, quorum.in_force), note, because=RULE)
+        return anomaly_from_notes(
+            "too-few-disks", headline, *_notes_of(quorum.holders, quorum.in_force), note, because=RULE
+        )
 
     def _recheck(self, note: Note, logs: Mapping[str, KnownLog], lost_from: int, why: str) -> Anomaly | None:
         """Recheck the acknowledged entries at `lost_from` and above."""
@@ -78,7 +80,7 @@ class Durable(LogProperty):
                     f"Index {index} of term {term} was acknowledged, and {why}; {_describe_holders(holders, in_force)}:"
                 )
                 notes = (acknowledged.note, *_notes_of(holders, in_force), note)
-                return tell("acknowledged-lost", headline, *notes, because=RULE)
+                return anomaly_from_notes("acknowledged-lost", headline, *notes, because=RULE)
         return None
 
     def _now_in_force(self, acknowledged: _Acknowledged) -> Sequence[Members]:
@@ -136,7 +138,7 @@ def _hold(held: dict[int, Note], note: Note) -> None:
         held[number(note, "slot")] = note
 
 
-class DecreesDurable(SafetyProperty):
+class SlotsDurable(SafetyProperty):
     """Checks that the slot of each command is on a majority of disks from its acknowledgement on.
 
     A disk holds a slot through an acceptance or a snapshot that covers it. The counted acceptances must have the same
@@ -144,7 +146,7 @@ class DecreesDurable(SafetyProperty):
     """
 
     name = "decrees-durable"
-    looks_at = ("acknowledged", "accepted")
+    required_notes = ("acknowledged", "accepted")
 
     def _begin(self) -> None:
         self._disks: dict[str, _Disk] = {node: _Disk() for node in self.nodes}
@@ -165,7 +167,7 @@ class DecreesDurable(SafetyProperty):
 
     def _acceptances(self, slot: int) -> dict[Any, list[Note]]:
         held = (disk.held[slot] for disk in self._disks.values() if slot > disk.snapshot and slot in disk.held)
-        return grouped(held, lambda note: identity(note.fact("value")))
+        return group_by(held, lambda note: identity(note.fact("value")))
 
     def _is_durable(self, slot: int) -> bool:
         covered = sum(slot <= disk.snapshot for disk in self._disks.values())
@@ -180,4 +182,4 @@ class DecreesDurable(SafetyProperty):
         who = f"of {len(self._disks)} disks {has}" if holders else f"none of {len(self._disks)} disks has it"
         headline = f"Slot {slot} was acknowledged; {who}:"
         rule = "An acknowledged command must stay on a majority of disks, even across restarts."
-        return tell(kind, headline, *most, *notes, because=rule)
+        return anomaly_from_notes(kind, headline, *most, *notes, because=rule)

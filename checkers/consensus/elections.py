@@ -10,7 +10,7 @@ from typing import ClassVar, Final
 from ...histories.trace import LIFECYCLE, Note
 from ...histories.values import Value
 from ..runs.monitor import SafetyProperty
-from ..runs.notes import number, tell
+from ..runs.notes import anomaly_from_notes, number
 from ..verdict import Anomaly
 from .log_state import LogChange, LogEntry, Quorum
 from .replicas import LogProperty
@@ -20,8 +20,8 @@ class ElectionSafety(SafetyProperty):
     """Election safety: each term has at most one leader. The same node may be reelected in it after a crash."""
 
     name = "election-safety"
-    looks_at = ("leads",)
-    heeds = frozenset(looks_at)
+    required_notes = ("leads",)
+    observed_notes = frozenset(required_notes)
 
     def _begin(self) -> None:
         self._leaders: dict[int, Note] = {}
@@ -35,7 +35,7 @@ class ElectionSafety(SafetyProperty):
         if leader.node == note.node:
             return None
         rule = "A term has at most one leader."
-        return tell(
+        return anomaly_from_notes(
             "two-leaders", f"Both {leader.node} and {note.node} lead in term {term}:", leader, note, because=rule
         )
 
@@ -44,14 +44,14 @@ class VotesOnce(SafetyProperty):
     """Checks that a node votes for at most one candidate per term, across crashes. A restored vote counts."""
 
     name = "votes-once"
-    looks_at = ("voted",)
-    heeds = frozenset({"voted", "restored"})
+    required_notes = ("voted",)
+    observed_notes = frozenset({"voted", "restored"})
 
     def _begin(self) -> None:
         self._votes: dict[tuple[str, int], tuple[Value, Note]] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        if note.kind not in self.heeds:
+        if note.kind not in self.observed_notes:
             return None
         candidate = note.fact("candidate" if note.kind == "voted" else "voted")
         if candidate is None:
@@ -62,7 +62,7 @@ class VotesOnce(SafetyProperty):
         if first == candidate:
             return None
         headline = f"In term {term}, {note.node} votes for {first} and for {candidate}:"
-        return tell(
+        return anomaly_from_notes(
             "voted-twice", headline, earlier, note, because="A node may vote only once per term, even across crashes."
         )
 
@@ -71,14 +71,14 @@ class TermMonotone(SafetyProperty):
     """Checks that a node's current term never decreases, even across restarts."""
 
     name = "term-monotone"
-    looks_at = ("term", "voted", "leads")
-    heeds = frozenset({*looks_at, "restored"})
+    required_notes = ("term", "voted", "leads")
+    observed_notes = frozenset({*required_notes, "restored"})
 
     def _begin(self) -> None:
         self._highest: dict[str, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        if note.kind not in self.heeds:
+        if note.kind not in self.observed_notes:
             return None
         self.judged += 1
         term = number(note, "term")
@@ -87,13 +87,15 @@ class TermMonotone(SafetyProperty):
             self._highest[note.node] = note
             return None
         headline = f"{note.node} is in term {term} after it was in term {number(highest, 'term')}:"
-        return tell("term-went-back", headline, highest, note, because="A node's current term must never decrease.")
+        return anomaly_from_notes(
+            "term-went-back", headline, highest, note, because="A node's current term must never decrease."
+        )
 
 
 RULE: Final = "Only the leader of an entry's term may acknowledge it."
 
 
-class EntitledAnswers(SafetyProperty):
+class AcknowledgedByLeader(SafetyProperty):
     """Checks that every write is acknowledged by the only leader of its entry's term.
 
     The acknowledging node must have noted `leads` for that term in the same incarnation, and no other node may ever
@@ -101,8 +103,8 @@ class EntitledAnswers(SafetyProperty):
     """
 
     name = "entitled-answers"
-    looks_at = ("acknowledged",)
-    heeds = frozenset({"acknowledged", "leads", *LIFECYCLE})
+    required_notes = ("acknowledged",)
+    observed_notes = frozenset({"acknowledged", "leads", *LIFECYCLE})
 
     def _begin(self) -> None:
         self._led: dict[str, dict[int, Note]] = {}
@@ -137,14 +139,14 @@ class EntitledAnswers(SafetyProperty):
 
 def _two_leaders(ack: Note, leads: Note) -> Anomaly:
     headline = f"{ack.node} acknowledges an entry of term {number(leads, 'term')}, in which {leads.node} leads:"
-    return tell("not-the-leader", headline, ack, leads, because=RULE)
+    return anomaly_from_notes("not-the-leader", headline, ack, leads, because=RULE)
 
 
 def _no_leader(ack: Note) -> Anomaly:
     headline = (
         f"{ack.node} acknowledges an entry of term {number(ack, 'term')}, but has not led that term since it started:"
     )
-    return tell("not-the-leader", headline, ack, because=RULE)
+    return anomaly_from_notes("not-the-leader", headline, ack, because=RULE)
 
 
 # --- commitment rules (sections 5.3 and 5.4.2)
@@ -154,15 +156,15 @@ OWN_TERM: Final = "A leader may commit by counting replicas only in its own term
 COMMIT_MONOTONE: Final = "A node's commit index must never decrease within an incarnation."
 
 
-class CommitStands(SafetyProperty):
+class CommitIndexMonotone(SafetyProperty):
     """Checks that a node's commit index never decreases within an incarnation (Ongaro and Ousterhout, figure 2).
 
     An installed snapshot counts as committed. A restart resets the commit index.
     """
 
     name = "commit-stands"
-    looks_at = ("committed",)
-    heeds: ClassVar = frozenset({"committed", "installed", *LIFECYCLE})
+    required_notes = ("committed",)
+    observed_notes: ClassVar = frozenset({"committed", "installed", *LIFECYCLE})
 
     def _begin(self) -> None:
         self._last: dict[str, Note] = {}
@@ -171,7 +173,7 @@ class CommitStands(SafetyProperty):
         if note.kind in LIFECYCLE:
             self._last.pop(note.node, None)
             return None
-        if note.kind not in self.heeds:
+        if note.kind not in self.observed_notes:
             return None
         before = self._last.get(note.node)
         self._last[note.node] = note
@@ -183,7 +185,7 @@ class CommitStands(SafetyProperty):
             return None
         lost = f"index {had}" if index + 1 == had else f"indices {index + 1} to {had}"
         headline = f"{note.node} no longer considers {lost} committed:"
-        return tell("commit-went-back", headline, before, note, because=COMMIT_MONOTONE)
+        return anomaly_from_notes("commit-went-back", headline, before, note, because=COMMIT_MONOTONE)
 
 
 class CommitByQuorum(LogProperty):
@@ -196,7 +198,7 @@ class CommitByQuorum(LogProperty):
     """
 
     name = "commit-by-quorum"
-    looks_at = ("leads", "committed", "appended")
+    required_notes = ("leads", "committed", "appended")
 
     def _begin(self) -> None:
         super()._begin()
@@ -227,7 +229,7 @@ def _by_count(quorum: Quorum, held: LogEntry, leads: Note, note: Note) -> Anomal
         f"{who}, and the members are {', '.join(configuration.members)}:"
     )
     notes = [there.note for node in holders if (there := quorum.holders[node]) is not None]
-    return tell("too-few-disks", headline, leads, *notes, note, because=QUORUM)
+    return anomaly_from_notes("too-few-disks", headline, leads, *notes, note, because=QUORUM)
 
 
 def _by_term(held: LogEntry, leads: Note, note: Note) -> Anomaly | None:
@@ -235,4 +237,4 @@ def _by_term(held: LogEntry, leads: Note, note: Note) -> Anomaly | None:
     if held.term >= term:
         return None
     headline = f"{note.node} leads in term {term}, and commits up to index {held.index} of term {held.term}:"
-    return tell("old-term-by-counting", headline, held.note, leads, note, because=OWN_TERM)
+    return anomaly_from_notes("old-term-by-counting", headline, held.note, leads, note, because=OWN_TERM)

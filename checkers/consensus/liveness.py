@@ -11,14 +11,14 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import Note, Trace
 from ...histories.values import Value, identity
-from ..runs.deadline import METHOD, Timely
+from ..runs.deadline import METHOD, BoundedLiveness
 from ..runs.notes import number
 from ..runs.timeline import Timeline
-from ..verdict import Undecided, Upheld, Verdict, gravest
+from ..verdict import Undecided, Upheld, Verdict, most_severe
 from .log_state import is_same
 
 
-class Reelection(Timely):
+class Reelection(BoundedLiveness):
     """Checks that a new leader is elected within the bound after the leader crashes.
 
     The leader is the node that noted `leads` with the highest term. For a crash before the heal, the bound starts at
@@ -35,7 +35,7 @@ class Reelection(Timely):
         verdicts = [self._check_crash(evidence, leads, crash) for leads, crash in crashes]
         took = max(verdict.evidence.get("took_ns", 0) for verdict in verdicts)
         stats = {"leader_crashes": len(crashes), "took_ns": took}
-        return gravest(verdicts, Upheld(checker=self.name, method=METHOD, evidence=stats))
+        return most_severe(verdicts, Upheld(checker=self.name, method=METHOD, evidence=stats))
 
     def _check_crash(self, evidence: Evidence, leads: Note, crash: Note) -> Verdict:
         since = max(crash.time, Timeline(evidence).heal_ns or 0)
@@ -56,7 +56,7 @@ def _leader_crashes(trace: Iterable[Note]) -> list[tuple[Note, Note]]:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Decides(Timely):
+class Decides(BoundedLiveness):
     """Checks that a new decision is made within the bound after the heal.
 
     A decision is new if its slot was undecided or, in a log, if its entry was never applied at that index. A cluster
@@ -121,7 +121,7 @@ class _CatchUp(NamedTuple):
     knows: Note | None
 
 
-class CatchesUp(Timely):
+class CatchesUp(BoundedLiveness):
     """Checks that each live member learns, within the bound, of all entries known to be committed at the heal.
 
     A node learns of them through `committed`, `installed` or a snapshot on its disk. The members are those of the
@@ -147,7 +147,7 @@ class CatchesUp(Timely):
             found.append(self.deadline(evidence, since_ns).noted(what, each.knows, goal))
         if not found:
             return Undecided("no member is up at the end", checker=self.name)
-        return gravest(found, Upheld(checker=self.name, method=METHOD, evidence={"members": len(found)}))
+        return most_severe(found, Upheld(checker=self.name, method=METHOD, evidence={"members": len(found)}))
 
 
 def last_commit(trace: Trace, until_ns: int) -> Note | None:

@@ -10,7 +10,7 @@ from typing import Any, ClassVar, Final, NamedTuple
 
 from ...histories.trace import LIFECYCLE, Note
 from ...histories.values import to_json
-from ..runs.notes import number, tell
+from ..runs.notes import anomaly_from_notes, number
 from ..verdict import Anomaly
 from .log_state import KnownLog, LogChange, LogEntry, LogPrefix
 from .replicas import LogProperty
@@ -23,7 +23,7 @@ class LeaderAppendOnly(LogProperty):
     """
 
     name = "leader-append-only"
-    looks_at = ("leads", "appended")
+    required_notes = ("leads", "appended")
 
     def _begin(self) -> None:
         super()._begin()
@@ -58,7 +58,9 @@ def _explain_rewrite(leads: Note, note: Note, change: LogChange) -> Anomaly:
         f"{note.node} leads in term {number(leads, 'term')}, and {verb} its log from index {change.lost_from} on:"
     )
     lost = [held.note for held in change.lost[:1]]
-    return tell(f"leader-{verb}", headline, leads, *lost, note, because="A leader may only append to its log.")
+    return anomaly_from_notes(
+        f"leader-{verb}", headline, leads, *lost, note, because="A leader may only append to its log."
+    )
 
 
 class LogMatching(LogProperty):
@@ -69,7 +71,7 @@ class LogMatching(LogProperty):
     """
 
     name = "log-matching"
-    looks_at = ("appended",)
+    required_notes = ("appended",)
 
     def _begin(self) -> None:
         super()._begin()
@@ -99,7 +101,7 @@ class LogMatching(LogProperty):
 
 
 def _two_entries(first: LogEntry, second: LogEntry) -> Anomaly:
-    return tell(
+    return anomaly_from_notes(
         "two-entries",
         f"At index {first.index}, term {first.term}, {first.note.node} has {to_json(first.command)} "
         f"and {second.note.node} has {to_json(second.command)}:",
@@ -112,7 +114,7 @@ def _two_entries(first: LogEntry, second: LogEntry) -> Anomaly:
 def _two_prefixes(first: LogEntry, second: LogEntry, last: Note) -> Anomaly:
     mine, theirs = _lowest_difference(first.prefix, second.prefix)
     notes = dict.fromkeys((first.note, second.note, last))
-    return tell(
+    return anomaly_from_notes(
         "two-prefixes",
         f"{first.note.node} has the entry of index {first.index}, term {first.term}, after {_describe(mine)}; "
         f"{second.note.node} has it after {_describe(theirs)}:",
@@ -170,7 +172,7 @@ class LeaderCompleteness(LogProperty):
     """
 
     name = "leader-completeness"
-    looks_at = ("committed", "leads", "appended")
+    required_notes = ("committed", "leads", "appended")
     settled: ClassVar[str] = "committed"
 
     def _begin(self) -> None:
@@ -212,7 +214,7 @@ class KeepsAcknowledged(LeaderCompleteness):
     """Checks that each leader has the entries acknowledged in lower terms before its election, committed or not."""
 
     name = "keeps-acknowledged"
-    looks_at = ("acknowledged", "leads", "appended")
+    required_notes = ("acknowledged", "leads", "appended")
     settled = "acknowledged"
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
@@ -241,7 +243,7 @@ def _explain_incomplete(commit: _Commit, election: _Election, settled: str) -> A
     there = election.log.known.get(index)
     has = f"has {to_json(there.command)} of term {there.term}" if there else "has nothing"
     notes = [commit.held.note, commit.note, *([there.note] if there else []), election.note]
-    return tell(
+    return anomaly_from_notes(
         "incomplete-leader",
         f"{to_json(commit.held.command)} of term {commit.held.term} is {settled} at index {index} in term {commit.term} "
         f"at the latest, and {leader}, elected in term {election.term}, {has} there:",

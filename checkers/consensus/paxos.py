@@ -13,7 +13,7 @@ from typing import Any, NamedTuple, TypeAlias
 from ...histories.trace import Note
 from ...histories.values import identity, to_json
 from ..runs.monitor import SafetyProperty
-from ..runs.notes import malformed_note, number, tell
+from ..runs.notes import anomaly_from_notes, malformed_note, number
 from ..verdict import Anomaly
 
 Ballot: TypeAlias = tuple[int, str]
@@ -50,7 +50,7 @@ class PromisesKept(SafetyProperty):
     """
 
     name = "promises-kept"
-    looks_at = ("promised", "accepted")
+    required_notes = ("promised", "accepted")
 
     def _begin(self) -> None:
         self._bounds: dict[str, dict[int | None, _Promise]] = {}
@@ -96,7 +96,9 @@ def _explain_broken_promise(bound: _Promise, ballot: Ballot, note: Note) -> Anom
         "restored": ("restarts with a promise of", "promise-lost"),
     }[note.kind]
     headline = f"{note.node} {did} {format_ballot(ballot)} after promising {format_ballot(bound.ballot)}:"
-    return tell(kind, headline, bound.note, note, because="An acceptor must ignore ballots below its promise.")
+    return anomaly_from_notes(
+        kind, headline, bound.note, note, because="An acceptor must ignore ballots below its promise."
+    )
 
 
 _Votes: TypeAlias = dict[Ballot, dict[Any, dict[str, Note]]]
@@ -130,7 +132,7 @@ class OneValuePerBallot(_AcceptanceCounter):
     """Checks that only one value is accepted per slot and ballot (B1: a ballot has one proposer, which proposes once)."""
 
     name = "one-value-per-ballot"
-    looks_at = ("accepted",)
+    required_notes = ("accepted",)
 
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind != "accepted":
@@ -142,14 +144,16 @@ class OneValuePerBallot(_AcceptanceCounter):
             return None
         first = next(iter(values[0].values()))
         headline = f"In slot {number(note, 'slot')}, two values are accepted at ballot {format_ballot(ballot)}:"
-        return tell("two-values", headline, first, note, because="Only one value may be accepted at a ballot.")
+        return anomaly_from_notes(
+            "two-values", headline, first, note, because="Only one value may be accepted at a ballot."
+        )
 
 
 class ChosenByQuorum(_AcceptanceCounter):
     """Checks that each decided value was accepted by a majority at one ballot."""
 
     name = "chosen-by-quorum"
-    looks_at = ("decided", "accepted")
+    required_notes = ("decided", "accepted")
 
     def observe(self, note: Note, /) -> Anomaly | None:
         match note.kind:
@@ -172,7 +176,7 @@ class ChosenByQuorum(_AcceptanceCounter):
             "had accepted at one ballot:"
         )
         rule = "A value is chosen when a majority has accepted it at one ballot."
-        return tell("no-quorum", headline, *most.values(), note, because=rule)
+        return anomaly_from_notes("no-quorum", headline, *most.values(), note, because=rule)
 
 
 class _Chosen(NamedTuple):
@@ -189,7 +193,7 @@ class ChosenStays(_AcceptanceCounter):
     """
 
     name = "chosen-stays"
-    looks_at = ("accepted",)
+    required_notes = ("accepted",)
 
     def _begin(self) -> None:
         super()._begin()
@@ -228,4 +232,4 @@ def _explain_overruled(slot: int, chosen: _Chosen, ballot: Ballot, note: Note) -
         f"{to_json(note.fact('value'))} at the higher ballot {format_ballot(ballot)}:"
     )
     rule = "Once a value is chosen, every higher ballot must have that value."
-    return tell("chosen-overruled", headline, *chosen.notes, note, because=rule)
+    return anomaly_from_notes("chosen-overruled", headline, *chosen.notes, note, because=rule)

@@ -33,7 +33,7 @@ class Tenure(NamedTuple):
         return min(self.end_ns, cut.end_ns) - max(self.leads.time, cut.begin_ns)
 
 
-class LedThroughCuts:
+class StableLeaderInPartitions:
     """Checks that a stable leader exists during each partition that leaves a majority pairwise connected.
 
     A partition counts if it cuts no link within some majority, no node crashes during it, and it lasts at least `least`
@@ -69,7 +69,7 @@ class LedThroughCuts:
             return Undecided(reason, checker=self.name)
         tenures = list(_tenures(evidence.trace, timeline.ended_ns))
         for cut, majority in found:
-            in_touch = [tenure for tenure in tenures if cut.is_in_touch(tenure.leads.node, nodes)]
+            in_touch = [tenure for tenure in tenures if cut.reaches_majority(tenure.leads.node, nodes)]
             longest = max((tenure.within(cut) for tenure in in_touch), default=0)
             if longest <= self.few * timeout_ns:
                 anomaly = _explain_unstable(cut, majority, max(longest, 0), timeout_ns, evidence.trace)
@@ -119,7 +119,7 @@ LOSSY_FAULTS: Final = frozenset({"loss", "partition", "queue", "bandwidth"})
 """Faults that can drop a message or delay it until the fault ends."""
 
 
-class DecidesInStorm:
+class DecidesUnderDelays:
     """Checks that a cluster makes a requested decision while messages are delayed and at most one node is down.
 
     The checked interval runs from the first request to the heal. It must be at least as long as the bound, and no fault
@@ -177,7 +177,7 @@ ROUNDS_MIN: Final = 10
 """Minimum number of ballots that each of two proposers must start for a run to count as a duel."""
 
 
-class DecidesAmongRivals:
+class DecidesWithDuelingProposers:
     """Checks that a value is decided before the run ends, although several nodes propose.
 
     Refuted if nothing is decided and at least two nodes have each started `ROUNDS_MIN` ballots: dueling proposers have

@@ -18,9 +18,9 @@ from typing import NamedTuple
 from ...histories.event import Kind, Operation
 from ...histories.values import identity, to_json
 from ..grouping import element_of
-from ..verdict import Anomaly, Objection
+from ..verdict import Anomaly, CheckResult
 from .base import CollectionChecker
-from .collection import CollectionHistory, Readout, replica_of, some
+from .collection import CollectionHistory, CollectionRead, format_elements, replica_of
 
 
 class Convergent(CollectionChecker):
@@ -29,7 +29,7 @@ class Convergent(CollectionChecker):
     name = "convergent"
     subjects = 2
 
-    def find_violation(self, record: CollectionHistory) -> Objection:
+    def find_violation(self, record: CollectionHistory) -> CheckResult:
         reason = record.why_not_quiescent()
         if reason:
             return reason
@@ -40,15 +40,15 @@ class Convergent(CollectionChecker):
         return record.why_final_state_unknown() or (None if pairs else "no collection has two final reads to compare")
 
     @staticmethod
-    def _differ(one: Readout, other: Readout) -> Anomaly:
-        def only(here: Readout, there: Readout) -> str:
+    def _differ(one: CollectionRead, other: CollectionRead) -> Anomaly:
+        def only(here: CollectionRead, there: CollectionRead) -> str:
             mine, theirs = here.counts, there.counts
             more = [
                 value
                 for value, element in zip(here.elements, here.identities, strict=True)
                 if mine[element] > theirs[element]
             ]
-            return f"Returned more often by {here}: {some(more)}" if more else ""
+            return f"Returned more often by {here}: {format_elements(more)}" if more else ""
 
         lines = (
             "These two final reads differ although the system was quiescent",
@@ -57,7 +57,7 @@ class Convergent(CollectionChecker):
         )
         return Anomaly(
             kind="divergent-finals",
-            story=tuple(line for line in lines if line),
+            explanation=tuple(line for line in lines if line),
             operations=(one.operation, other.operation),
         )
 
@@ -78,7 +78,7 @@ class Lossless(CollectionChecker):
 
     name = "lossless"
 
-    def find_violation(self, record: CollectionHistory) -> Objection:
+    def find_violation(self, record: CollectionHistory) -> CheckResult:
         reason = record.why_not_quiescent()
         if reason:
             return reason
@@ -97,13 +97,13 @@ class Lossless(CollectionChecker):
         return record.why_final_state_unknown() or None
 
     @staticmethod
-    def _lost(required: RequiredUpdate, without: Readout, others: Sequence[Readout]) -> Anomaly:
+    def _lost(required: RequiredUpdate, without: CollectionRead, others: Sequence[CollectionRead]) -> Anomaly:
         update, element = required.update, to_json(required.update.argument)
         does, does_not = ("does", "does not contain") if required.is_add else ("does not", "contains")
         summary = f"No final read contains {element}" if required.is_add else f"Every final read contains {element}"
         return Anomaly(
             kind="missing-update",
-            story=(
+            explanation=(
                 *(f"{each} completed at event {each.completion}" for each in required.because),
                 f"{update} was acknowledged at event {update.completion}",
                 f"{without.sentence()} is final and {does_not} {element}",

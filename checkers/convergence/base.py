@@ -7,7 +7,7 @@ from typing import Any, ClassVar
 
 from ...histories.history import History
 from ..minimal import minimal_history
-from ..verdict import Anomaly, Objection, Refuted, Verdict, conclude
+from ..verdict import Anomaly, CheckResult, Refuted, Verdict, conclude
 from .collection import CollectionHistory
 
 
@@ -44,12 +44,12 @@ class CollectionChecker:
         }
         if isinstance(found, Anomaly):
             return Refuted(self.shrink(found, history), **about)
-        return conclude(doubt=found or "", **about)
+        return conclude(undecided_reason=found or "", **about)
 
     def record(self, history: History) -> CollectionHistory:
         return CollectionHistory(history, adds=self.adds, removes=self.removes, read=self.read)
 
-    def find_violation(self, record: CollectionHistory) -> Objection:
+    def find_violation(self, record: CollectionHistory) -> CheckResult:
         """Return an anomaly, the reason why the verdict is undecided, or None if the property holds."""
         raise NotImplementedError
 

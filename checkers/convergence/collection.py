@@ -17,7 +17,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identities, identity, to_json
-from ..grouping import element_of, grouped
+from ..grouping import element_of, group_by
 from .quiescence import Quiescence
 
 
@@ -26,7 +26,7 @@ def replica_of(operation: Operation) -> Hashable:
     return operation.node if operation.node is not None else (operation.session,)
 
 
-class Readout:
+class CollectionRead:
     """A successful read of a collection.
 
     Attributes:
@@ -39,7 +39,7 @@ class Readout:
 
     __slots__ = ("elements", "identities", "key", "operation", "shown")
 
-    def __init__(self, operation: Operation, elements: tuple[Value, ...], alike: Readout | None = None) -> None:
+    def __init__(self, operation: Operation, elements: tuple[Value, ...], alike: CollectionRead | None = None) -> None:
         self.operation, self.elements = operation, elements
         self.key: Hashable = identity(operation.key)
         if alike is None:
@@ -53,7 +53,7 @@ class Readout:
         """The multiplicity of each returned element."""
         return Counter(self.identities)
 
-    def has_same_elements(self, other: Readout) -> bool:
+    def has_same_elements(self, other: CollectionRead) -> bool:
         """Return whether both reads returned the same multiset."""
         if self.elements is other.elements:
             return True
@@ -108,42 +108,42 @@ class CollectionHistory:
     # --- reads by collection and by replica
 
     @cached_property
-    def finals(self) -> dict[Hashable, list[Readout]]:
+    def finals(self) -> dict[Hashable, list[CollectionRead]]:
         """The final reads of each collection."""
-        return grouped(self.final_reads, lambda read: read.key)
+        return group_by(self.final_reads, lambda read: read.key)
 
-    def by_replica(self) -> Iterator[tuple[Hashable, Hashable, list[Readout]]]:
+    def by_replica(self) -> Iterator[tuple[Hashable, Hashable, list[CollectionRead]]]:
         """Yield (collection, replica, reads), with the reads in completion order."""
         in_order = sorted(self.reads, key=lambda read: read.operation.ended or 0)
-        for (key, place), reads in grouped(in_order, lambda read: (read.key, replica_of(read.operation))).items():
+        for (key, place), reads in group_by(in_order, lambda read: (read.key, replica_of(read.operation))).items():
             yield key, place, reads
 
     # --- quiescence
 
     def why_not_quiescent(self) -> str:
         """Return why the system was not quiescent during the final reads, or "" if it was."""
-        return self._quiescence.restless((*self.adds, *self.removes))
+        return self._quiescence.why_not_quiescent((*self.adds, *self.removes))
 
     def why_final_state_unknown(self) -> str:
         """Return why some replica's final state is unknown, or "" if all are known."""
-        return self._quiescence.unread(self._read_operations, (*self.adds, *self.removes))
+        return self._quiescence.why_final_state_unknown(self._read_operations, (*self.adds, *self.removes))
 
 
-def _successful_reads(asked: Sequence[Operation], history: History) -> list[Readout]:
+def _successful_reads(asked: Sequence[Operation], history: History) -> list[CollectionRead]:
     """Return the successful reads. Reads with equal results share their derived sets."""
-    found: list[Readout] = []
-    alike: dict[int, Readout] = {}  # keyed by id(), because a history interns equal values
+    found: list[CollectionRead] = []
+    alike: dict[int, CollectionRead] = {}  # keyed by id(), because a history interns equal values
     for operation in asked:
         if operation.outcome is Kind.OK:
             elements = elements_of(operation, history)
-            read = Readout(operation, elements, alike.get(id(operation.result)))
+            read = CollectionRead(operation, elements, alike.get(id(operation.result)))
             alike.setdefault(id(operation.result), read)
             found.append(read)
     return found
 
 
 def _by_element(updates: Sequence[Operation]) -> dict[tuple[Hashable, Hashable], list[Operation]]:
-    return grouped((update for update in updates if update.outcome is not Kind.FAIL), element_of)
+    return group_by((update for update in updates if update.outcome is not Kind.FAIL), element_of)
 
 
 def elements_of(read: Operation, history: History) -> tuple[Value, ...]:
@@ -165,7 +165,7 @@ def elements_of(read: Operation, history: History) -> tuple[Value, ...]:
     )
 
 
-def some(elements: Sequence[Value]) -> str:
+def format_elements(elements: Sequence[Value]) -> str:
     """Format up to three distinct elements, in order."""
     different = list({identity(element): element for element in elements}.values())
     more = f" and {len(different) - 3} more" if len(different) > 3 else ""

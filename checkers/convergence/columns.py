@@ -11,11 +11,11 @@ import numpy as np
 import numpy.typing as npt
 
 from ... import native
-from ...histories.columns import ABSENT, CODES, NO_TIME, numbered
+from ...histories.columnar.columns import ABSENT, CODES, NO_TIME, renumber_codes
 from ...histories.event import MISSING, Kind
 from ...histories.history import History
 from ...histories.values import PLAIN, Value, identities
-from ..reads_from.traced import NEVER
+from ..reads_from.relation import NEVER
 from .latency import Latencies
 from .quiescence import Quiescence
 
@@ -50,7 +50,7 @@ def check_converged(history: History, *, adds: Collection[str], read: str) -> Co
     """
     quiescence = Quiescence(history)
     begins_empty = history.header.initial in (MISSING, None, ())
-    if history.header.order == "time" or not begins_empty or quiescence.restless(()):
+    if history.header.order == "time" or not begins_empty or quiescence.why_not_quiescent(()):
         return None
     _, quiet, final = quiescence.places
     case = _Operations(history, adds, read)
@@ -82,7 +82,7 @@ class _Operations:
         kind = np.where(is_completed, columns.kind[ends], _INFO)
         self.columns, self.began, self.ended = columns, pairing.began, pairing.ended
         self.is_ok, self.is_failed = kind == _OK, kind == _FAIL
-        self.is_add, self.is_read = (columns.does(named)[begins] for named in (adds, (read,)))
+        self.is_add, self.is_read = (columns.has_action(named)[begins] for named in (adds, (read,)))
         self.key = columns.key[begins].astype(np.int64) + 1  # shifted so that a missing key is 0
         self.argument = columns.value[begins]
         self.result = np.where(is_completed, columns.value[ends], ABSENT)
@@ -116,7 +116,7 @@ class _ReadResults:
     def of(cls, case: _Operations, reads: Numbers) -> _ReadResults | None:
         """Index the results, or return None if an element is duplicated, was never added or is ambiguous."""
         added = case.argument[case.is_add]
-        results, result = numbered(case.result[reads])
+        results, result = renumber_codes(case.result[reads])
         if ABSENT in added or ABSENT in results:
             return None
         found = element_places(

@@ -9,13 +9,13 @@ from typing import Any, Final
 from ...histories.event import Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity
-from ..reads_from.traced import READS, WRITES, Outside
-from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude, finding_of
+from ..reads_from.relation import READS, WRITES, Outside
+from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude, finding_fields
 from .agreement import Convergent, Lossless, count_contested
-from .appearance import DuplicateFree, PhantomFree
 from .base import CollectionChecker, counts
 from .collection import CollectionHistory
 from .columns import check_converged
+from .elements import DuplicateFree, PhantomFree
 from .latency import visibility_latencies
 from .registers import RegisterRecord
 from .witness import FinalState
@@ -106,14 +106,14 @@ def _check_registers(history: History, outside: Outside, metadata: dict[str, Any
         return Upheld(**metadata, witness=registers.final_values)
     if isinstance(found, Anomaly):
         return Refuted(found, **metadata)
-    return conclude(doubt=found or "", vacuous="no operation writes", **metadata)
+    return conclude(undecided_reason=found or "", vacuous="no operation writes", **metadata)
 
 
 def _strong(visibility: Verdict) -> Verdict:
     """Derive the verdict on strong convergence from that on eventual visibility, which it implies."""
     if isinstance(visibility, Upheld):
         reason = "not applicable: needs replica states, which a trace records but a history does not"
-        visibility = Undecided(reason, **finding_of(visibility, evidence={}))
+        visibility = Undecided(reason, **finding_fields(visibility, evidence={}))
     return replace(visibility, consistency="eventual.strong")
 
 

@@ -16,7 +16,7 @@ from ...histories.evidence import Evidence
 from ...histories.trace import LIFECYCLE, Note, Trace
 from ...histories.values import identity, to_json
 from ..causality.explain_messages import format_note
-from ..runs.deadline import PATIENCE
+from ..runs.deadline import EXTENSION_BOUNDS_MAX
 from ..runs.notes import milliseconds
 from ..runs.timeline import Timeline
 from ..verdict import Anomaly, Refuted, Undecided, Verdict, conclude
@@ -98,13 +98,15 @@ class Delivered:
             return Refuted(self._late(late, trace), **about)
         if missing is not None:
             reason = f"{to_json(missing.add.argument)} is missing at {missing.node}, but {changed.node} was still active at the end"
-            return Undecided(reason, until_ns=heal_ns + PATIENCE * self.bound_ns, **about)
-        return conclude(doubt="" if dues else "no acknowledged message was due before the end of the run", **about)
+            return Undecided(reason, until_ns=heal_ns + EXTENSION_BOUNDS_MAX * self.bound_ns, **about)
+        return conclude(
+            undecided_reason="" if dues else "no acknowledged message was due before the end of the run", **about
+        )
 
     def _stuck(self, due: DueMessage, trace: Trace, changed: Note, ends: int) -> Anomaly:
         return Anomaly(
             kind="stuck",
-            story=(
+            explanation=(
                 *_opening_lines(due),
                 f"{due.node} does not show it when the run ends at {milliseconds(ends)}",
                 f"Nothing has changed at any node since {milliseconds(changed.time)} ({format_note(changed)})",
@@ -118,7 +120,7 @@ class Delivered:
         assert due.shown is not None
         return Anomaly(
             kind="late",
-            story=(
+            explanation=(
                 *_opening_lines(due),
                 f"{due.node} shows it only from {milliseconds(due.shown.time)} on, {milliseconds(due.shown.time - due.deadline)} late",
             ),

@@ -20,7 +20,7 @@ import numpy.typing as npt
 
 from ...histories.event import Kind, Operation
 from ...histories.values import identity
-from .collection import CollectionHistory, Readout
+from .collection import CollectionHistory, CollectionRead
 
 QUANTILES: Final = {"p50_ns": 0.5, "p90_ns": 0.9, "p99_ns": 0.99, "max_ns": 1.0}
 
@@ -110,7 +110,7 @@ class _Seen(NamedTuple):
         return (True, self.last_ns - acknowledged_ns) if since is None else (False, max(0, since - acknowledged_ns))
 
 
-def _changes(reads: Sequence[Readout]) -> _Seen:
+def _changes(reads: Sequence[CollectionRead]) -> _Seen:
     there: dict[Hashable, int] = {}
     gone: dict[Hashable, int] = {}
     began_ns = 0

@@ -16,7 +16,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ..runs.notes import milliseconds
 from ..runs.timeline import Timeline
-from ..verdict import Judge, Undecided, Verdict
+from ..verdict import RunChecker, Undecided, Verdict
 
 DECLARED: Final = ("heal", "quiet", "final")
 """The phases that a history must declare, in this order, before convergence can be checked."""
@@ -47,7 +47,7 @@ class Quiescence:
         """Return whether the operation was invoked in the final phase."""
         return "final" in self._at and self._began(operation) > self._at["final"]
 
-    def restless(self, updates: Sequence[Operation]) -> str:
+    def why_not_quiescent(self, updates: Sequence[Operation]) -> str:
         """Return why the system was not quiescent during the final reads, or "" if it was."""
         missing = [phase for phase in DECLARED if phase not in self._at]
         if missing:
@@ -74,19 +74,19 @@ class Quiescence:
         ended = None if update.completion is None else self._place(update.completion, update.completed_ns)
         return self._began(update) > quiet or ended is None or ended > final
 
-    def unread(self, reads: Sequence[Operation], updates: Sequence[Operation]) -> str:
+    def why_final_state_unknown(self, reads: Sequence[Operation], updates: Sequence[Operation]) -> str:
         """Return why some replica's final state is unknown (a failed or missing final read), or "" if all are known."""
         finals = [read for read in reads if self.is_final(read)]
         unsuccessful = next((read for read in finals if read.outcome is not Kind.OK), None)
         if unsuccessful is not None:
             return f"{unsuccessful}: a final read did not succeed"
-        seen = {read.node for read in finals} | self._timeline.forsaken
+        seen = {read.node for read in finals} | self._timeline.permanently_crashed
         unread = next((each for each in (*updates, *reads) if each.node is not None and each.node not in seen), None)
         return "" if unread is None else f"{unread.node} was not read in the final phase"
 
 
 @dataclass(frozen=True, kw_only=True)
-class Rested:
+class AfterSettling:
     """Runs a checker of final reads only if the replicas had `rest_ns` to converge; otherwise returns Undecided.
 
     The time runs from the heal or the last update's completion, whichever is later, to the final phase.
@@ -97,7 +97,7 @@ class Rested:
         updates: The actions that change state.
     """
 
-    judge: Judge
+    checker: RunChecker
     rest_ns: int
     updates: Collection[str]
 
@@ -113,4 +113,4 @@ class Rested:
             return Undecided(
                 f"replicas had only {milliseconds(rest)} to converge; the bound is {milliseconds(self.rest_ns)}"
             )
-        return self.judge(evidence)
+        return self.checker(evidence)

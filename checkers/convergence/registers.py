@@ -16,8 +16,8 @@ from ...histories.history import History
 from ...histories.values import identity, to_json
 from ..grouping import by_key, element_of
 from ..minimal import minimal_history
-from ..reads_from.traced import READS, WRITES
-from ..verdict import Anomaly, Objection, Refuted, Verdict, conclude
+from ..reads_from.relation import READS, WRITES
+from ..verdict import Anomaly, CheckResult, Refuted, Verdict, conclude
 from .quiescence import Quiescence
 from .witness import InvalidFinalState
 
@@ -73,7 +73,7 @@ class RegisterRecord:
         """The result of the first final read of each register."""
         return FinalValues({key: identity(reads[0].result) for key, reads in self.finals.items()})
 
-    def find(self) -> Objection:
+    def find(self) -> CheckResult:
         """Return an anomaly with a minimal history, the reason why the verdict is undecided, or None."""
         found = self._find_violation()
         if not isinstance(found, Anomaly):
@@ -87,9 +87,9 @@ class RegisterRecord:
 
         return replace(found, history=minimal_history(excerpt, fails))
 
-    def _find_violation(self) -> Objection:
+    def _find_violation(self) -> CheckResult:
         quiescence = Quiescence(self.history)
-        reason = quiescence.restless(self.writes)
+        reason = quiescence.why_not_quiescent(self.writes)
         if reason:
             return reason
         pairs = [pair for reads in self.finals.values() for pair in pairwise(reads)]
@@ -105,7 +105,7 @@ class RegisterRecord:
         unseen = next((write for key, write in acknowledged.items() if key not in self.finals), None)
         if unseen is not None:
             return f"no final read covers the register of {unseen}"
-        return quiescence.unread(self.reads, self.writes) or (
+        return quiescence.why_final_state_unknown(self.reads, self.writes) or (
             None if pairs else "no register has two final reads to compare"
         )
 
@@ -123,7 +123,7 @@ def _is_initial(read: Operation, history: History) -> bool:
 def _explain_divergence(one: Operation, other: Operation) -> Anomaly:
     return Anomaly(
         kind="divergent-finals",
-        story=(
+        explanation=(
             "These two final reads differ although the system was quiescent",
             _format_read(one),
             _format_read(other),
@@ -136,7 +136,7 @@ def _explain_invalid_read(read: Operation, write: Operation | None) -> Anomaly:
     if write is None:
         return Anomaly(
             kind="phantom",
-            story=(
+            explanation=(
                 f"{_format_read(read)} is final",
                 f"{to_json(read.result)} was never written, or every write of it failed",
             ),
@@ -144,7 +144,7 @@ def _explain_invalid_read(read: Operation, write: Operation | None) -> Anomaly:
         )
     return Anomaly(
         kind="missing-update",
-        story=(
+        explanation=(
             f"{write} was acknowledged at event {write.completion}",
             f"{_format_read(read)} is final and returns the initial value",
         ),

@@ -17,7 +17,7 @@ from typing import Final, NamedTuple
 from ...histories.trace import LIFECYCLE, Note
 from ...histories.values import Map, Value, identity, to_json
 from ..runs.monitor import SafetyProperty
-from ..runs.notes import merged_updates, tell
+from ..runs.notes import anomaly_from_notes, merged_updates
 from ..verdict import Anomaly
 
 _MODULUS: Final = 2**128
@@ -33,7 +33,7 @@ class MergedUpdates:
         self.updates: dict[Hashable, Value] = {}
 
 
-class Sums:
+class UpdateTracker:
     """Tracks the updates that each replica has merged. A restarted replica has none until it notes them again."""
 
     def __init__(self) -> None:
@@ -76,11 +76,11 @@ class StronglyConvergent(SafetyProperty):
     """Checks that replicas that have merged the same updates have the same state, at any time."""
 
     name = "strongly-convergent"
-    looks_at = ("merged", "state")
-    heeds = frozenset({"merged", "state", *LIFECYCLE})
+    required_notes = ("merged", "state")
+    observed_notes = frozenset({"merged", "state", *LIFECYCLE})
 
     def _begin(self) -> None:
-        self._sums = Sums()
+        self._sums = UpdateTracker()
         self._states: dict[tuple[int, int], _State] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
@@ -110,7 +110,7 @@ def _explain_divergence(one: _State, other: _State) -> Anomaly:
     headline = (
         f"{earlier.node} and {later.node} have merged the same updates ({listed or 'none'}) but have different states"
     )
-    return tell("divergent-states", headline, earlier, later, because=_first_difference(earlier, later))
+    return anomaly_from_notes("divergent-states", headline, earlier, later, because=_first_difference(earlier, later))
 
 
 def _first_difference(one: Note, other: Note) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Final
 
-from ..verdict import Anomaly, Objection
+from ..verdict import Anomaly, CheckResult
 from .execution import CrdtExecution, LocalOperation
 from .specification import CrdtSpecification
 
@@ -27,7 +27,7 @@ class CounterSum(CrdtSpecification):
     increment: str = "add"
     name = "counter"
 
-    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> CheckResult:
         """Check that the read returned a possible sum of the visible increments."""
         seen = execution.seen_by(read, self.increment)
         non_integer = next((each for each in (*seen, read) if type(self._number(each)) is not int), None)
@@ -46,7 +46,7 @@ class CounterSum(CrdtSpecification):
         gap = ", and no subset of the pending increments gives the returned value" if low <= rest <= high else ""
         return Anomaly(
             kind="wrong-sum",
-            story=(
+            explanation=(
                 f"{read}",
                 f"The {len(seen) - len(pending)} completed increments visible to it add up to {settled}",
                 f"{len(pending)} more are pending and may or may not count" if pending else "None is pending",

@@ -16,7 +16,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.trace import LIFECYCLE, Note, Trace
 from ...histories.values import Value, freeze, identity, to_json
-from ..graphs import topological
+from ..graphs import topological_sort
 from ..runs.notes import merged_updates, milliseconds
 
 NOTHING: Final[frozenset[Hashable]] = frozenset()
@@ -98,7 +98,7 @@ class CrdtExecution:
         for each in self.operations:
             for seen in each.visible:
                 seen_by[seen].append(each.id)
-        _, cyclic = topological(seen_by)
+        _, cyclic = topological_sort(seen_by)
         return self.by_id[cyclic[0]] if cyclic else None
 
     @cached_property

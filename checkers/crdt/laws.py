@@ -143,7 +143,7 @@ def _explain_violation(law: _Law, parts: Sequence[Any]) -> Anomaly:
     bindings = [f"{name} = {_format_state(part)}" for name, part in zip("abc", parts, strict=False)]
     return Anomaly(
         kind=f"not-{law.name.replace(' ', '-')}",
-        story=(
+        explanation=(
             f"{law.name}: {law.equation}",
             *bindings,
             f"The left side is {_format_state(left)}",

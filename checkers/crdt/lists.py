@@ -16,8 +16,8 @@ from itertools import pairwise
 from typing import NamedTuple, TypeAlias
 
 from ...histories.values import Value, identity, to_json
-from ..graphs import Edge, topological
-from ..verdict import Anomaly, Objection, Refuted, Undecided, Verdict, finding_of
+from ..graphs import Edge, topological_sort
+from ..verdict import Anomaly, CheckResult, Refuted, Undecided, Verdict, finding_fields
 from .execution import CrdtExecution, LocalOperation
 from .list_order import Before, Position, SearchLimitReached, find_order, minimal_core
 from .specification import CrdtSpecification, elements_of, not_a_collection_reason
@@ -78,19 +78,19 @@ class StrongList(CrdtSpecification):
             places = list(self._position_constraints(execution, placed, shown=edges))
             before = [Before(one, other, read) for one, others in edges.items() for other, read in others.items()]
             try:
-                order = find_order([*before, *places]) if places else tuple(topological(edges)[0])
+                order = find_order([*before, *places]) if places else tuple(topological_sort(edges)[0])
             except SearchLimitReached:
                 return Undecided(
                     "the search for an element order that satisfies all insertions reached its limit",
-                    **finding_of(verdict),
+                    **finding_fields(verdict),
                 )
             if order is None:
                 found = _explain_conflict(minimal_core([*before, *places]), execution)
         if found is not None:
-            return Refuted(found, **finding_of(verdict))
+            return Refuted(found, **finding_fields(verdict))
         return replace(verdict, witness=order)
 
-    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> CheckResult:
         """Check that the list contains exactly the visible, undeleted elements."""
         result = elements_of(read)
         if result is None:
@@ -182,7 +182,7 @@ def _check_position(placed: _IndexedInsertion) -> Anomaly | None:
 
 
 def _anomaly(kind: str, read: LocalOperation, *lines: str) -> Anomaly:
-    return Anomaly(kind=kind, story=(f"{read}", *lines))
+    return Anomaly(kind=kind, explanation=(f"{read}", *lines))
 
 
 def _edges(lists: Sequence[LocalOperation]) -> Edges:
@@ -198,7 +198,7 @@ def _edges(lists: Sequence[LocalOperation]) -> Edges:
 
 def _shortest_cycle(edges: Edges) -> list[Hashable]:
     """Return a shortest cycle through the first element that is on a cycle, or [] if there is none."""
-    _, cyclic = topological(edges)
+    _, cyclic = topological_sort(edges)
     for start in cyclic:
         parent: dict[Hashable, Hashable] = {}
         queue = deque([start])
@@ -242,7 +242,7 @@ def _explain_conflict(facts: Sequence[Before | Position], execution: CrdtExecuti
         else:
             lines.append(_describe_position(fact, values))
     return Anomaly(
-        kind="misplaced-element", story=(*lines, "No order of the elements puts every insertion at its index")
+        kind="misplaced-element", explanation=(*lines, "No order of the elements puts every insertion at its index")
     )
 
 

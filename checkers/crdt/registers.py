@@ -11,7 +11,7 @@ from itertools import islice, product
 from typing import Any, Final
 
 from ...histories.values import Value, identity, same, to_json
-from ..verdict import Anomaly, Objection
+from ..verdict import Anomaly, CheckResult
 from .execution import CrdtExecution, LocalOperation
 from .specification import CrdtSpecification, elements_of, not_a_collection_reason
 
@@ -59,7 +59,7 @@ class LastWriterWins(CrdtSpecification):
             if seen is not None:
                 return Anomaly(
                     kind="timestamp-of-the-past",
-                    story=(
+                    explanation=(
                         f"{write} has the timestamp {to_json(write.timestamp)}",
                         f"Its replica had seen {seen}, with the timestamp {to_json(seen.timestamp)}",
                         "A new timestamp must exceed all visible ones, or the write loses to a value that it should replace",
@@ -67,7 +67,7 @@ class LastWriterWins(CrdtSpecification):
                 )
         return None
 
-    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> CheckResult:
         """Check that the read returned the latest visible write, or a later pending one."""
         writes = execution.seen_by(read, self.write, self.remove)
         last = max((write for write in writes if not write.is_pending), key=_timestamp, default=None)
@@ -82,7 +82,7 @@ class LastWriterWins(CrdtSpecification):
         others = ", or the value of one of those" if later else ""
         return Anomaly(
             kind="not-the-last-write",
-            story=(
+            explanation=(
                 f"{read}",
                 why,
                 *([f"{len(later)} later writes that it saw are pending and may or may not count"] if later else []),
@@ -137,7 +137,7 @@ class MultiValue(CrdtSpecification):
     remove: str = "remove"
     name = "multi-value-register"
 
-    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> CheckResult:
         """Check that the read returned exactly the values that have not been overwritten."""
         result = elements_of(read)
         if result is None:
@@ -167,8 +167,10 @@ class MultiValue(CrdtSpecification):
         )
         if missing is not None:
             why = "No other write that it saw overwrites that one" + (", except pending ones" if pending else "")
-            return Anomaly(kind="missing-sibling", story=(f"{read}", f"It saw {missing}", why, *pending_lines))
-        return Anomaly(kind="stale-sibling", story=(f"{read}", *self._explain_stale(extra[0], writes), *pending_lines))
+            return Anomaly(kind="missing-sibling", explanation=(f"{read}", f"It saw {missing}", why, *pending_lines))
+        return Anomaly(
+            kind="stale-sibling", explanation=(f"{read}", *self._explain_stale(extra[0], writes), *pending_lines)
+        )
 
     def _current(self, writes: Sequence[LocalOperation]) -> Mapping[Hashable, LocalOperation]:
         """Return, for each value, a write of it that none of the other writes had seen."""

@@ -16,8 +16,8 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from ...histories.values import identity, to_json
-from ..grouping import grouped
-from ..verdict import Anomaly, Objection
+from ..grouping import group_by
+from ..verdict import Anomaly, CheckResult
 from .execution import CrdtExecution, LocalOperation
 from .specification import CrdtSpecification, elements_of, not_a_collection_reason
 
@@ -52,7 +52,7 @@ class SetSpecification(CrdtSpecification):
                 why = f"It had seen {cancelers[0]}" if cancelers else "It had seen no add of the element"
                 return Anomaly(
                     kind="removed-what-was-not-there",
-                    story=(
+                    explanation=(
                         f"{remove}",
                         why,
                         f"So {to_json(remove.argument)} was not in the set and could not be removed",
@@ -60,7 +60,7 @@ class SetSpecification(CrdtSpecification):
                 )
         return None
 
-    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> CheckResult:
         """Check that the read returned exactly the elements that have an uncanceled visible add."""
         result = elements_of(read)
         if result is None:
@@ -165,7 +165,7 @@ class TwoPhaseSet(SetSpecification):
 
 
 def _by_element(updates: Iterable[LocalOperation]) -> Mapping[Hashable, list[LocalOperation]]:
-    return grouped(updates, _element)
+    return group_by(updates, _element)
 
 
 def _element(update: LocalOperation) -> Hashable:
@@ -178,4 +178,4 @@ def _describe_missing(add: LocalOperation) -> str:
 
 
 def _anomaly(kind: str, read: LocalOperation, *lines: str) -> Anomaly:
-    return Anomaly(kind=kind, story=(f"{read} saw {len(read.visible)} updates", *lines))
+    return Anomaly(kind=kind, explanation=(f"{read} saw {len(read.visible)} updates", *lines))

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from ...histories.values import Value
-from ..verdict import Anomaly, Objection, Refuted, Undecided, Upheld, Verdict
+from ..verdict import Anomaly, CheckResult, Refuted, Undecided, Upheld, Verdict
 from .execution import CrdtExecution, LocalOperation
 
 
@@ -40,7 +40,7 @@ class CrdtSpecification:
             return Undecided(reason or "there is no read", is_vacuous=not reads, **details)
         return Upheld(evidence=evidence, **details)
 
-    def _findings(self, execution: CrdtExecution, reads: Iterable[LocalOperation]) -> Iterator[Objection]:
+    def _findings(self, execution: CrdtExecution, reads: Iterable[LocalOperation]) -> Iterator[CheckResult]:
         for read in reads:
             yield self.check_read(execution, read)
         yield self.check_updates(execution)
@@ -57,7 +57,7 @@ class CrdtSpecification:
         """Return the anomaly of an update that violates its precondition, or None."""
         return None
 
-    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> CheckResult:
         """Return the read's anomaly, the reason why it cannot be checked, or None if it is correct."""
         raise NotImplementedError
 

@@ -29,7 +29,7 @@ def invariant_verdict(rules: Rules, explored: ExplorationResult) -> Verdict:
     }
     return conclude(
         _broken(rules, explored),
-        doubt=explored.cut_short,
+        undecided_reason=explored.cut_short,
         vacuous=_vacuous(rules, explored),
         checker=CHECKER,
         method=f"visiting {'' if explored.run or explored.cut_short else 'all '}{explored.states:,} states",
@@ -46,7 +46,7 @@ def liveness_verdict(goal: Goal, lasso: Lasso | None, states: int) -> Verdict:
         then = f"the run repeats the last {_steps(cycle)} forever" if cycle else "the run stutters forever"
         when = f"After {_steps(steps)}" if steps else "From the initial state"
         head = f"A fair run violates the liveness property: {_describe(goal.name, goal.holds)} {when} {then}."
-        anomaly = Anomaly(kind=_kebab(goal.name), story=(head, *format_run(lasso.run)))
+        anomaly = Anomaly(kind=_kebab(goal.name), explanation=(head, *format_run(lasso.run)))
     method = f"searching for fair cycles in {states:,} states"
     return conclude(anomaly, checker=CHECKER, method=method, evidence={"states": states})
 
@@ -66,7 +66,7 @@ def _broken(rules: Rules, explored: ExplorationResult) -> Anomaly | None:
         return None
     rule = _describe(explored.broken, rules.invariants[explored.broken])
     head = f"After {_steps(len(explored.run.steps))} an invariant is violated: {rule}"
-    return Anomaly(kind=_kebab(explored.broken), story=(head, *format_run(explored.run)))
+    return Anomaly(kind=_kebab(explored.broken), explanation=(head, *format_run(explored.run)))
 
 
 def _vacuous(rules: Rules, explored: ExplorationResult) -> str:

@@ -8,10 +8,10 @@ from typing import Any, Final, Self
 
 from ...histories.errors import UpheldError, UsageError
 from ...histories.event import Event, Missing
-from ...histories.formats.jsonl import encode_event
+from ...histories.formats.json.jsonl import encode_event
 from ...histories.history import History
-from ...histories.reading import DEFAULT_OPTIONS, ReadingOptions
-from ...histories.spool import Spool
+from ...histories.loading.options import DEFAULT_OPTIONS, ReadingOptions
+from ...histories.loading.spool import Spool
 from ...specs.model import Model, get_with_initial, model_name
 from ..assess import assess
 from ..assessment import Assessment, Question

@@ -10,13 +10,13 @@ from dataclasses import dataclass
 from itertools import takewhile
 from typing import Any
 
+from ...histories.columnar.matching import READS
 from ...histories.event import MISSING, Event, Kind, Missing
 from ...histories.history import History, HistoryBuilder
-from ...histories.turns import READS
 from ...histories.values import Value, identity
 from ...specs.model import ActsAs, Model, acts_as, get_touches, is_by_process, is_cell, is_shipped
 from ...specs.objects.queue import Queue
-from ..linearizability.observed import observed
+from ..linearizability.observed import count_informative_results
 from ..linearizability.portfolio import STRATEGIES, Options, Run
 from ..linearizability.prepare import OpSignature, signature_of
 from ..linearizability.transitions import outcomes
@@ -104,7 +104,7 @@ class Tail:
             self.is_proving |= any(run.monitor.observed)
             return [*order.tolist()]
         (result,) = run.results
-        self.is_proving = self.is_proving or any(observed(run.case))
+        self.is_proving = self.is_proving or any(count_informative_results(run.case))
         return None if result.order is None else [*run.case.subhistories[0].invocation[[*result.order]].tolist()]
 
     def _commit(self, order: dict[TailOperation, OpSignature]) -> None:

@@ -1,5 +1,5 @@
 """Model inference: determine what a history is about, and normalize it for the checkers."""
 
-from .interpretation import Recognised, recognise
+from .interpretation import InferenceResult, infer
 
-__all__ = ["Recognised", "recognise"]
+__all__ = ["InferenceResult", "infer"]

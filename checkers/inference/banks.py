@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final
 
-from ...histories.columns import ABSENT
+from ...histories.columnar.columns import ABSENT
 from ...histories.values import Map, Value, to_json
 from .grammar import field, payload
 from .revision import Codes, Mask, Revision

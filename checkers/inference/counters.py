@@ -7,12 +7,12 @@ from typing import Final
 
 import numpy as np
 
-from ...histories.columns import ABSENT
+from ...histories.columnar.columns import ABSENT
 from ...histories.event import MISSING, Missing
 from ...histories.history import History
 from ...histories.values import Map, Value
+from ...specs.objects.configurable_counter import ConfigurableCounter, CounterAction
 from ...specs.objects.counter import Counter
-from ...specs.objects.spoken_counter import SpokenCounter, Word
 from .grammar import KEY, VALUE, field, payload
 from .names import plain_name
 from .results import is_acknowledgement
@@ -52,14 +52,14 @@ def infer_counter(history: History, declared: Counter | None = None) -> tuple[Hi
     words = {action: _refine_by_results(revision, action, word) for action, word in words.items()}
     normalized, note = revision.history(), "treated as a counter: clients increment and read a number"
     reads = [action for action, word in words.items() if not word.sign]
-    model = SpokenCounter(words, MISSING if declared is None or not declared.initial() else declared.initial())
+    model = ConfigurableCounter(words, MISSING if declared is None or not declared.initial() else declared.initial())
     if (
         declared is not None
         or len(reads) > 1
         or any(word.sign and word.returns != "nothing" for word in words.values())
     ):
         return normalized, KnownWorkload("counter", note, model=model)
-    from ..invariants import Counter as Sums  # noqa: PLC0415  # noqa: PLC0415  # slow to import, and rarely needed
+    from ..invariants import Counter as Sums  # noqa: PLC0415  # slow to import, and rarely needed
 
     ups, downs = (tuple(action for action, word in words.items() if word.sign == sign) for sign in (1, -1))
     return normalized, KnownWorkload(
@@ -67,7 +67,7 @@ def infer_counter(history: History, declared: Counter | None = None) -> tuple[Hi
     )
 
 
-def words_of(shapes: Shapes, *, is_declared: bool) -> Mapping[str, Word] | None:
+def words_of(shapes: Shapes, *, is_declared: bool) -> Mapping[str, CounterAction] | None:
     """Return the meaning of each action, or None if one is not a counter action or none is specific to counters."""
     names = {action: plain_name(action) for action in sorted(shapes.actions)}
     words = {action: _word(name) for action, name in names.items()}
@@ -82,23 +82,29 @@ def words_of(shapes: Shapes, *, is_declared: bool) -> Mapping[str, Word] | None:
     return found if len(found) == len(words) else None
 
 
-def _word(name: str) -> Word | None:
+def _word(name: str) -> CounterAction | None:
     """Parse an action name: `get-and-increment` returns the old sum, `increment-and-get` the new, `increment` nothing."""
     first, _, second = (
         name.replace("fetch-add", "fetch-and-add").replace("fetch-sub", "fetch-and-sub").partition("-and-")
     )
     if not second:
-        return Word(0, "after") if name in LOOKS else None if not _sign(name) else Word(_sign(name), "nothing")
+        return (
+            CounterAction(0, "after")
+            if name in LOOKS
+            else None
+            if not _sign(name)
+            else CounterAction(_sign(name), "nothing")
+        )
     if first in LOOKS and _sign(second):
-        return Word(_sign(second), "before")
-    return Word(_sign(first), "after") if _sign(first) and second in {*LOOKS, "return"} else None
+        return CounterAction(_sign(second), "before")
+    return CounterAction(_sign(first), "after") if _sign(first) and second in {*LOOKS, "return"} else None
 
 
 def _sign(name: str) -> int:
     return (name in UP) - (name in DOWN)
 
 
-def _take_keys(revision: Revision, words: Mapping[str, Word]) -> bool:
+def _take_keys(revision: Revision, words: Mapping[str, CounterAction]) -> bool:
     """Move counter names from arguments to keys. Return False if an argument is neither a name nor an amount."""
     for action, word in words.items():
         selected = revision.does(action)
@@ -115,7 +121,7 @@ def _take_keys(revision: Revision, words: Mapping[str, Word]) -> bool:
     return True
 
 
-def _parts(recorded: Value, word: Word) -> tuple[Value, Value] | None:
+def _parts(recorded: Value, word: CounterAction) -> tuple[Value, Value] | None:
     """Split an argument into the counter's name and the amount. Either may be None."""
     match recorded:
         case None | () | "":
@@ -139,7 +145,7 @@ def _named_parts(recorded: Map) -> tuple[Value, Value] | None:
     return None if isinstance(key, Missing) else key, None if isinstance(by, Missing) else by
 
 
-def _refine_by_results(revision: Revision, action: str, word: Word) -> Word:
+def _refine_by_results(revision: Revision, action: str, word: CounterAction) -> CounterAction:
     """Refine the meaning of an update by its results: numbers are sums, unless they only report success."""
     if not word.sign or word.returns != "nothing":
         return word

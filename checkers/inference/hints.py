@@ -128,4 +128,4 @@ def suggest_omitting(history: History, about: Callable[[History], str]) -> str:
 
 def _without(history: History, actions: tuple[str, ...]) -> History:
     columns = history.columns
-    return history.at_rows(np.flatnonzero(~(columns.does(actions) & columns.is_client())).tolist())
+    return history.at_rows(np.flatnonzero(~(columns.has_action(actions) & columns.is_client())).tolist())

@@ -39,7 +39,7 @@ CELLS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"}
 
 
 @dataclass(frozen=True, kw_only=True)
-class Recognised:
+class InferenceResult:
     """A normalized history, with the model or checker that applies to it.
 
     Attributes:
@@ -61,7 +61,7 @@ class Recognised:
     is_of_cells: bool = False
 
 
-def recognise(history: History, model: Model[Any] | str | None = None) -> Recognised:
+def infer(history: History, model: Model[Any] | str | None = None) -> InferenceResult:
     """Determine the model or workload of a history, and normalize the history for its checkers.
 
     Args:
@@ -77,12 +77,12 @@ def recognise(history: History, model: Model[Any] | str | None = None) -> Recogn
     named = history.header.model if model is None else None
     if named is not None and named not in MODELS:
         problem = f"the header names the unknown model {named}; the models are {', '.join(MODELS)}"
-        return Recognised(history=history, problem=problem, is_of_cells=Shapes(history).actions <= CELLS)
+        return InferenceResult(history=history, problem=problem, is_of_cells=Shapes(history).actions <= CELLS)
     declared = model if named is None else named
     known = model_named(declared) if isinstance(declared, str) else declared
     is_builtin = type(known) in MODELS.values()
     if known is not None and (not is_builtin or (isinstance(known, BuiltinModel) and known.takes_raw_history)):
-        return Recognised(history=history, model=known, name=model_name(known))
+        return InferenceResult(history=history, model=known, name=model_name(known))
     found = _normalize(history, known)
     if found.problem and not found.name and known is None:
         return replace(found, problem=suggest_omitting(history, _name_of) or found.problem)
@@ -98,7 +98,7 @@ def _name_of(history: History) -> str:
     return "" if found.problem else found.name
 
 
-def _normalize(history: History, known: Model[Any] | None) -> Recognised:
+def _normalize(history: History, known: Model[Any] | None) -> InferenceResult:
     """Normalize the history for the `known` model, or for the one that its operations suggest."""
     shapes = Shapes(history)
     words = step_names(shapes)
@@ -115,7 +115,7 @@ def _normalize(history: History, known: Model[Any] | None) -> Recognised:
         problem = (
             'no checker for this yet: transactions that are not lists of reads and writes, such as [["r","x",null]]'
         )
-        return Recognised(history=history, name="transactions", problem=problem)
+        return InferenceResult(history=history, name="transactions", problem=problem)
     history, begins = with_found_start(history)
     if (counted := _of_counters(history, known)) is not None:
         return replace(counted, notes=(*begins, *counted.notes))
@@ -126,7 +126,7 @@ def _normalize(history: History, known: Model[Any] | None) -> Recognised:
     shapes = Shapes(history)
     workload = _named(known) if known is not None else match_workload(shapes) or guess_workload(shapes)
     problem = problem or workload.problem or ("" if workload.name == WRITES else find_type_mismatch(shapes))
-    return Recognised(
+    return InferenceResult(
         history=history,
         model=workload.model,
         checker=workload.checker,
@@ -137,35 +137,35 @@ def _normalize(history: History, known: Model[Any] | None) -> Recognised:
     )
 
 
-def _of_counters(history: History, known: Model[Any] | None) -> Recognised | None:
+def _of_counters(history: History, known: Model[Any] | None) -> InferenceResult | None:
     if known is not None and not isinstance(known, Counter):
         return None
     try:
         found = infer_counter(history, known)
     except Unclear as unclear:
-        return Recognised(history=history, name="counter", problem=str(unclear))
+        return InferenceResult(history=history, name="counter", problem=str(unclear))
     if found is None:
         return None
     normalized, workload = found
-    return Recognised(
+    return InferenceResult(
         history=normalized, model=workload.model, checker=workload.checker, name=workload.name, notes=(workload.note,)
     )
 
 
-def _of_locks(history: History, known: Model[Any] | None, notes: tuple[str, ...]) -> Recognised:
+def _of_locks(history: History, known: Model[Any] | None, notes: tuple[str, ...]) -> InferenceResult:
     model, shapes = known, Shapes(history)
     if model is None or not (shapes.arguments(*LOCKS) <= NOTHING and shapes.results(*LOCKS) <= {bool}):
         try:
             history, mutex, note = infer_lock(history)
         except Unclear as unclear:
-            return Recognised(history=history, name="mutex", problem=str(unclear))
+            return InferenceResult(history=history, name="mutex", problem=str(unclear))
         model, notes = (mutex, (*notes, note)) if known is None else (known, notes)
     header = msgspec.structs.replace(history.header, model=model_name(model))  # so that an excerpt gets the same model
     history = History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
-    return Recognised(history=history, model=model, name=model_name(model), notes=notes)
+    return InferenceResult(history=history, model=model, name=model_name(model), notes=notes)
 
 
-def _of_transactions(shapes: Shapes, words: frozenset[str], known: Model[Any] | None) -> Recognised:
+def _of_transactions(shapes: Shapes, words: frozenset[str], known: Model[Any] | None) -> InferenceResult:
     history = as_transactions(shapes.history) if words <= READS_AND_WRITES else shapes.history
     if known is not None:
         workload = _named(known)
@@ -178,7 +178,7 @@ def _of_transactions(shapes: Shapes, words: frozenset[str], known: Model[Any] | 
         )
     else:
         workload = long_forks() if look_for_long_forks(shapes) else guess_workload(Shapes(history))
-    return Recognised(
+    return InferenceResult(
         history=history,
         model=workload.model,
         checker=workload.checker,

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
-from ...histories.event import MISSING, Kind, Missing, Operation, Process, repeats
+from ...histories.event import MISSING, Kind, Missing, Operation, Process, echoes_argument
 from ...histories.history import History
 from ...histories.values import Map, Value, identity, to_json
 from ...specs.objects.mutex import FencedMutex, Mutex, OwnedMutex, ReentrantMutex
@@ -50,7 +50,7 @@ def infer_lock(history: History) -> Locks:
     holders: dict[Process, Value] = {}
     completed = [use for use in uses if use.by.outcome is Kind.OK]
     has_fences = any(type(use.by.result) is int and use.by.result > 1 for use in completed)
-    says_yes = {use.by.action for use in completed if _is_yes(use.by.result) and not repeats(use.by)}
+    says_yes = {use.by.action for use in completed if _is_yes(use.by.result) and not echoes_argument(use.by)}
     for use in uses:
         if use.by.outcome is Kind.OK:
             _read_result(use, has_fences=has_fences)
@@ -122,7 +122,7 @@ def _read_result(use: _Use, *, has_fences: bool) -> None:
         fence, done = field(recorded, _FENCE), field(recorded, _DONE)
         recorded = True if isinstance(done, Missing) else done
         recorded = fence if use.by.action == "acquire" and type(fence) is int and recorded is True else recorded
-    if recorded is None or repeats(use.by) or (isinstance(recorded, str) and _is_yes(recorded)):
+    if recorded is None or echoes_argument(use.by) or (isinstance(recorded, str) and _is_yes(recorded)):
         recorded = True
     if not (isinstance(recorded, bool) or (type(recorded) is int and use.by.action == "acquire")):
         raise Unclear(f"it is unclear whether {use.by} succeeded; record true, false or a fencing token")

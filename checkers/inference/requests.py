@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from ...histories.columns import ABSENT
+from ...histories.columnar.columns import ABSENT
 from ...histories.history import History
 from ...histories.values import Map, Value
 from .banks import ACTIONS as BANKS

@@ -7,7 +7,7 @@ from typing import Final
 
 import numpy as np
 
-from ...histories.columns import ABSENT
+from ...histories.columnar.columns import ABSENT
 from ...histories.event import Missing
 from ...histories.values import Map, Value
 from .grammar import KEY, KEY_ONLY_ACTIONS, SETS, SWAPS, VALUE_ACTIONS, extract_value, field, payload

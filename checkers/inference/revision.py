@@ -10,7 +10,7 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, CODES, Table, occurring
+from ...histories.columnar.columns import ABSENT, CODES, Table, distinct_codes
 from ...histories.event import Kind, Missing
 from ...histories.history import History
 from ...histories.values import Value, to_json
@@ -49,7 +49,7 @@ class Revision:
 
     @cached_property
     def actions(self) -> frozenset[str]:
-        codes = occurring(self._columns.action[self._begins])
+        codes = distinct_codes(self._columns.action[self._begins])
         return frozenset(self._columns.actions[code] for code in codes)
 
     @property
@@ -59,7 +59,7 @@ class Revision:
 
     def does(self, *actions: str) -> Mask:
         """Return the mask of the operations with one of these actions."""
-        return self._columns.does(actions)[self._begins]
+        return self._columns.has_action(actions)[self._begins]
 
     def has_value(self, codes: Codes) -> Mask:
         """Return the mask of the codes that stand for a value other than null."""
@@ -69,7 +69,7 @@ class Revision:
     def distinct(self, codes: Codes) -> list[tuple[int, Value]]:
         """Return the distinct codes, each with its value."""
         values = self._values
-        return [(code, values[code]) for code in occurring(codes[codes != ABSENT])]
+        return [(code, values[code]) for code in distinct_codes(codes[codes != ABSENT])]
 
     def replaced(self, codes: Codes, rows: Mask, by: Codes, meaning: Mapping[int, Value | Missing]) -> Codes:
         """Return `codes`, with each of `rows` replaced by the `meaning` of its code in `by`, if it has one."""

@@ -9,7 +9,7 @@ from typing import Any, Final, TypeAlias
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, CODES
+from ...histories.columnar.columns import ABSENT, CODES
 from ...histories.event import Kind, Missing
 from ...histories.history import History
 from ...histories.values import Value
@@ -92,7 +92,7 @@ class Shapes:
 
     def _different(self, rows: npt.NDArray[np.int64], actions: Sequence[str]) -> Sequence[Value]:
         columns = self.history.columns
-        codes = distinct(columns.value[rows[columns.does(actions)[rows]]], len(columns.values))
+        codes = distinct(columns.value[rows[columns.has_action(actions)[rows]]], len(columns.values))
         values: Any = columns.values
         return [values[code] for code in codes]
 

@@ -8,7 +8,7 @@ from typing import Final, TypeGuard
 import msgspec
 import numpy as np
 
-from ...histories.columns import ABSENT
+from ...histories.columnar.columns import ABSENT
 from ...histories.event import Missing
 from ...histories.history import History
 from ...histories.values import Map, Value, identity

@@ -102,7 +102,7 @@ def _elements(shapes: Shapes) -> KnownWorkload | None:
         return None
     reports_changes = any(result is False for result in shapes.shown("add", "remove"))
     note = "treated as a set: elements are added, and removed or looked up"
-    return KnownWorkload("set", note, model=ElementSet(tells=reports_changes))
+    return KnownWorkload("set", note, model=ElementSet(reports_changes=reports_changes))
 
 
 def _writes(shapes: Shapes) -> KnownWorkload | None:
@@ -205,5 +205,5 @@ def _shows(shapes: Shapes, read: str, kind: type) -> bool:
 
 def _reads_come_last(shapes: Shapes) -> bool:
     """Return whether every ok read was invoked after all updates had completed."""
-    pairing, reads = shapes.history.pairing, shapes.history.columns.does({"read"})[shapes.begins]
+    pairing, reads = shapes.history.pairing, shapes.history.columns.has_action({"read"})[shapes.begins]
     return bool(pairing.ended[~reads].max(initial=-1) < pairing.began[reads & shapes.is_ok].min(initial=2**62))

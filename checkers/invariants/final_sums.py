@@ -29,6 +29,8 @@ class FinalSums(Counter):
         quiescence = Quiescence(history)
         if not any(read.outcome is Kind.OK for read in reads):
             return ScanResult()
-        if undecided_reason := quiescence.restless(updates) or quiescence.unread(reads, updates):
+        if undecided_reason := quiescence.why_not_quiescent(updates) or quiescence.why_final_state_unknown(
+            reads, updates
+        ):
             return ScanResult(undecided_reason=undecided_reason)
         return super().scan(history.without(read for read in reads if not quiescence.is_final(read)))

@@ -18,7 +18,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
-from ..minimal import minimal_history, with_the_world
+from ..minimal import minimal_history, with_non_client_events
 from ..verdict import Anomaly, Undecided, Verdict, conclude
 
 SHRINK_OPERATIONS_MAX: Final = 200
@@ -110,7 +110,7 @@ class Invariant(ABC):
         }
         anomaly = None if result.anomaly is None else self._shrink(history, result.anomaly)
         vacuous = "" if result.checked else f"nothing was proven: the history has no {self.requires}"
-        return conclude(anomaly, doubt=result.undecided_reason, vacuous=vacuous, **details)
+        return conclude(anomaly, undecided_reason=result.undecided_reason, vacuous=vacuous, **details)
 
     @abstractmethod
     def scan(self, history: History) -> ScanResult:
@@ -134,7 +134,7 @@ class Invariant(ABC):
         essential = [each for each in anomaly.operations if each not in anomaly.beside]
         parts = (
             history.only(essential),
-            with_the_world(history, essential),
+            with_non_client_events(history, essential),
         )  # rules about final reads need the phase events
         excerpt = next(filter(fails, parts), None)
         if excerpt is None:

@@ -10,8 +10,8 @@ from typing import Any, ClassVar, NamedTuple
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
-from ..convergence.collection import Readout, elements_of, some
-from ..grouping import by_key, element_of, grouped
+from ..convergence.collection import CollectionRead, elements_of, format_elements
+from ..grouping import by_key, element_of, group_by
 from ..verdict import Anomaly
 from .invariant import (
     QUOTED_MAX,
@@ -42,11 +42,11 @@ class SetInvariant(Invariant):
 
     def _sets(self, history: History) -> Iterator[_Set]:
         """Yield each set that was read, with its reads in invocation order."""
-        reads: dict[Hashable, list[Readout]] = {}
+        reads: dict[Hashable, list[CollectionRead]] = {}
         for operation in completed(history, self.read):
             if operation.result is not None or history.header.nil_read == "absent":
                 reads.setdefault(identity(operation.key), []).append(
-                    Readout(operation, elements_of(operation, history))
+                    CollectionRead(operation, elements_of(operation, history))
                 )
         adds = by_key(not_failed(history, self.adds))
         declared = history.header.initial
@@ -86,7 +86,7 @@ class _Set(NamedTuple):
 
     initial: frozenset[Hashable]
     adds: Sequence[Operation]
-    reads: Sequence[Readout]
+    reads: Sequence[CollectionRead]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -123,7 +123,7 @@ class Set(SetInvariant):
         return ScanResult(checked=checked, evidence=dict(evidence))
 
     def _lost(self, lost: Sequence[Operation], last: Operation) -> Anomaly:
-        names, which = some([each.argument for each in lost]), "them" if len(lost) > 1 else "it"
+        names, which = format_elements([each.argument for each in lost]), "them" if len(lost) > 1 else "it"
         were = "were" if len(lost) > 1 else "was"
         headline = f"{names} {were} acknowledged before the last read{key_suffix(last)}, which lacks {which}:"
         return self.violation("lost-element", headline, *lost[: QUOTED_MAX - 1], last)
@@ -253,7 +253,7 @@ def _summarize(fates: Mapping[str, int], lags: Sequence[int]) -> dict[str, Any]:
 
 def _timelines(observed: _Set) -> Iterator[_Timeline]:
     """Yield the timeline of each added element at each node."""
-    by_node = grouped(observed.reads, lambda read: read.operation.node)
+    by_node = group_by(observed.reads, lambda read: read.operation.node)
     first_seen: dict[Hashable, Operation] = {}
     for read in sorted(observed.reads, key=lambda read: completion_position(read.operation)):
         for element in read.identities:
@@ -269,7 +269,7 @@ def _timelines(observed: _Set) -> Iterator[_Timeline]:
                 yield _Timeline(add, known, absent, showing, seen)
 
 
-def _rows(reads: Sequence[Readout]) -> dict[Hashable, list[int]]:
+def _rows(reads: Sequence[CollectionRead]) -> dict[Hashable, list[int]]:
     """Return for each element the positions of the reads that returned it."""
     rows: dict[Hashable, list[int]] = {}
     for row, read in enumerate(reads):
@@ -279,7 +279,7 @@ def _rows(reads: Sequence[Readout]) -> dict[Hashable, list[int]]:
 
 
 def _last_absent(
-    reads: Sequence[Readout], rows: Sequence[int], known: Operation
+    reads: Sequence[CollectionRead], rows: Sequence[int], known: Operation
 ) -> tuple[Operation | None, Operation | None]:
     """Return the last read after `known` that lacks the element, and the last read after that one that has it."""
     row, at = len(reads) - 1, len(rows) - 1

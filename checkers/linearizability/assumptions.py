@@ -19,7 +19,7 @@ import numpy as np
 from ...histories.event import Missing
 from ...histories.values import Map, Value, identity, to_json
 from ...specs.model import Call, Model, append_actions, get_may_begin, is_cell, is_pure, put_by, shown_by
-from ..reads_from.traced import Outside
+from ..reads_from.relation import Outside
 from .prepare import OpSignature, SignatureTable
 from .progress import Progress, Widened
 from .result import StrategyResult

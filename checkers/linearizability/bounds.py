@@ -15,10 +15,10 @@ from typing import Any, Final, NamedTuple
 
 import numpy as np
 
+from ...histories.columnar.pairing import operations
 from ...histories.history import History
-from ...histories.pairing import operations
 from ...specs.consistency.lattice import Contradiction
-from ...specs.model import NO_SUCH_SUM
+from ...specs.model import IMPOSSIBLE_SHIFT
 from ..verdict import Anomaly
 from .formatting import format_operations
 from .prepare import Prepared
@@ -112,7 +112,7 @@ def find_violation(case: Prepared) -> OutOfBounds | None:
     signatures, count = sums
     added, lows, highs = np.zeros((count, len(signatures))), *np.full((2, count, len(signatures)), np.nan)
     for code, (shifts, is_pending, _) in enumerate(signatures):
-        for place, amount, least, most in shifts if NO_SUCH_SUM not in shifts else ():
+        for place, amount, least, most in shifts if IMPOSSIBLE_SHIFT not in shifts else ():
             if 4 * (abs(amount) * size + abs(least or 0) + abs(most or 0)) >= EXACT_FLOAT_MAX:
                 return None
             if amount:

@@ -13,8 +13,8 @@ from ...histories.history import History
 from ...histories.values import to_json
 from ...specs.model import Model, get_with_initial, model_name
 from ...specs.objects.registry import guess_model, model_named
-from ..reads_from.own_order import in_own_order
-from ..reads_from.traced import Outside
+from ..reads_from.relation import Outside
+from ..reads_from.session_order import confirm_session_order
 from ..verdict import Undecided, Upheld, Verdict, is_vacuous, word
 from .portfolio import Options, check_history, quick_step_limit
 from .prepare import without_unknown_reads
@@ -60,7 +60,7 @@ class Linearizable:
             UsageError: The model lacks an action, the model does not exist, or the backend is unavailable.
             MalformedHistory: The history is invalid, or an operation lacks a required value.
         """
-        if not history.header.tells_real_time:
+        if not history.header.has_real_time:
             return Undecided(
                 "not applicable: the times come from several clocks of unknown error, so the order of events is unknown. "
                 "Set clock_error_ns in the header to the maximum clock skew",
@@ -72,7 +72,7 @@ class Linearizable:
         options = Options(self.steps_max, self.memory_max, self.engine, self.outside, self.explains)
         checked = without_unknown_reads(history)
         decide = partial(check_history, model=model, options=options, notes=(*history.remarks, *notes))
-        verdict = in_own_order(checked, decide(checked), decide)
+        verdict = confirm_session_order(checked, decide(checked), decide)
         return replace(verdict, notes=(*verdict.notes, *self._other_reading(history, model, verdict, options)))
 
     def _other_reading(
@@ -89,7 +89,7 @@ class Linearizable:
         quick = options._replace(steps_max=quick_step_limit(history, self.steps_max), explains=False)
         decide = partial(check_history, model=model, options=quick, notes=())
         reread = as_absent if unknown else history.without(nil_reads)
-        other = in_own_order(reread, decide(reread), decide)
+        other = confirm_session_order(reread, decide(reread), decide)
         if type(other) is type(verdict) or (isinstance(other, Undecided) and not other.is_vacuous):
             return ()
         then = f"the verdict is {'undecided (vacuous)' if is_vacuous(other) else word(other)}"

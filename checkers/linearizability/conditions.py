@@ -10,12 +10,12 @@ from typing import Final
 import numpy as np
 from msgspec import structs
 
-from ...histories.columns import ABSENT
+from ...histories.columnar.columns import ABSENT
+from ...histories.columnar.pairing import Pairing
 from ...histories.event import MISSING, Event, Kind, Missing, Process
 from ...histories.history import History
-from ...histories.pairing import Pairing
 from ...histories.values import identity, to_json
-from ...specs.model import started
+from ...specs.model import with_initial_state
 from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.queue import Queue
 from ..verdict import Refuted, Upheld, Verdict, is_vacuous, undecided_on
@@ -83,7 +83,7 @@ def local(checker: Linearizable, history: History) -> Verdict:
 
     Source: Haas et al., 2016.
     """
-    model = None if checker.model is None else started(checker.model, history)
+    model = None if checker.model is None else with_initial_state(checker.model, history)
     if not isinstance(model, Queue) or isinstance(model, BoundedQueue) or model.initial():
         return undecided_on(
             history, "not applicable: local linearizability needs an unbounded container that starts empty"

@@ -10,7 +10,7 @@ from typing import Any, Final, Literal, NamedTuple, TypeAlias
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, Table
+from ...histories.columnar.columns import ABSENT, Table
 from ...histories.event import MISSING
 from ...specs.model import (
     DequeShape,
@@ -22,7 +22,7 @@ from ...specs.model import (
     deque_shape,
     get_touches,
 )
-from ..reads_from.traced import Outside
+from ..reads_from.relation import Outside
 from .prepare import OpSignature, is_described_exactly
 from .subhistory import Integers
 

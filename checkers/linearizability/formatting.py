@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
-from ...histories.event import MISSING, Kind, Operation, repeats
+from ...histories.event import MISSING, Kind, Operation, echoes_argument
 from ...histories.values import to_json
 from ...specs.model import Model, acknowledgements
 
@@ -52,7 +52,7 @@ def _format_operation(operation: Operation, model: Model[Any]) -> str:
     known = acknowledgements(model)
     if operation.outcome is not Kind.OK or operation.action not in known:
         return str(operation)
-    result = known[operation.action] if repeats(operation) else operation.result
+    result = known[operation.action] if echoes_argument(operation) else operation.result
     return f"{replace(operation, result=MISSING)} -> {'ok' if result is None else to_json(result)}"
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from itertools import islice
-from typing import Any, Final
+from typing import Any, Final, cast
 
 import numpy as np
 import numpy.typing as npt
@@ -20,7 +20,7 @@ SAMPLE_SIGNATURES_MAX: Final = 30
 """Maximum number of signatures that are applied to generate sample states."""
 
 
-def observed(case: Prepared) -> list[int]:
+def count_informative_results(case: Prepared) -> list[int]:
     """Return, for each subhistory, the number of results that would have been different in some other state."""
     is_informative = _informative_signatures(case.signatures)
     return [
@@ -81,7 +81,7 @@ def _is_constant(
 def _results(signatures: SignatureTable, state: Any, signature: OpSignature) -> list[Value]:
     model = signatures.model
     if (accepts := get_accepts(model)) is not None:
-        return [signature.result for _ in accepts(state, signature.call, signature.result)]
+        return [cast("Value", signature.result) for _ in accepts(state, signature.call, signature.result)]
     return [result for _, result in model.step(state, signature.call)]
 
 

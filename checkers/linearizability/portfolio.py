@@ -31,11 +31,11 @@ from ...specs.model import (
     get_states_before,
     get_touches,
     is_shipped,
-    started,
+    with_initial_state,
 )
 from ...specs.objects.bank import Bank
 from ...specs.objects.counter import Counter
-from ..reads_from.traced import Outside
+from ..reads_from.relation import Outside
 from ..verdict import Anomaly, Checker, Refuted, Upheld, Verdict, is_vacuous
 from . import beam, bounds, counting, repair, restart
 from .assumptions import Assumptions, AssumptionSearch
@@ -43,14 +43,14 @@ from .certificates import confirm_counterexample
 from .explain.explanation import Whole, explanations
 from .facts import Facts
 from .formatting import LINES_MAX
-from .monitors import MonitorRun, settled
+from .monitors import MonitorRun, run_monitor
 from .prepare import Prepared, prepare
 from .progress import BUDGET_DIVISOR, EXPLAIN_OPERATIONS_MAX, Progress, encode_facts
 from .result import SMALL_COUNTEREXAMPLE_MAX, Segment, StrategyResult
 from .search.backend import Backend, select_backend
 from .subhistory import Subhistory, step_limit
 from .verdicts import VerdictBuilder, refuted_by_rule, refuted_without_search
-from .witness import fault_in
+from .witness import find_witness_error
 
 EXPLAIN_STEPS_MAX: Final = 20_000
 """Base step limit of the search that explains a monitor's refutation."""
@@ -147,7 +147,7 @@ Strategy: TypeAlias = Callable[[Run], None]
 
 
 def _monitor(run: Run) -> None:
-    run.monitor = settled(run.history, run.model, run.options.engine)
+    run.monitor = run_monitor(run.history, run.model, run.options.engine)
     run.is_finished = run.is_refuted_without_search
     if run.monitor is not None and not run.is_finished:
         run.history = run.monitor.remaining_history
@@ -308,7 +308,7 @@ def check_history(history: History, model: Model[Any], options: Options, notes: 
     Raises:
         Contradiction: A strategy's linearization or counterexample failed its independent check.
     """
-    model = started(model, history)
+    model = with_initial_state(model, history)
     run = Run(history, model, options, options.steps_max).execute(STRATEGIES)
     if not run.is_refuted_without_search:
         verdict = _build_verdict(run, run.monitor, notes)
@@ -321,7 +321,7 @@ def check_history(history: History, model: Model[Any], options: Options, notes: 
     # The Rust core replays the orders of its monitors, but only on its own versions of the built-in models.
     is_replayed = options.engine != "pure" and native.core is not None and is_shipped(model)
     if run.monitor is not None and isinstance(verdict, Upheld) and not is_replayed:
-        error = fault_in(verdict.witness, history, model)
+        error = find_witness_error(verdict.witness, history, model)
         if error is not None:
             raise Contradiction(f"{run.monitor.method} gave an order that the model rejects: {error}")
     return verdict

@@ -11,11 +11,11 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, CODES, Table, numbered, sorted_by
+from ...histories.columnar.columns import ABSENT, CODES, Table, renumber_codes, stable_argsort
+from ...histories.columnar.pairing import Pairing
 from ...histories.errors import MalformedHistory, UsageError
-from ...histories.event import MISSING, Kind, Missing, Operation, repeats
+from ...histories.event import MISSING, Kind, Missing, Operation, echoes_argument
 from ...histories.history import History
-from ...histories.pairing import Pairing
 from ...histories.values import Value, identities
 from ...specs.model import (
     Call,
@@ -33,7 +33,7 @@ from ...specs.model import (
     shard_of,
     sums_of,
 )
-from .monitors.values import place_of
+from .monitors.values import index_of
 from .subhistory import NEVER, Integers, Subhistory
 
 SUMS_MAX: Final = 32
@@ -66,7 +66,7 @@ class SignatureTable:
         self.model, self._signatures = model, [*distinct]
         rule = get_is_pure(model) or (lambda *_: False)
         self.pure = [
-            signature.result is not MISSING and bool(rule(signature.call, signature.result))
+            not isinstance(signature.result, Missing) and bool(rule(signature.call, signature.result))
             for signature in self._signatures
         ]
         self._sums: list[tuple[list[Shift], bool, bool]] = []
@@ -207,14 +207,14 @@ def _signatures_of(history: History, model: Model[Any], kind: Integers) -> tuple
     value_codes = np.concatenate(
         ([ABSENT], columns.key[pairing.invocation], columns.value[pairing.invocation], returned)
     )
-    used, codes = numbered(value_codes)  # a part of a history shares the value table of the whole
+    used, codes = renumber_codes(value_codes)  # a part of a history shares the value table of the whole
     values = [MISSING, *map(columns.values.__getitem__, used[1:].tolist()), None, *known.values()]
     key, argument, result = np.split(codes[1:], 3)
-    key[key == 0] = argument[argument == 0] = place_of(None, values)
+    key[key == 0] = argument[argument == 0] = index_of(None, values)
     is_silent = is_ok & ((result == 0) | (result == argument))
     for code, name in enumerate(columns.actions):
         if name in known:
-            result[is_silent & (action == code)] = place_of(known[name], values)
+            result[is_silent & (action == code)] = index_of(known[name], values)
     is_cut_off, by_process = (kind == CODES[Kind.INFO]) & (pairing.ended != ABSENT), is_by_process(model)
     process = columns.process[pairing.invocation] if by_process else np.zeros_like(kind)
     first, which = _distinct((action, key, argument, result, is_cut_off, process))
@@ -241,7 +241,7 @@ def _distinct(columns: Sequence[npt.NDArray[Any]]) -> tuple[Integers, Integers]:
             _, rows = np.unique(rows, return_inverse=True)
         rows = rows * size + column
     _, first, which = np.unique(rows, return_index=True, return_inverse=True)
-    in_order, which = numbered(which)
+    in_order, which = renumber_codes(which)
     return first[in_order], which
 
 
@@ -250,8 +250,8 @@ def _split(
 ) -> Iterator[Subhistory]:
     """Yield the selected operations grouped by object, in order of each object's first operation."""
     object_by_signature = [shard_of(signatures.model, each.call) for each in signatures]
-    first, which = numbered(Table().codes(object_by_signature)[signature[selected]])
-    rows = selected[sorted_by(which)]
+    first, which = renumber_codes(Table().codes(object_by_signature)[signature[selected]])
+    rows = selected[stable_argsort(which)]
     ends = np.where(pairing.ended == ABSENT, NEVER, pairing.ended)
     bounds = np.cumsum(np.bincount(which, minlength=len(first)))[:-1]
     for own in np.split(rows, bounds) if len(rows) else ():
@@ -296,7 +296,7 @@ def result_of(history: History, model: Model[Any], operation: Operation) -> Valu
     if operation.outcome is not Kind.OK:
         return MISSING
     known = acknowledgements(model)
-    if operation.action in known and repeats(operation):
+    if operation.action in known and echoes_argument(operation):
         return known[operation.action]
     if isinstance(operation.result, Missing) and operation.completion is not None:
         raise MalformedHistory(

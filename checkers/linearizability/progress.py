@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 import numpy as np
 from msgspec.structs import replace
 
-from ...histories.columns import numbered
+from ...histories.columnar.columns import renumber_codes
 from ...specs.consistency.lattice import Contradiction
-from ..reads_from.traced import Outside
+from ..reads_from.relation import Outside
 from .facts import Facts, facts_of
 from .prepare import SignatureTable
 from .replay import follows
@@ -164,7 +164,7 @@ def encode_facts(
     if not objects:
         return None
     signatures = objects[0].signatures
-    codes, dense = numbered(np.concatenate([each.subhistory.signature for each in objects]))
+    codes, dense = renumber_codes(np.concatenate([each.subhistory.signature for each in objects]))
     facts = facts_of(signatures.model, [*map(signatures.__getitem__, codes.tolist())], outside)
     if facts is None:
         return None

@@ -17,6 +17,7 @@ from typing import Final
 
 import numpy as np
 
+from ...histories.event import Missing
 from ...specs.model import get_state_after, get_states_before
 from .prepare import SignatureTable
 from .progress import Progress
@@ -81,16 +82,15 @@ def _anchors(
     subhistory: Subhistory, stuck: int, signatures: SignatureTable, transitions: Transitions
 ) -> Iterator[tuple[int, Sequence[int]]]:
     """Yield the anchors, latest first, with their states. An anchor stays in its segment, so it must be possible there."""
-    leaves = get_state_after(signatures.model)
-    states_of = leaves or get_states_before(signatures.model)
+    state_after = get_state_after(signatures.model)
+    states_of = state_after or get_states_before(signatures.model)
     for anchor in np.flatnonzero(subhistory.ended < subhistory.began[stuck])[::-1] if states_of else ():
         code = int(subhistory.signature[anchor])
-        states = (
-            ()
-            if signatures[code].optional
-            else map(transitions.code, states_of(signatures[code].call, signatures[code].result))
-        )
-        if starts := tuple(state for state in states if leaves is None or state in transitions(state, code)):
+        signature = signatures[code]
+        if states_of is None or signature.optional or isinstance(signature.result, Missing):
+            continue
+        states = map(transitions.code, states_of(signature.call, signature.result))
+        if starts := tuple(state for state in states if state_after is None or state in transitions(state, code)):
             yield int(anchor), starts
 
 

@@ -12,10 +12,10 @@ from typing import Any
 from ...histories.event import MISSING, Missing, Operation
 from ...histories.history import History
 from ...histories.values import to_json
-from ...specs.model import model_name, started
+from ...specs.model import model_name, with_initial_state
 from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.queue import Queue
-from ..minimal import ddmin, followed
+from ..minimal import ddmin, run_proposals
 from ..verdict import Anomaly, Refuted, Upheld, Verdict, is_vacuous, undecided_on
 from .brute_force import search_classes
 from .check import Linearizable
@@ -30,13 +30,13 @@ def check_set_linearizability(checker: Linearizable, history: History) -> Verdic
     if checker.model is None or not hasattr(checker.model, "together"):
         return undecided_on(history, "not applicable: the model does not define `together`")
     alone = checker.check(history)
-    if isinstance(alone, Upheld) or is_vacuous(alone) or not history.header.tells_real_time:
+    if isinstance(alone, Upheld) or is_vacuous(alone) or not history.header.has_real_time:
         return alone
     if checker.outside != "nothing" or not history.keeps_own_order:
         return undecided_on(
             history, "not applicable: set-linearizability needs a complete history with little clock skew"
         )
-    case, witness = prepare(history, started(checker.model, history)), []
+    case, witness = prepare(history, with_initial_state(checker.model, history)), []
     begun = {each.invocation: each for each in history.operations}
     about: dict[str, Any] = {
         "model": model_name(case.model),
@@ -88,4 +88,4 @@ def _fewest_elements(history: History, model: Any, last: Operation) -> History:
         remaining -= steps + len(history)
         return remaining > 0 and stuck is not None and case.subhistories[0].invocation[stuck] == last.invocation
 
-    return only(followed(ddmin([*groups], tuple), is_stuck_there))
+    return only(run_proposals(ddmin([*groups], tuple), is_stuck_there))

@@ -7,16 +7,16 @@ from typing import Any
 
 import numpy as np
 
+from ...histories.columnar.pairing import operations
 from ...histories.history import History
-from ...histories.pairing import operations
 from ...histories.values import identity, to_json
 from ...specs.model import Model, get_explain, model_name
-from ..reads_from.reading import assumed, why_nothing_is_proven
+from ..reads_from.explain import format_assumptions, vacuity_reason
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .assumptions import Assumptions
 from .formatting import format_operations
 from .monitors import MonitorRun
-from .observed import observed, unread_notes
+from .observed import count_informative_results, unread_notes
 from .prepare import Prepared, call_of
 from .result import SMALL_COUNTEREXAMPLE_MAX, StrategyResult
 from .subhistory import step_limit
@@ -53,7 +53,7 @@ class VerdictBuilder:
             "model": model_name(case.model),
             "method": method if monitor is None else monitor.method_with(len(case.subhistories), method),
             "operations": self.counts.pop("operations"),
-            "notes": (*notes, *assumed(assumptions.started_as, assumptions.foreign), *assumptions.notes),
+            "notes": (*notes, *format_assumptions(assumptions.started_as, assumptions.foreign), *assumptions.notes),
         }
 
     @property
@@ -69,10 +69,10 @@ class VerdictBuilder:
         """Return the verdict if every object has a linearization: upheld, unless it is vacuous or depends on an unproven assumption."""
         if self.assumptions.undecided_reason:
             return Undecided(self.assumptions.undecided_reason, **self.common, evidence=self._evidence())
-        counts = [*observed(self.case), *(() if self.monitor is None else self.monitor.observed)]
+        counts = [*count_informative_results(self.case), *(() if self.monitor is None else self.monitor.observed)]
         evidence = self._evidence(observed=sum(counts))
         if not any(counts):
-            reason = why_nothing_is_proven(self.whole.operations)
+            reason = vacuity_reason(self.whole.operations)
             return Undecided(reason, is_vacuous=True, **self.common, evidence=evidence)
         self.common["notes"] += unread_notes(counts)
         return Upheld(**self.common, evidence=evidence, witness=self._witness())

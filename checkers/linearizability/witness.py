@@ -9,11 +9,20 @@ from typing import Any
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.event import Kind, Operation, repeats
+from ...histories.event import Kind, Operation, echoes_argument
 from ...histories.history import History
 from ...histories.values import Value, identity, same
-from ...specs.model import Call, Model, acknowledgements, get_accepts, is_by_process, is_cell, shard_of, started
-from ..reads_from.traced import Outside
+from ...specs.model import (
+    Call,
+    Model,
+    acknowledgements,
+    get_accepts,
+    is_by_process,
+    is_cell,
+    shard_of,
+    with_initial_state,
+)
+from ..reads_from.relation import Outside
 from .assumptions import OutsideValues, suggested_starts, values_of
 from .prepare import without_unknown_reads
 
@@ -64,16 +73,16 @@ class Witness(Sequence[Operation]):
 
 def is_a_linearization(witness: Witness, history: History, model: Model[Any]) -> bool:
     """Return whether `witness` is a linearization of `history`. `find_witness_error` gives the reason if it is not."""
-    return fault_in(witness, history, model) is None
+    return find_witness_error(witness, history, model) is None
 
 
-def fault_in(witness: Witness, history: History, model: Model[Any]) -> str | None:
+def find_witness_error(witness: Witness, history: History, model: Model[Any]) -> str | None:
     """Return the reason why `witness` is not a linearization of `history`, or None if it is one.
 
     A valid witness contains each completed operation exactly once and each pending operation at most once. For each
     object it must also respect real-time order and be accepted by `model`. The check takes linear time.
     """
-    model, history = started(model, history), without_unknown_reads(history)
+    model, history = with_initial_state(model, history), without_unknown_reads(history)
     orders = {identity(name): order.tolist() for name, order in witness.orders}
     if len(orders) < len(witness.orders):
         return "an object appears twice"
@@ -137,7 +146,7 @@ def _find_order_error(
 
 def _result(model: Model[Any], operation: Operation) -> Any:
     known = acknowledgements(model)
-    is_silent = operation.outcome is Kind.OK and operation.action in known and repeats(operation)
+    is_silent = operation.outcome is Kind.OK and operation.action in known and echoes_argument(operation)
     return known[operation.action] if is_silent else operation.result
 
 

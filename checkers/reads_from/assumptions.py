@@ -18,7 +18,7 @@ import numpy.typing as npt
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, same, to_json
-from .traced import INITIAL, Outside, ReadAnomalyKind, ReadsFrom, restrict
+from .relation import INITIAL, Outside, ReadAnomalyKind, ReadsFrom, restrict
 
 INITIAL_STATES_MAX: Final = 2_000
 """Maximum number of alternative initial states to try."""

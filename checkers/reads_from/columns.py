@@ -8,11 +8,11 @@ from typing import Final
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, CODES, Codes, Table, numbered
+from ...histories.columnar.columns import ABSENT, CODES, Codes, Table, renumber_codes
 from ...histories.event import Kind, Missing
 from ...histories.history import History
 from ...histories.values import Value, same
-from .traced import INITIAL, NEVER, READS, WRITES, Numbers, Outside, ReadsFrom, null_restores_initial
+from .relation import INITIAL, NEVER, READS, WRITES, Numbers, Outside, ReadsFrom, null_restores_initial
 
 DELETES: Final = frozenset({"delete"})
 
@@ -25,7 +25,7 @@ def infer_from_columns(history: History, outside: Outside) -> ReadsFrom | None:
     """
     columns, pairing = history.columns, history.pairing
     begins, ends = pairing.invocation, pairing.completion
-    is_read, is_write, is_delete = (columns.does(named)[begins] for named in (READS, WRITES, DELETES))
+    is_read, is_write, is_delete = (columns.has_action(named)[begins] for named in (READS, WRITES, DELETES))
     if not np.all(is_read | is_write | is_delete):
         return None
     values = columns.values
@@ -95,14 +95,14 @@ def build_reads_from(
     begins = pairing.invocation[inside]
     # Negative codes distinguish processes from sessions and are still valid indices.
     process = columns.process[begins] - len(columns.processes)
-    names, session = numbered(np.where(columns.session[begins] == ABSENT, process, columns.session[begins]))
+    names, session = renumber_codes(np.where(columns.session[begins] == ABSENT, process, columns.session[begins]))
     sessions = Table()
     merged = np.array(
         [sessions.code(columns.processes[each] if each < 0 else columns.sessions[each]) for each in names.tolist()],
         dtype=np.int64,
     )
     session = merged[session]
-    keys, key = numbered(np.concatenate((written, asked)))
+    keys, key = renumber_codes(np.concatenate((written, asked)))
     is_definite = is_ok[inside]
     return ReadsFrom(
         history=history,

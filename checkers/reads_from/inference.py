@@ -8,13 +8,13 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ...histories.columns import ABSENT, CODES, Table
+from ...histories.columnar.columns import ABSENT, CODES, Table
 from ...histories.errors import MalformedHistory
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, to_json
 from .columns import infer_from_columns
-from .traced import (
+from .relation import (
     INITIAL,
     NEVER,
     READS,

@@ -11,12 +11,12 @@ from typing import Any, Final
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, CODES
+from ...histories.columnar.columns import ABSENT, CODES
 from ...histories.event import Kind, Missing
 from ...histories.history import History
 from ...histories.values import PLAIN, Value
 from .columns import build_reads_from, match_writes
-from .traced import INITIAL, Numbers, Outside, ReadsFrom
+from .relation import INITIAL, Numbers, Outside, ReadsFrom
 
 _IS_WRITE: Final = {"r": False, ":r": False, "w": True, ":w": True}
 

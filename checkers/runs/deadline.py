@@ -22,7 +22,7 @@ Bound: TypeAlias = int | Callable[[Evidence], int]
 
 METHOD: Final = "times after the heal"
 
-PATIENCE: Final = 8
+EXTENSION_BOUNDS_MAX: Final = 8
 """How far a run may be extended while waiting for a missing event, in multiples of the bound."""
 
 
@@ -86,7 +86,7 @@ class Deadline:
             return self.refuted("stuck", explanation, operations=operations, facts=facts)
         when = "before the deadline" if ended_ns <= self.at_ns else "while nodes were still active"
         reason = f"expected {what}, but the run ended at {milliseconds(ended_ns)}, {when}"
-        until_ns = self.since_ns + PATIENCE * self.bound_ns
+        until_ns = self.since_ns + EXTENSION_BOUNDS_MAX * self.bound_ns
         return Undecided(
             reason, until_ns=until_ns, checker=self.checker, method=METHOD, evidence={"bound_ns": self.bound_ns}
         )
@@ -110,7 +110,7 @@ class Deadline:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Timely:
+class BoundedLiveness:
     """The base class of liveness checkers that require an event within a bound.
 
     Attributes:

@@ -88,7 +88,9 @@ class SafetyProperty(ABC):
         monitor = self.monitor(trace.nodes)
         anomaly = monitor.watch(trace)
         if anomaly is not None:
-            anomaly = replace(anomaly, story=(*anomaly.story, *describe_message_chain(anomaly.facts, trace)))
+            anomaly = replace(
+                anomaly, explanation=(*anomaly.explanation, *describe_message_chain(anomaly.facts, trace))
+            )
         vacuous_reason = f"nothing to check: the trace has too few notes of kind {', '.join(self.required_notes)}"
         evidence = {"notes": len(trace), "judged": monitor.judged}
         return conclude(

@@ -47,7 +47,7 @@ def quote(note: Note) -> str:
     return f"  at {milliseconds(note.time)}: {note}"
 
 
-def tell(kind: str, headline: str, *notes: Note, because: str) -> Anomaly:
+def anomaly_from_notes(kind: str, headline: str, *notes: Note, because: str) -> Anomaly:
     """Build an anomaly whose explanation is the headline, the notes in time order, and the violated rule."""
     facts = tuple(sorted(notes, key=lambda note: note.time))
     return Anomaly(kind, (headline, *map(quote, facts), because), facts=facts)

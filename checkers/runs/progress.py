@@ -9,9 +9,9 @@ from typing import ClassVar, NamedTuple
 from ...histories.event import Kind, Operation, Process
 from ...histories.evidence import Evidence
 from ..verdict import Undecided, Upheld, Verdict
-from .deadline import METHOD, Timely, nanoseconds
+from .deadline import METHOD, BoundedLiveness, nanoseconds
 from .notes import milliseconds
-from .timeline import FOR_EVER, Timeline, is_during
+from .timeline import FOREVER, Timeline, is_during
 
 
 def _always(_operation: Operation, _evidence: Evidence) -> bool:
@@ -26,7 +26,7 @@ class Outage(NamedTuple):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Progress(Timely):
+class Progress(BoundedLiveness):
     """Checks that operations invoked after the heal succeed within the bound.
 
     An operation succeeds if it completes with ok, which includes a rejection that depends on the state. A client may
@@ -114,7 +114,7 @@ def _begin_ns(operation: Operation) -> int:
 
 def _end_ns(operation: Operation) -> int:
     """Return the completion time, or `FOREVER` if the operation never completed."""
-    return FOR_EVER if operation.completed_ns is None else operation.completed_ns
+    return FOREVER if operation.completed_ns is None else operation.completed_ns
 
 
 def _timed(operation: Operation) -> str:

@@ -23,7 +23,7 @@ from ...histories.evidence import Evidence
 from ...histories.trace import LIFECYCLE, TRANSPORT
 from ...histories.values import Value
 
-FOR_EVER: Final = 2**63
+FOREVER: Final = 2**63
 
 HALTING: Final = frozenset({"crash", "crash-loop", "pause", "forsake"})
 """Faults during which a node processes nothing."""
@@ -42,7 +42,7 @@ class Period(NamedTuple):
 
 def is_during(operation: Operation, times: Iterable[Period]) -> bool:
     """Return whether the operation overlaps any of these periods."""
-    end_ns = FOR_EVER if operation.completed_ns is None else operation.completed_ns
+    end_ns = FOREVER if operation.completed_ns is None else operation.completed_ns
     return any(time.overlaps(operation.invoked_ns or 0, end_ns) for time in times)
 
 
@@ -75,7 +75,7 @@ class Partition(NamedTuple):
         """Return whether the link between two nodes works in both directions."""
         return (one, other) not in self.links and (other, one) not in self.links
 
-    def is_in_touch(self, node: str, nodes: Sequence[str]) -> bool:
+    def reaches_majority(self, node: str, nodes: Sequence[str]) -> bool:
         """Return whether the node can communicate directly with a majority, counting itself."""
         return 2 * sum(self.can_talk(node, other) for other in nodes) > len(nodes)
 
@@ -143,10 +143,10 @@ class Timeline:
                 if kind not in {"heal", "crash"}:  # one restart ends all overlapping crashes of a node
                     since, begun[place] = since[:1], since[1:]
                 found += [ActiveFault(*place, Period(began_ns, now_ns)) for began_ns in since]
-        return found + [ActiveFault(*place, Period(since_ns, FOR_EVER)) for place in begun for since_ns in begun[place]]
+        return found + [ActiveFault(*place, Period(since_ns, FOREVER)) for place in begun for since_ns in begun[place]]
 
     @property
-    def forsaken(self) -> frozenset[Value]:
+    def permanently_crashed(self) -> frozenset[Value]:
         """The nodes that crashed permanently."""
         return frozenset(fault.target for fault in self.faults if fault.kind == "forsake")
 
@@ -189,9 +189,9 @@ class Timeline:
         found: dict[str, list[Period]] = defaultdict(list)
         for note in self.evidence.trace.of_kind(*LIFECYCLE):
             times = found[note.node]
-            is_down = bool(times) and times[-1].end_ns == FOR_EVER
+            is_down = bool(times) and times[-1].end_ns == FOREVER
             if note.kind == "crash" and not is_down:
-                times.append(Period(note.time, FOR_EVER))
+                times.append(Period(note.time, FOREVER))
             elif note.kind != "crash" and is_down:
                 times[-1] = Period(times[-1].begin_ns, note.time)
         return found
@@ -208,7 +208,7 @@ class Timeline:
 
     def is_dead(self, node: str) -> bool:
         """Return whether the node was down at the heal and never restarted."""
-        return any(time.begin_ns <= (self.heal_ns or 0) and time.end_ns == FOR_EVER for time in self.down[node])
+        return any(time.begin_ns <= (self.heal_ns or 0) and time.end_ns == FOREVER for time in self.down[node])
 
 
 def named_by(target: Value) -> set[str]:

@@ -16,9 +16,9 @@ from ..causality import decision as causality
 from ..causality.read_anomalies import find_read_anomaly
 from ..causality.witness import InvalidWitness
 from ..reads_from.assumptions import explaining_assumption
+from ..reads_from.explain import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
 from ..reads_from.inference import reads_from
-from ..reads_from.reading import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
-from ..reads_from.traced import INITIAL, NotApplicable, Outside, ReadsFrom
+from ..reads_from.relation import INITIAL, NotApplicable, Outside, ReadsFrom
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .explain_deadlocks import explain_deadlock, involved_rows
 from .scheduling import Deadlock, Transaction, schedule

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ..reads_from.reading import Explainer, operations_of
-from ..reads_from.traced import ReadsFrom
+from ..reads_from.explain import Explainer, operations_of
+from ..reads_from.relation import ReadsFrom
 from ..verdict import Anomaly
 from .scheduling import Deadlock, Dependency
 

@@ -10,8 +10,8 @@ import numpy as np
 
 from ..causality.causal_order import CausalOrder
 from ..causality.paths import Predecessors
-from ..reads_from.reading import Explainer, Hop, rows_of
-from ..reads_from.traced import INITIAL, ReadsFrom
+from ..reads_from.explain import Explainer, Hop, rows_of
+from ..reads_from.relation import INITIAL, ReadsFrom
 from ..verdict import Anomaly
 from .saturation import SessionView
 

@@ -10,7 +10,7 @@ import numpy as np
 
 from ..causality.causal_order import CausalOrder
 from ..causality.order import Clocks
-from ..reads_from.traced import Numbers, ReadsFrom
+from ..reads_from.relation import Numbers, ReadsFrom
 
 
 class Layout:

@@ -28,7 +28,7 @@ import numpy as np
 from ... import native
 from ..causality.causal_order import CausalOrder
 from ..causality.order import contiguous
-from ..reads_from.traced import INITIAL, Numbers
+from ..reads_from.relation import INITIAL, Numbers
 from .layout import Layout
 
 

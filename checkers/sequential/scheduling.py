@@ -18,7 +18,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
-from ..reads_from.traced import INITIAL
+from ..reads_from.relation import INITIAL
 
 
 class Transaction(NamedTuple):

@@ -16,7 +16,7 @@ ShownOrder: TypeAlias = dict[Hashable, Note]
 """The first `shown` note of each message at one node, in order."""
 
 
-class OneOrder:
+class TotalOrder:
     """Checks that any two nodes show any two concurrent messages in the same order."""
 
     def check(self, trace: Trace, /) -> Verdict:
@@ -54,7 +54,7 @@ class OneOrder:
                 for before, note, after in _in_turn(shown)
             ),
         )
-        anomaly = Anomaly(kind="two-orders", story=lines, facts=(first.note, second.note, *shown))
+        anomaly = Anomaly(kind="two-orders", explanation=lines, facts=(first.note, second.note, *shown))
         return Refuted(anomaly, checker="one-order", operations=len(order.posts))
 
 

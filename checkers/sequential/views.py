@@ -21,9 +21,9 @@ from ..causality.order import check_clock_size
 from ..causality.patterns import BadPattern, BadPatterns
 from ..causality.read_anomalies import find_read_anomaly
 from ..reads_from.assumptions import explaining_assumption
+from ..reads_from.explain import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
 from ..reads_from.inference import reads_from
-from ..reads_from.reading import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
-from ..reads_from.traced import NotApplicable, Outside, ReadsFrom
+from ..reads_from.relation import NotApplicable, Outside, ReadsFrom
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .explain_views import explain_view, involved_rows, prove
 from .saturation import SessionView, views

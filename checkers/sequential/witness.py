@@ -10,7 +10,7 @@ from typing import Literal, TypeAlias
 from ...histories.history import History
 from ..causality.witness import InvalidWitness
 from ..reads_from.inference import reads_from
-from ..reads_from.traced import INITIAL, Numbers, Outside, ReadsFrom
+from ..reads_from.relation import INITIAL, Numbers, Outside, ReadsFrom
 
 Scope: TypeAlias = Literal["causes", "writes", "key"]
 """The contents of a view: the reader's causal past, the reader and all writes, or the latter for one key."""

@@ -15,9 +15,9 @@ from ..causality.patterns import BadPatterns
 from ..causality.read_anomalies import find_read_anomaly
 from ..causality.witness import CausalWitness
 from ..reads_from.assumptions import explaining_assumption
+from ..reads_from.explain import minimal_anomaly, not_applicable, unless_vacuous, vacuous, verdict_metadata
 from ..reads_from.inference import reads_from
-from ..reads_from.reading import minimal_anomaly, not_applicable, unless_vacuous, vacuous, verdict_metadata
-from ..reads_from.traced import NotApplicable, Outside, ReadsFrom, restrict
+from ..reads_from.relation import NotApplicable, Outside, ReadsFrom, restrict
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .execution import WRITE_PAIRS_MAX, AbstractExecution, Outcome, SessionConflict, find_execution
 from .explain import explain_conflict, involved_rows

@@ -24,8 +24,8 @@ import numpy as np
 
 from ..causality.order import Precedence
 from ..causality.paths import Predecessors
-from ..reads_from.reading import Hop
-from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
+from ..reads_from.explain import Hop
+from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
 from .graph import EDGE_KINDS, GraphEdges, SessionGraph, concatenate_edges, edges
 from .guarantees import Guarantees, Scope
 from .lists import VisibilityClocks, WriteLists

@@ -5,8 +5,8 @@ from __future__ import annotations
 from itertools import chain
 from typing import Final
 
-from ..reads_from.reading import Explainer, Hop, rows_of
-from ..reads_from.traced import ReadsFrom
+from ..reads_from.explain import Explainer, Hop, rows_of
+from ..reads_from.relation import ReadsFrom
 from ..verdict import Anomaly
 from .execution import SessionConflict
 from .guarantees import Guarantees

@@ -20,7 +20,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 
 import numpy as np
 
-from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
+from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
 from .guarantees import Guarantees
 
 EdgeKind: TypeAlias = Literal["wr", "ryw", "mw", "mr", "wfr", "prefix", "conflict"]

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from ..causality.order import Precedence
-from ..reads_from.traced import INITIAL, Numbers
+from ..reads_from.relation import INITIAL, Numbers
 from .graph import SessionGraph, lanes
 from .guarantees import Guarantees
 

@@ -13,9 +13,9 @@ from typing import Any
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import narrow
+from ...histories.columnar.columns import narrow
 from ..causality.order import Precedence
-from ..reads_from.traced import Numbers, ReadsFrom
+from ..reads_from.relation import Numbers, ReadsFrom
 from .guarantees import Guarantees
 
 

@@ -9,7 +9,7 @@ import numpy as np
 import numpy.typing as npt
 
 from ...histories.history import History
-from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
+from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
 from .execution import AbstractExecution
 from .graph import lanes
 from .guarantees import Guarantees

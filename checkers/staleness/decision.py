@@ -16,9 +16,9 @@ from ...histories.history import History
 from ...histories.values import Value
 from ..minimal import minimal_history
 from ..reads_from.assumptions import explaining_assumption
-from ..reads_from.own_order import in_own_order
-from ..reads_from.reading import unless_vacuous, vacuous
-from ..reads_from.traced import INITIAL, NotApplicable, Outside, ReadsFrom
+from ..reads_from.explain import unless_vacuous, vacuous
+from ..reads_from.relation import INITIAL, NotApplicable, Outside, ReadsFrom
+from ..reads_from.session_order import confirm_session_order
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
 from .explain import BoundKind, ZoneOverlap, explain_no_order
 from .measure import (
@@ -159,7 +159,7 @@ def _check_model(case: RegisterHistory, model: str, check: Callable[[RegisterHis
         verdict = replace(_apply_assumptions(checked, check(case), check), consistency=model, **case.metadata)
         if isinstance(verdict, Upheld):
             verdict = unless_vacuous(case.traced, verdict)
-        return in_own_order(
+        return confirm_session_order(
             case.history, verdict, lambda timed: _check_model(RegisterHistory(timed, case.outside), model, check)
         )
     except NotApplicable as failure:

@@ -12,7 +12,7 @@ import numpy as np
 from ...histories.event import Operation
 from ...histories.values import to_json
 from ..graphs import Edge
-from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
+from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
 from ..runs.notes import milliseconds
 from ..verdict import Anomaly
 from .measure import LowerBoundProof, external_value
@@ -40,7 +40,7 @@ class ExplanationBuilder:
 
     def anomaly(self, kind: str) -> Anomaly:
         involved = tuple(self.operations[index] for index in sorted(self.operations))
-        return Anomaly(kind=kind, story=tuple(self.lines), operations=involved, edges=tuple(self.edges))
+        return Anomaly(kind=kind, explanation=tuple(self.lines), operations=involved, edges=tuple(self.edges))
 
 
 def _took_effect(builder: ExplanationBuilder, traced: ReadsFrom, transaction: int) -> None:

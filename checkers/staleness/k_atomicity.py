@@ -26,7 +26,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 import numpy as np
 
-from ..reads_from.traced import Numbers
+from ..reads_from.relation import Numbers
 
 Obligations: TypeAlias = tuple[tuple[int, int, int], ...]
 """Triples (time, slots, count): `count` unplaced clusters end before `time` and must fill the next `slots` positions."""

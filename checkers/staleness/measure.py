@@ -11,7 +11,7 @@ from typing import Final, TypeAlias
 import numpy as np
 
 from ...histories.values import Value
-from ..reads_from.traced import OUTSIDE, Numbers, ReadsFrom
+from ..reads_from.relation import OUTSIDE, Numbers, ReadsFrom
 from .k_atomicity import NoOrder, Search, StepLimitReached, lower_bound, upper_bound
 from .registers import Clusters, Spans, cluster_ids
 from .witness import Entries, access_of, observed

@@ -12,9 +12,9 @@ import numpy as np
 from ...histories.history import History
 from ...histories.values import identity
 from ..causality.read_anomalies import find_read_anomaly
+from ..reads_from.explain import assumption_notes, attach_history
 from ..reads_from.inference import reads_from
-from ..reads_from.reading import assumption_notes, attach_history
-from ..reads_from.traced import INITIAL, NotApplicable, Numbers, Outside, ReadsFrom
+from ..reads_from.relation import INITIAL, NotApplicable, Numbers, Outside, ReadsFrom
 from ..verdict import Anomaly
 from .explain import explain_future_read, explain_stale_read
 from .measure import entries, external_value

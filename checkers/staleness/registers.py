@@ -15,9 +15,9 @@ from typing import Final, TypeVar
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import NO_TIME, sorted_by
+from ...histories.columnar.columns import NO_TIME, stable_argsort
 from ...histories.history import History
-from ..reads_from.traced import INITIAL, NEVER, NO_CLOCK, NotApplicable, Numbers, ReadsFrom
+from ..reads_from.relation import INITIAL, NEVER, NO_CLOCK, NotApplicable, Numbers, ReadsFrom
 
 START: Final = -(2**61)
 """A time before all events, small enough in magnitude that arithmetic cannot overflow."""
@@ -68,7 +68,7 @@ def places(traced: ReadsFrom) -> Spans:
     Raises:
         NotApplicable: The clocks do not determine real-time order.
     """
-    if not traced.history.header.tells_real_time:
+    if not traced.history.header.has_real_time:
         raise NotApplicable(NO_CLOCK)
     return Spans(
         np.where(traced.numbers < 0, START + 1, traced.began), np.where(traced.ended == NEVER, END, traced.ended)
@@ -118,7 +118,7 @@ def by_register(traced: ReadsFrom) -> ReadsFrom:
     _refuse(traced, np.concatenate(touches_others), "a transaction touches several keys")
     _refuse(traced, np.flatnonzero(np.bincount(traced.reads[:, 0]) > 1), "a transaction reads several times")
     place = np.full(len(traced) + 1, INITIAL)  # the last element maps INITIAL to itself
-    place[sorted_by(register)] = np.arange(len(traced))
+    place[stable_argsort(register)] = np.arange(len(traced))
     (reader, key, source), (writer, written) = traced.reads.T, traced.writes.T
     reads = np.stack((place[reader], key, place[source]), axis=1)
     writes = np.stack((place[writer], written), axis=1)
@@ -129,8 +129,8 @@ def by_register(traced: ReadsFrom) -> ReadsFrom:
         is_definite=_scatter(traced.is_definite, place),
         began=_scatter(traced.began, place),
         ended=_scatter(traced.ended, place),
-        reads=reads.take(sorted_by(key), axis=0),
-        writes=writes.take(sorted_by(written), axis=0),
+        reads=reads.take(stable_argsort(key), axis=0),
+        writes=writes.take(stable_argsort(written), axis=0),
         read_anomalies=tuple(read._replace(reader=int(place[read.reader])) for read in traced.read_anomalies),
     )
 
@@ -212,7 +212,7 @@ def clusters(traced: ReadsFrom, spans: Spans) -> Iterator[Clusters]:
         last_read=last_read[chosen],
         first_read_end=first_read_end[chosen],
     )
-    by_key = sorted_by(found.key)
+    by_key = stable_argsort(found.key)
     key = found.key[by_key]
     for rows in np.split(by_key, np.flatnonzero(np.diff(key // spans.registers_max)) + 1):
         if len(rows):

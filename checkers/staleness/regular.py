@@ -23,11 +23,11 @@ from typing import Any, Final
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, CODES
+from ...histories.columnar.columns import ABSENT, CODES
+from ...histories.columnar.pairing import operations
 from ...histories.event import Kind
-from ...histories.pairing import operations
 from ...histories.values import Value, identity
-from ..reads_from.traced import INITIAL, READS, Numbers, ReadsFrom
+from ..reads_from.relation import INITIAL, READS, Numbers, ReadsFrom
 from .registers import END, START, Spans
 
 NO_WRITE: Final = -1

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity
-from ..reads_from.traced import READS, WRITES
+from ..reads_from.relation import READS, WRITES
 from .registers import END, START
 
 Entries: TypeAlias = npt.NDArray[np.int64]

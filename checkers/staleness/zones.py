@@ -19,7 +19,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ..reads_from.traced import Numbers
+from ..reads_from.relation import Numbers
 from .registers import END
 
 

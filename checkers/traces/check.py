@@ -8,7 +8,7 @@ from ...histories.errors import UsageError
 from ..verdict import Upheld, Verdict
 from .interleaving import find_interleaving
 from .logs import events_in
-from .mapping import LogMap, get_run_of, open_log, open_logs
+from .mapping import TraceMapping, get_run_of, open_log, open_logs
 from .mutations import run_mutations
 from .runs import check_each_run
 from .validate import validate
@@ -16,7 +16,7 @@ from .verdicts import interleaving_verdict, trace_verdict
 
 
 def check(
-    mapping: LogMap, paths: Sequence[str], *, window_s: float | None = None, mutations: int = 0, seed: int = 0
+    mapping: TraceMapping, paths: Sequence[str], *, window_s: float | None = None, mutations: int = 0, seed: int = 0
 ) -> Verdict:
     """Check that the logs together are a behavior of the protocol.
 
@@ -47,7 +47,7 @@ def check(
     return verdict
 
 
-def _one(mapping: LogMap, path: str, mutations: int, seed: int) -> Verdict:
+def _one(mapping: TraceMapping, path: str, mutations: int, seed: int) -> Verdict:
     """Check a single log, which is streamed unless it is to be mutated."""
     mapping, read = open_log(mapping, events_in(path))
     events = list(read) if mutations else read

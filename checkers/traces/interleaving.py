@@ -14,8 +14,8 @@ from typing import Any, Final, TypeAlias
 
 from ...histories.errors import UsageError
 from ...specs.protocols.protocol import put
-from .mapping import Event, LogMap, get_time, is_independent
-from .validate import Validator, begun
+from .mapping import Event, TraceMapping, get_time, is_independent
+from .validate import Validator, new_validator
 
 ATTEMPTS_MAX: Final = 200_000
 """The number of failed attempts after which the search gives up as undecided."""
@@ -53,7 +53,7 @@ class InterleavingResult:
 
 
 def find_interleaving(
-    mapping: LogMap, logs: Sequence[Sequence[Event]], window_s: float | None = None
+    mapping: TraceMapping, logs: Sequence[Sequence[Event]], window_s: float | None = None
 ) -> InterleavingResult:
     """Search for an interleaving of all events that is a run of the protocol.
 
@@ -76,11 +76,11 @@ class _Search:
     """A depth-first search for an interleaving."""
 
     def __init__(
-        self, mapping: LogMap, logs: Sequence[Sequence[Event]], times: Sequence[Sequence[float]], window_s: float
+        self, mapping: TraceMapping, logs: Sequence[Sequence[Event]], times: Sequence[Sequence[float]], window_s: float
     ) -> None:
         self.logs, self.times, self.window_s = logs, times, window_s
         self.backtracks = not is_independent(mapping)
-        self.first = InterleavingResult(begun(mapping), (0,) * len(logs))
+        self.first = InterleavingResult(new_validator(mapping), (0,) * len(logs))
         self.total = sum(map(len, logs))
 
     def longest(self) -> InterleavingResult:

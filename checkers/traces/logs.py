@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from ...histories.errors import MalformedHistory
-from ...histories.formats.jsonl import decode_object
-from ...histories.sources import open_source
+from ...histories.formats.json.jsonl import decode_object
+from ...histories.io.sources import open_source
 from ...histories.trace import FACTS, Trace
 from .mapping import Event
 

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from random import Random
 from typing import NamedTuple
 
-from .mapping import Event, LogMap
-from .validate import Validator, begun
+from .mapping import Event, TraceMapping
+from .validate import Validator, new_validator
 
 
 class LogMutation(NamedTuple):
@@ -37,11 +37,11 @@ class MutationResult:
     missed: tuple[str, ...]
 
 
-def run_mutations(mapping: LogMap, events: Sequence[Event], *, count: int, seed: int = 0) -> MutationResult:
+def run_mutations(mapping: TraceMapping, events: Sequence[Event], *, count: int, seed: int = 0) -> MutationResult:
     """Mutate a valid log at `count` random positions, or at all positions if there are fewer."""
-    rng = Random(seed)  # noqa: S311  # noqa: S311  # not used for security
+    rng = Random(seed)  # noqa: S311  # not used for security
     places = set(rng.sample(range(len(events)), min(count, len(events))))
-    validator = begun(mapping)
+    validator = new_validator(mapping)
     noticed, missed = 0, []
     for place, event in enumerate(events):
         mutations = list(_mutations(validator, events, place)) if place in places else []

@@ -17,9 +17,9 @@ import msgspec
 from ...specs.protocols.rules import rules_of
 from ...specs.protocols.values import format_value
 from ..exploration import explore
-from .mapping import Event, LogMap, get_run_of, open_log
+from .mapping import Event, TraceMapping, get_run_of, open_log
 from .runs import runs_in
-from .validate import begun, validate, witness
+from .validate import new_validator, validate, witness
 
 NEAR_STATES_MAX: Final = 5_000
 """The number of states nearest to the initial state that coverage is measured against."""
@@ -64,7 +64,7 @@ class StatesReached(msgspec.Struct, frozen=True, kw_only=True):
     nearest: tuple[str, ...] | None
 
 
-def came_through(mapping: LogMap, events: Iterable[Event]) -> list[Arrival]:
+def find_arrivals(mapping: TraceMapping, events: Iterable[Event]) -> list[Arrival]:
     """Return the first occurrence of each pair of an action and a state outline, in the valid prefix of a log."""
     placed = ({**event, PLACE: place} for place, event in enumerate(events))
     logs = [run[""] for run in runs_in(mapping, {"": placed}).values()] if get_run_of(mapping) else [placed]
@@ -79,10 +79,10 @@ def came_through(mapping: LogMap, events: Iterable[Event]) -> list[Arrival]:
     ]
 
 
-def _arrivals(mapping: LogMap, events: Iterable[Event]) -> Iterator[tuple[Hashable, str, int | None]]:
+def _arrivals(mapping: TraceMapping, events: Iterable[Event]) -> Iterator[tuple[Hashable, str, int | None]]:
     read = list(events)
     followed, outline = validate(mapping, read), _outline_of(mapping.protocol)
-    (state,) = begun(mapping).states
+    (state,) = new_validator(mapping).states
     yield outline(state), "", None
     for event, steps in zip(read, witness(next(iter(followed.states.values()))), strict=False):
         for step in steps:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from ...histories.evidence import Evidence
 from ..verdict import Verdict
 from .logs import notes
-from .mapping import LogMap, get_run_of, open_log
+from .mapping import TraceMapping, get_run_of, open_log
 from .runs import check_each_run
 from .validate import validate
 from .verdicts import trace_verdict
@@ -23,7 +23,7 @@ class Refines:
         mapping: The trace mapping from the nodes' notes to the protocol's steps.
     """
 
-    mapping: LogMap
+    mapping: TraceMapping
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Validate the trace. If the mapping has `run_of`, validate each of its runs separately."""

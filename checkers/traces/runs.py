@@ -9,7 +9,7 @@ from typing import Any, TypeAlias
 
 from ..verdict import Refuted, Undecided, Upheld, Verdict
 from .interleaving import find_interleaving
-from .mapping import Event, LogMap, get_run_of, open_log, open_logs
+from .mapping import Event, TraceMapping, get_run_of, open_log, open_logs
 from .validate import validate
 from .verdicts import CHECKER, interleaving_verdict, trace_verdict
 
@@ -17,7 +17,9 @@ Logs: TypeAlias = "dict[str, list[Event]]"
 """The events of one run, by file."""
 
 
-def check_each_run(mapping: LogMap, logs: Mapping[str, Iterable[Event]], window_s: float | None = None) -> Verdict:
+def check_each_run(
+    mapping: TraceMapping, logs: Mapping[str, Iterable[Event]], window_s: float | None = None
+) -> Verdict:
     """Check that each run in the logs is a behavior of the protocol.
 
     Args:
@@ -30,7 +32,7 @@ def check_each_run(mapping: LogMap, logs: Mapping[str, Iterable[Event]], window_
     )
 
 
-def runs_in(mapping: LogMap, logs: Mapping[str, Iterable[Event]]) -> dict[Any, Logs]:
+def runs_in(mapping: TraceMapping, logs: Mapping[str, Iterable[Event]]) -> dict[Any, Logs]:
     """Group the events by run."""
     run_of = get_run_of(mapping)
     assert run_of is not None, "only a mapping with run_of has several runs"
@@ -43,7 +45,7 @@ def runs_in(mapping: LogMap, logs: Mapping[str, Iterable[Event]]) -> dict[Any, L
     return runs
 
 
-def _check_run(mapping: LogMap, parts: Logs, window_s: float | None) -> Verdict:
+def _check_run(mapping: TraceMapping, parts: Logs, window_s: float | None) -> Verdict:
     if len(parts) == 1:
         (events,) = parts.values()
         return trace_verdict(validate(*open_log(mapping, events)))
@@ -56,7 +58,9 @@ def _named(run: Any, verdict: Verdict) -> Verdict:
     """Add the name of the run to the explanation of a refutation."""
     if not isinstance(verdict, Refuted):
         return verdict
-    return replace(verdict, anomaly=replace(verdict.anomaly, story=(f"In run {run}:", *verdict.anomaly.story)))
+    return replace(
+        verdict, anomaly=replace(verdict.anomaly, explanation=(f"In run {run}:", *verdict.anomaly.explanation))
+    )
 
 
 def combine_verdicts(verdicts: Iterator[Verdict]) -> Verdict:

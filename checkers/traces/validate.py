@@ -22,7 +22,7 @@ from .mapping import (
     Event,
     ExpectedFields,
     Interpretation,
-    LogMap,
+    TraceMapping,
     UnloggedSteps,
     get_expected_fields,
     get_unlogged_steps,
@@ -73,7 +73,7 @@ class Validator:
         end: The reason why validation stopped, or None.
     """
 
-    mapping: LogMap
+    mapping: TraceMapping
     rules: Rules
     expected_fields: ExpectedFields
     unlogged_steps: UnloggedSteps
@@ -164,7 +164,7 @@ class Validator:
         return False
 
 
-def begun(mapping: LogMap) -> Validator:
+def new_validator(mapping: TraceMapping) -> Validator:
     """Return a validator at the start of a log."""
     rules = rules_of(mapping.protocol)
     first, messages = rules.initial, getattr(rules.initial, "messages", None)
@@ -173,12 +173,12 @@ def begun(mapping: LogMap) -> Validator:
     return Validator(mapping, rules, get_expected_fields(mapping), get_unlogged_steps(mapping), {first: None})
 
 
-def validate(mapping: LogMap, events: Iterable[Event]) -> Validator:
+def validate(mapping: TraceMapping, events: Iterable[Event]) -> Validator:
     """Validate events until the log ends or one is rejected.
 
     Garbage collection is disabled meanwhile, because each collection would traverse the ever-growing trail.
     """
-    validator, was_collecting = begun(mapping), gc.isenabled()
+    validator, was_collecting = new_validator(mapping), gc.isenabled()
     gc.disable()
     try:
         for event in events:
@@ -203,7 +203,7 @@ def witness(trail: Trail) -> tuple[tuple[SpecStep, ...], ...]:
     return tuple(reversed(found))
 
 
-def verify_witness(mapping: LogMap, events: Iterable[Event], steps: Iterable[Iterable[SpecStep]]) -> bool:
+def verify_witness(mapping: TraceMapping, events: Iterable[Event], steps: Iterable[Iterable[SpecStep]]) -> bool:
     """Verify a witness without a search: replay the steps of each event and compare its fields."""
     protocol, state = mapping.protocol, mapping.protocol.initial()
     expected_fields = get_expected_fields(mapping)

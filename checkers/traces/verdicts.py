@@ -33,7 +33,7 @@ def trace_verdict(validator: Validator, mutations: MutationResult | None = None)
     never = [each.name for each in validator.rules.actions if is_whole and each.name not in taken]
     verdict = conclude(
         _anomaly(validator, validator.end) if validator.end and not validator.end.doubt else None,
-        doubt=f"{validator.end.doubt}, at event {validator.events + 1:,}" if validator.end else "",
+        undecided_reason=f"{validator.end.doubt}, at event {validator.events + 1:,}" if validator.end else "",
         vacuous=_vacuous(validator, taken),
         checker=CHECKER,
         model=type(validator.mapping.protocol).__name__,
@@ -65,7 +65,9 @@ def interleaving_verdict(found: InterleavingResult, logs: Mapping[str, Sequence[
         event = logs[path][place]
         miss = closest_mismatch(found.validator, event)
         lines += [f"  {path}, event {place + 1:,}: {quoted(event)}", f"    {miss.problem if miss else UNKNOWN}"]
-    return conclude(None if found.doubt else Anomaly(kind=REJECTED, story=tuple(lines)), doubt=found.doubt, **about)
+    return conclude(
+        None if found.doubt else Anomaly(kind=REJECTED, explanation=tuple(lines)), undecided_reason=found.doubt, **about
+    )
 
 
 def _mutation_notes(result: MutationResult) -> list[str]:
@@ -78,11 +80,11 @@ def _anomaly(validator: Validator, end: StopReason) -> Anomaly:
     if end.broken:
         description = inspect.getdoc(validator.rules.invariants[end.broken]) or end.broken
         head = f"After event {number:,} an invariant is violated: {description.partition(chr(10))[0]}"
-        return Anomaly(kind=end.broken.replace("_", "-"), story=(head, f"  {quoted(end.event)}"))
+        return Anomaly(kind=end.broken.replace("_", "-"), explanation=(head, f"  {quoted(end.event)}"))
     miss = closest_mismatch(validator, end.event)
     problem = f"  {miss.problem if miss else UNKNOWN}"
     head = f"Event {number:,} matches no enabled step of the protocol:"
-    return Anomaly(kind=REJECTED, story=(head, f"  {quoted(end.event)}", problem))
+    return Anomaly(kind=REJECTED, explanation=(head, f"  {quoted(end.event)}", problem))
 
 
 def quoted(event: Event) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any, Final
 
-from ...checkers.convergence.reunion import Reunited
+from ...checkers.convergence.reconvergence import Reconverges
 from ...checkers.invariants import Bank
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.progress import Progress
@@ -152,7 +152,7 @@ CLAIMS: Final = (
         kind="eventually",
         statement="After the faults heal, each transfer is visible at all replicas or at none.",
         source=f"{GUIDE}: 'Check if all nodes have consistent data'",
-        by=trials(Reunited(bound=consensus_bound_ns, period=longest_election_ns)),
+        by=trials(Reconverges(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=lost_coordinators,
         bound=BOUND,
         must_kill=("forgets-decision",),

@@ -90,9 +90,9 @@ def _is_preserved(verdicts: Sequence[Verdict]) -> bool:
 def find_violations(result: CapResult) -> dict[str, list[str]]:
     """Return an explanation for each property that a run violated. A timeout counts as unavailable, however early."""
     verdicts = (("consistency", result.consistency), ("availability", result.availability))
-    found = {name: list(verdict.anomaly.story) for name, verdict in verdicts if isinstance(verdict, Refuted)}
+    found = {name: list(verdict.anomaly.explanation) for name, verdict in verdicts if isinstance(verdict, Refuted)}
     for request in result.answered.requests:
-        if request.fate == "given-up":
+        if request.outcome == "given-up":
             waited = milliseconds(request.waited_ns)
             explanation = f"A request for {request.node} timed out after {waited}: {request.operation}"
             found.setdefault("availability", [explanation])

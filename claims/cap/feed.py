@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final
 
 from ...checkers.convergence.agreement import Lossless
-from ...checkers.convergence.appearance import Retained
+from ...checkers.convergence.elements import Retained
 from ...checkers.invariants.sets import SetFull
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Refuted, Undecided, Verdict
@@ -93,7 +93,7 @@ SYSTEM: Final = System(
         "as-written": _variant(nodes=as_written.FeedNode, client=as_written.SocialMediaSystem, front="both"),
         "as-meant": _variant(nodes=as_meant.FeedNode, client=as_meant.SocialMediaSystem, front="both"),
     },
-    budget=Budget(faults=USUAL_FAULTS, crashed_max="all", torn=True, forsaken=True),
+    budget=Budget(faults=USUAL_FAULTS, crashed_max="all", torn=True, permanent_crashes=True),
     sizes=(2, 3, 4, 5, 6, 7),
     clients_pinned=True,
     experiment=Experiment(
@@ -115,14 +115,14 @@ def without_cached_reads(evidence: Evidence) -> History:
 def check_convergence(evidence: Evidence) -> Verdict:
     """Check that the final reads include every post that a surviving node acknowledged."""
     history = without_cached_reads(evidence)
-    lost = Timeline(evidence).forsaken
+    lost = Timeline(evidence).permanently_crashed
     return Lossless(adds=("post",)).check(history.without(op for op in posts(history) if op.node in lost))
 
 
 def check_survives_node_loss(evidence: Evidence) -> Verdict:
     """Check that the final reads include every post that was read, and was acknowledged by a permanently crashed node."""
     history = without_cached_reads(evidence)
-    lost = Timeline(evidence).forsaken
+    lost = Timeline(evidence).permanently_crashed
     seen = {identity(text) for op in history.operations if isinstance(op.result, tuple) for text in op.result}
     others = (op for op in posts(history) if op.node not in lost or identity(op.argument) not in seen)
     return Lossless(adds=("post",)).check(history.without(others))

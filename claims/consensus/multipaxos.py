@@ -7,7 +7,7 @@ from typing import Final
 
 from ...checkers.consensus.agreement import Agreement, Validity
 from ...checkers.consensus.duplication import AtMostOnce
-from ...checkers.consensus.durability import DecreesDurable
+from ...checkers.consensus.durability import SlotsDurable
 from ...checkers.consensus.paxos import ChosenByQuorum, ChosenStays, OneValuePerBallot, PromisesKept
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.progress import Progress
@@ -132,7 +132,7 @@ CLAIMS: Final = (
         id="multipaxos.durable",
         statement="Durability: every acknowledged command is synced to disk on a majority and survives restarts.",
         source=f"{PAXOS_MADE_SIMPLE}, 2.5",
-        by=trials(DecreesDurable()),
+        by=trials(SlotsDurable()),
         antecedent=crashes_after_acknowledgement,
     ),
     _claim(

@@ -8,7 +8,7 @@ from typing import Final
 
 from ...checkers.consensus.agreement import Agreement, OneAnswer, Validity
 from ...checkers.consensus.paxos import ChosenByQuorum, ChosenStays, OneValuePerBallot, PromisesKept, ballot_of
-from ...checkers.consensus.under_faults import DecidesAmongRivals
+from ...checkers.consensus.under_faults import DecidesWithDuelingProposers
 from ...checkers.runs.progress import Progress
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import on_history
@@ -121,7 +121,7 @@ def ballots(evidence: Evidence) -> list[Note]:
     return [note for note in evidence.trace.of_kind("promised") if ballot_of(note)[1] == note.node]
 
 
-def rivals(evidence: Evidence) -> int:
+def competing_proposers(evidence: Evidence) -> int:
     """Count the nodes that started a ballot, other than the first."""
     return max(0, len({note.node for note in ballots(evidence)}) - 1)
 
@@ -179,7 +179,7 @@ CLAIMS: Final = (
         statement="Agreement: no two nodes decide different values.",
         source=f"{PAXOS_MADE_SIMPLE}, 2.1: 'only a single value is chosen'; {GUIDE}",
         by=trials(Agreement()),
-        antecedent=rivals,
+        antecedent=competing_proposers,
     ),
     _claim(
         id="paxos.validity",
@@ -206,7 +206,7 @@ CLAIMS: Final = (
         statement="At most one value is accepted per ballot.",
         source="Lamport, The Part-Time Parliament, B1; Paxos Made Simple, 2.2",
         by=trials(OneValuePerBallot()),
-        antecedent=rivals,
+        antecedent=competing_proposers,
     ),
     _claim(
         id="paxos.chosen_by_quorum",
@@ -237,7 +237,10 @@ CLAIMS: Final = (
         statement="Dueling proposers: without backoff, two proposers can preempt each other for the whole run.",
         source=f"{PAXOS_MADE_SIMPLE}, 2.4: 'two proposers each keep issuing a sequence of proposals'",
         by=trials(
-            DecidesAmongRivals(), workload="duel", faults="calm", settings={"back_off": False, "retry_ns": 100 * SECOND}
+            DecidesWithDuelingProposers(),
+            workload="duel",
+            faults="calm",
+            settings={"back_off": False, "retry_ns": 100 * SECOND},
         ),
     ),
 )

@@ -10,16 +10,16 @@ from ...checkers.consensus.application import AppliesInOrder, StateMachineSafety
 from ...checkers.consensus.duplication import AtMostOnce
 from ...checkers.consensus.durability import Durable
 from ...checkers.consensus.elections import (
+    AcknowledgedByLeader,
     CommitByQuorum,
-    CommitStands,
+    CommitIndexMonotone,
     ElectionSafety,
-    EntitledAnswers,
     TermMonotone,
     VotesOnce,
 )
 from ...checkers.consensus.liveness import CatchesUp, Decides, Reelection, behind_at_heal
 from ...checkers.consensus.logs import LeaderAppendOnly, LeaderCompleteness, LogMatching
-from ...checkers.consensus.under_faults import DecidesInStorm, LedThroughCuts
+from ...checkers.consensus.under_faults import DecidesUnderDelays, StableLeaderInPartitions
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.progress import Progress
 from ...checkers.traces.refines import Refines
@@ -52,7 +52,7 @@ from .risks import (
     must_succeed,
     retried_writes,
     twenty_elections_ns,
-    writes_elsewhere,
+    writes_to_followers,
 )
 
 SETTINGS: Final = {
@@ -121,7 +121,7 @@ ALL_SAFETY_CHECKS: Final = all_of(
     LogMatching(),
     LeaderCompleteness(),
     CommitByQuorum(),
-    CommitStands(),
+    CommitIndexMonotone(),
     StateMachineSafety(),
     AppliesInOrder(),
     Durable(),
@@ -176,7 +176,7 @@ CLAIMS: Final = (
         source="Fischer, Lynch and Paterson, Impossibility of Distributed Consensus with One Faulty Process; the guide does "
         "not say it",
         by=trials(
-            DecidesInStorm(bound=twenty_elections_ns, asks=is_write),
+            DecidesUnderDelays(bound=twenty_elections_ns, asks=is_write),
             faults="delay",
             blames=frozenset({"delay"}),
             settings=SHORT_TIMEOUTS,
@@ -188,7 +188,7 @@ CLAIMS: Final = (
         source=f"{RAFT}, figure 3 and 5.2",
         by=trials(ElectionSafety()),
         antecedent=elections,
-        killers=(
+        must_kill=(
             "vote-not-persisted",
             "votes-twice",
         ),
@@ -208,7 +208,7 @@ CLAIMS: Final = (
         source=f"{RAFT}, figure 3 and 5.3",
         by=trials(LeaderAppendOnly()),
         antecedent=leader_changes,
-        killers=("leader-truncates",),
+        must_kill=("leader-truncates",),
     ),
     _claim(
         id="raft.log_matching",
@@ -217,7 +217,7 @@ CLAIMS: Final = (
         source=f"{RAFT}, figure 3 and 5.3",
         by=trials(LogMatching()),
         antecedent=leader_changes,
-        killers=("no-consistency-check",),
+        must_kill=("no-consistency-check",),
     ),
     _claim(
         id="raft.leader_completeness",
@@ -225,28 +225,28 @@ CLAIMS: Final = (
         source=f"{RAFT}, figure 3 and 5.4",
         by=trials(LeaderCompleteness()),
         antecedent=elections_after_commit,
-        killers=("no-log-freshness-check",),
+        must_kill=("no-log-freshness-check",),
     ),
     _claim(
         id="raft.state_machine_safety",
         statement="State machine safety: no two nodes apply different commands at the same index.",
         source=f"{RAFT}, figure 3 and 5.4.3",
         by=trials(StateMachineSafety()),
-        killers=("applies-before-commit",),
+        must_kill=("applies-before-commit",),
     ),
     _claim(
         id="raft.apply_in_order",
         statement="Each node applies entries in index order, without gaps or repeats.",
         source=f"{RAFT}, figure 2 and 5.3; the guide does not say it",
         by=trials(AppliesInOrder()),
-        killers=("applies-twice",),
+        must_kill=("applies-twice",),
     ),
     _claim(
         id="raft.linearizable",
         statement="The Raft key-value store is linearizable.",
         source=f"{GUIDE}: 'getting all nodes to agree on a single value'; {RAFT}, 8",
         by=trials(on_history(Linearizable(KeyValue()))),
-        killers=(
+        must_kill=(
             "reads-local-state",
             "answers-before-commit",
             "leader-reads-without-quorum",
@@ -258,15 +258,15 @@ CLAIMS: Final = (
         source=f"{RAFT}, figure 2 and 5.3",
         by=trials(Durable()),
         antecedent=crashes_after_acknowledgement,
-        killers=("log-not-persisted",),
+        must_kill=("log-not-persisted",),
     ),
     _claim(
         id="raft.leader_only_writes",
         statement="A write is acknowledged only by the unique leader of its entry's term.",
         source=f"{GUIDE}, `Set`: 'Only leader can accept writes'",
-        by=trials(EntitledAnswers()),
-        antecedent=writes_elsewhere,
-        killers=("follower-accepts",),
+        by=trials(AcknowledgedByLeader()),
+        antecedent=writes_to_followers,
+        must_kill=("follower-accepts",),
     ),
     _claim(
         id="raft.reelection",
@@ -276,7 +276,7 @@ CLAIMS: Final = (
         by=trials(Reelection(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=leader_crashes,
         bound=BOUND,
-        killers=("never-times-out",),
+        must_kill=("never-times-out",),
     ),
     _claim(
         id="raft.available_with_majority",
@@ -286,7 +286,7 @@ CLAIMS: Final = (
         source=f"{GUIDE}: 'even in the presence of failures'; {RAFT}, 5.6",
         by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=must_succeed)),
         bound=BOUND,
-        killers=("no-retransmission",),
+        must_kill=("no-retransmission",),
     ),
     _claim(
         id="raft.catches_up",
@@ -297,7 +297,7 @@ CLAIMS: Final = (
         antecedent=behind_at_heal,
         bound=BOUND,
         variants=("reference",),
-        killers=("never-installs-snapshots",),
+        must_kill=("never-installs-snapshots",),
     ),
     _claim(
         id="raft.at_most_once",
@@ -305,7 +305,7 @@ CLAIMS: Final = (
         source=f"{RAFT}, 8; the guide does not say it",
         by=trials(AtMostOnce()),
         antecedent=retried_writes,
-        killers=("no-duplicate-detection",),
+        must_kill=("no-duplicate-detection",),
     ),
     _claim(
         id="raft.partial_connectivity",
@@ -313,7 +313,7 @@ CLAIMS: Final = (
         statement="Without PreVote and CheckQuorum, a partial partition can prevent a stable leader.",
         source="Ongaro, Consensus: Bridging Theory and Practice, 4.2.3 and 9.6; the guide does not say it",
         by=trials(
-            LedThroughCuts(timeout=longest_election_ns),
+            StableLeaderInPartitions(timeout=longest_election_ns),
             faults="partition",
             blames=frozenset({"partition"}),
             settings={"pre_vote": False, "check_quorum": False},
@@ -326,7 +326,7 @@ CLAIMS: Final = (
         by=trials(ALL_SAFETY_CHECKS, faults=MEMBERSHIP_FAULTS),
         antecedent=changes_under_faults,
         variants=("reference",),
-        killers=("membership-without-commit",),
+        must_kill=("membership-without-commit",),
     ),
     _claim(
         id="raft.snapshots",
@@ -335,6 +335,6 @@ CLAIMS: Final = (
         by=trials(ALL_SAFETY_CHECKS, faults="loss,duplication,delay,partition,crash", settings={"snapshot_every": 8}),
         antecedent=installed_snapshots,
         variants=("reference",),
-        killers=("snapshot-drops-sessions",),
+        must_kill=("snapshot-drops-sessions",),
     ),
 )

@@ -49,7 +49,7 @@ def crashes_after_acknowledgement(evidence: Evidence) -> int:
     return kinds[kinds.index("acknowledged") :].count("crash") if "acknowledged" in kinds else 0
 
 
-def writes_elsewhere(evidence: Evidence) -> int:
+def writes_to_followers(evidence: Evidence) -> int:
     """Count the writes sent to a node other than the most recently elected leader."""
     sent = [
         (event.time, event.node)

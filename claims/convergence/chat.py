@@ -8,9 +8,9 @@ from typing import Any, Final
 
 from ...checkers.causality.clocks import ClockCondition
 from ...checkers.causality.delivery import CausallyDelivered
-from ...checkers.convergence.appearance import DuplicateFree
+from ...checkers.convergence.elements import DuplicateFree
 from ...checkers.convergence.eventual import Delivered, missing_at_heal
-from ...checkers.sequential.total_order import OneOrder
+from ...checkers.sequential.total_order import TotalOrder
 from ...checkers.traces.refines import Refines
 from ...checkers.verdict import Verdict, on_history, on_trace
 from ...harness.plan import PlannedOperation
@@ -27,7 +27,7 @@ from ...specs.maps.chat import MAP as CAUSAL_BROADCAST
 from ...specs.objects import AppendList
 from ..claim import Claim, Trials
 from ..parameters import USUAL_FAULTS
-from .risks import caused_messages, copies, overtaking_arrivals
+from .risks import dependent_messages, duplicates, out_of_order_arrivals
 
 POSTS: Final = ("send", "reply")
 """The actions that post their argument as a message."""
@@ -124,14 +124,14 @@ CLAIMS: Final = (
         "only if the first happened before the second.",
         source=f"{GUIDE}: 'Vector clocks are used to track causality in distributed systems'",
         by=trials(on_trace(ClockCondition())),
-        antecedent=caused_messages,
+        antecedent=dependent_messages,
     ),
     _claim(
         id="chat.causal_order",
         statement="Causal delivery: no node delivers a message, such as a reply, before one that happened before it.",
         source=f"{CAUSAL}, section 2; the guide does not say it",
         by=trials(on_trace(CausallyDelivered())),
-        antecedent=overtaking_arrivals,
+        antecedent=out_of_order_arrivals,
     ),
     _claim(
         id="chat.delivered",
@@ -147,21 +147,21 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Two nodes can deliver concurrent messages in different orders.",
         source=f"{CAUSAL}, section 2: causal order leaves concurrent messages unordered; the guide does not say it",
-        by=trials(on_trace(OneOrder())),
+        by=trials(on_trace(TotalOrder())),
     ),
     _claim(
         id="chat.no_duplicates",
         statement="No duplication: a read returns each message at most once.",
         source="what readers expect of a chat; the guide does not say it",
         by=trials(on_history(DuplicateFree(adds=POSTS, read="read"))),
-        antecedent=copies,
+        antecedent=duplicates,
     ),
     _claim(
         id="chat.refines",
         statement="Refinement: the trace of posts and deliveries is a behavior of the causal broadcast specification.",
         source=f"{CAUSAL}, section 5.1; the guide does not say it",
         by=trials(Refines(CAUSAL_BROADCAST)),
-        antecedent=caused_messages,
+        antecedent=dependent_messages,
         variants=("reference",),
     ),
 )

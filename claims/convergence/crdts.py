@@ -7,7 +7,7 @@ from functools import partial
 from operator import attrgetter
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from ...checkers.convergence.spread import TakenInEverywhere
+from ...checkers.convergence.propagation import MergedEverywhere
 from ...checkers.convergence.states import StronglyConvergent
 from ...checkers.crdt.counters import CounterSum
 from ...checkers.crdt.from_trace import CrdtChecker, MatchesSpecification, SemilatticeLaws
@@ -204,31 +204,31 @@ def claims_about(of: str, crdt: CrdtDescription) -> Iterator[Claim]:
         statement=f"{crdt.name}: merge is commutative, associative and idempotent, and states only grow.",
         source=f"{STUDY}, 2.3.1, monotonic semilattices; {GUIDE}",
         by=trials(SemilatticeLaws(data_type_of)),
-        killers=("merge-replaces",),
+        must_kill=("merge-replaces",),
     )
     yield claim(
         id=f"crdt.{of}.convergent",
         statement=f"{crdt.name}: replicas that have delivered the same updates have the same state (strong convergence).",
         source=f"{STUDY}, 2.3, convergence; {GUIDE}",
         by=trials(on_trace(StronglyConvergent())),
-        killers=("merge-replaces",),
+        must_kill=("merge-replaces",),
     )
     yield claim(
         id=f"crdt.{of}.semantics",
         statement=f"{crdt.name}: given the updates delivered at a replica, a read returns {crdt.shows}.",
         source=crdt.source,
         by=trials(MatchesSpecification(crdt.specification)),
-        killers=crdt.killers,
+        must_kill=crdt.killers,
     )
     yield claim(
         id=f"crdt.{of}.delivers",
         kind="eventually",
         statement=f"{crdt.name}: every replica eventually delivers every acknowledged update.",
         source=f"{STUDY}, 2.3, convergence; {GUIDE}",
-        by=trials(TakenInEverywhere(bound_ns=BOUND_NS, updates=UPDATES, name_of=attrgetter("result"))),
+        by=trials(MergedEverywhere(bound_ns=BOUND_NS, updates=UPDATES, name_of=attrgetter("result"))),
         antecedent=updates_missing_at_heal,
         bound="5 anti-entropy periods plus 2 maximum message delays after the heal",
-        killers=("no-anti-entropy", "acknowledges-before-sync"),
+        must_kill=("no-anti-entropy", "acknowledges-before-sync"),
     )
 
 

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Final
 
-from ...checkers.convergence.spread import WithinSomeBound
-from ...checkers.verdict import Upheld, Verdict, gravest
+from ...checkers.convergence.propagation import WithinSomeBound
+from ...checkers.verdict import Upheld, Verdict, most_severe
 from ...impl.node import MS
 from ..claim import Claim, Derived, Trials
 
@@ -27,7 +27,7 @@ def all_hold(verdicts: Mapping[str, Verdict]) -> Verdict:
     """Combine verdicts: return the first refuted one, else the first undecided one, else upheld."""
     operations = sum(verdict.operations for verdict in verdicts.values())
     upheld = Upheld(checker="all-hold", method=f"{len(verdicts)} claims are upheld", operations=operations)
-    return gravest(verdicts.values(), upheld)
+    return most_severe(verdicts.values(), upheld)
 
 
 _claim: Final = partial(Claim, chapter="convergence")
@@ -39,7 +39,7 @@ CLAIMS: Final = (
         statement="Each tested implementation of eventual consistency (feed, catalog, profiles, chat, CRDTs) "
         "converges once updates stop.",
         source=f"{GUIDE}: 'the system will eventually become consistent'",
-        by=Derived(claims=CONVERGENCE_CLAIMS, judge=all_hold),
+        by=Derived(claims=CONVERGENCE_CLAIMS, checker=all_hold),
         bound="each system's own bound",
     ),
     _claim(
@@ -51,7 +51,7 @@ CLAIMS: Final = (
             system="crdts",
             workload="rounds",
             faults="storm",
-            judge=WithinSomeBound((250 * MS, 500 * MS, 1000 * MS)),
+            checker=WithinSomeBound((250 * MS, 500 * MS, 1000 * MS)),
             blames=frozenset({"partition"}),
             settings={"type": "lww-register"},
         ),

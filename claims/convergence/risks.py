@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 
-from ...checkers.convergence.states import Sums
+from ...checkers.convergence.states import UpdateTracker
 from ...checkers.runs.happens_before import HappensBefore
 from ...checkers.runs.timeline import Timeline
 from ...histories.evidence import Evidence
 from ...histories.values import identity
 
 
-def caused_messages(evidence: Evidence) -> int:
+def dependent_messages(evidence: Evidence) -> int:
     """Count the messages that causally depend on a message from another node."""
     order = HappensBefore(evidence.trace)
     return sum(sum(post.past) > post.past[post.node] for post in order.posts)
 
 
-def overtaking_arrivals(evidence: Evidence) -> int:
+def out_of_order_arrivals(evidence: Evidence) -> int:
     """Count the messages that arrived at a node before one of their causal predecessors."""
     order = HappensBefore(evidence.trace)
     arrived: dict[str, set[Hashable]] = {}
@@ -32,7 +32,7 @@ def overtaking_arrivals(evidence: Evidence) -> int:
     return count
 
 
-def copies(evidence: Evidence) -> int:
+def duplicates(evidence: Evidence) -> int:
     """Count duplicate message arrivals and client retries."""
     arrived: set[tuple[str, Hashable]] = set()
     count = sum(event.process == "retries" for event in evidence.history.nemesis())
@@ -45,7 +45,7 @@ def copies(evidence: Evidence) -> int:
 
 def concurrent_updates(evidence: Evidence) -> int:
     """Count the updates issued at a replica that had not yet delivered some earlier update."""
-    sums, issued, count = Sums(), set[Hashable](), 0
+    sums, issued, count = UpdateTracker(), set[Hashable](), 0
     for note in evidence.trace:
         if note.kind == "updated":
             count += len(sums.at(note.node).updates) < len(issued)
@@ -57,7 +57,7 @@ def concurrent_updates(evidence: Evidence) -> int:
 def updates_missing_at_heal(evidence: Evidence) -> int:
     """Count the (update, replica) pairs that were still undelivered at the heal."""
     healed = Timeline(evidence).heal_ns or 0
-    sums = Sums()
+    sums = UpdateTracker()
     for note in evidence.trace:
         if note.time <= healed:
             sums.observe(note)

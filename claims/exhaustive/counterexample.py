@@ -26,9 +26,9 @@ from ...histories.evidence import Evidence
 from ..claim import Claim
 from ..outcomes import result_of_replay
 from ..results import ClaimResult
-from ..verification import Replayed
+from ..verification import ReplayResult
 from ..worlds import open_plan_registry
-from .scoping import Scoped, chosen_claims, claims_about, trials_of
+from .scoping import SearchProblem, chosen_claims, claims_about, trials_of
 
 
 class ScheduleRun(NamedTuple):
@@ -48,7 +48,7 @@ class CheckedSchedule(NamedTuple):
 class ScheduleReplayResult(NamedTuple):
     """The result of replaying a schedule, and the numbers of the skipped steps."""
 
-    replayed: Replayed
+    replayed: ReplayResult
     skipped: tuple[int, ...]
 
 
@@ -70,7 +70,7 @@ class ExhaustiveWorld(World[ScheduledPlan, ScheduleRun, CheckedSchedule]):
     @classmethod
     def save(cls, checked: CheckedSchedule, store: Path, name: str, /) -> Path:
         verdicts = [{"claim": claim, **describe(verdict)} for claim, verdict in checked.verdicts.items()]
-        return Store(store).keep(name, checked.run, verdicts, world=cls.name)
+        return Store(store).save(name, checked.run, verdicts, world=cls.name)
 
     @classmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> ScheduleReplayResult:
@@ -79,9 +79,9 @@ class ExhaustiveWorld(World[ScheduledPlan, ScheduleRun, CheckedSchedule]):
         system = registry.system(plan.system)
         run, skipped = cls(system).run(plan)
         claims = chosen_claims(plan.claims, claims_about(system.name, plan.variant, registry), system.name)
-        verdicts = {each.id: judged(each, run.evidence) for each in claims}
+        verdicts = {each.id: check_schedule(each, run.evidence) for each in claims}
         source = plan.expect.source
-        replayed = Replayed(
+        replayed = ReplayResult(
             run=run,
             results=[result_of_replay(each, plan, verdicts[each.id], run.digest) for each in claims],
             verdicts=verdicts,
@@ -92,9 +92,9 @@ class ExhaustiveWorld(World[ScheduledPlan, ScheduleRun, CheckedSchedule]):
         return ScheduleReplayResult(replayed, skipped)
 
 
-def judged(claim: Claim, evidence: Evidence) -> Verdict:
+def check_schedule(claim: Claim, evidence: Evidence) -> Verdict:
     """Check one schedule against `claim`. The explanation shows step numbers instead of times."""
-    checker = trials_of(claim).judge
+    checker = trials_of(claim).checker
     try:
         verdict = checker(evidence)
     except Exception as error:  # noqa: BLE001  # the checker may require a timed run
@@ -102,25 +102,27 @@ def judged(claim: Claim, evidence: Evidence) -> Verdict:
     if not isinstance(verdict, Refuted):
         return verdict
     quoted = {quote(note): f"  in step {note.time}: {note}" for note in evidence.trace}
-    lines = tuple(quoted.get(line, line) for line in verdict.anomaly.story)
-    return dataclasses.replace(verdict, anomaly=dataclasses.replace(verdict.anomaly, story=lines))
+    lines = tuple(quoted.get(line, line) for line in verdict.anomaly.explanation)
+    return dataclasses.replace(verdict, anomaly=dataclasses.replace(verdict.anomaly, explanation=lines))
 
 
-def keep_counterexample(scoped: Scoped, schedule: tuple[Move, ...], store: Store) -> dict[str, ClaimResult]:
+def save_counterexample(scoped: SearchProblem, schedule: tuple[Move, ...], store: Store) -> dict[str, ClaimResult]:
     """Save the run of a failing schedule, and return the results of the claims that it refutes.
 
     Raises:
         NondeterministicRun: The schedule refutes no claim when it is run again.
     """
     run, skipped = ExhaustiveWorld(scoped.system).run(replace(scoped.plan, schedule=schedule))
-    refuted = {each.id: verdict for each in scoped.claims if isinstance(verdict := judged(each, run.evidence), Refuted)}
+    refuted = {
+        each.id: verdict for each in scoped.claims if isinstance(verdict := check_schedule(each, run.evidence), Refuted)
+    }
     if skipped or not refuted:
         raise NondeterministicRun(
             scoped.system.name, "a failing schedule did not fail again; do not store state in a module or class"
         )
     name = f"{'+'.join((run.plan.variant, *run.plan.mutants))}-{scoped.scope}-{run.digest[:8]}"
     expect = Expectation(run.digest, {claim: verdict.anomaly.kind for claim, verdict in refuted.items()})
-    plan = store.told(replace(run.plan, claims=tuple(refuted), expect=expect), name, scoped.origin)
+    plan = store.with_source(replace(run.plan, claims=tuple(refuted), expect=expect), name, scoped.origin)
     folder = ExhaustiveWorld.save(CheckedSchedule(dataclasses.replace(run, plan=plan), refuted), store.root, name)
     path = str(folder / "plan.json")
     paths = {"plan": path, "history": str(folder / "history.jsonl"), "replay": shlex.join(["upheld", "replay", path])}

@@ -16,15 +16,15 @@ from ...harness.plan import plain
 from ...histories.evidence import Evidence
 from ..outcomes import result_of_verdict
 from ..results import ClaimResult
-from .counterexample import judged, keep_counterexample
-from .kept import SearchedCode, StoredSearch
-from .scoping import Scoped, trials_of
+from .counterexample import check_schedule, save_counterexample
+from .scoping import SearchProblem, trials_of
+from .stored import SearchedCode, StoredSearch
 
 WITNESSES_MAX: Final = 1000
 """Maximum number of schedules sampled to find one that puts a claim at risk."""
 
 
-class Exhausted(msgspec.Struct, frozen=True, kw_only=True):
+class ExhaustResult(msgspec.Struct, frozen=True, kw_only=True):
     """The result of model checking one scope.
 
     Attributes:
@@ -81,7 +81,7 @@ class Exhausted(msgspec.Struct, frozen=True, kw_only=True):
         )
 
 
-def exhaust(problem: Scoped, options: SearchOptions, store: Store) -> Exhausted:
+def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> ExhaustResult:
     """Search until all states are visited or a claim is refuted. A counterexample is rerun and saved in the store.
 
     Raises:
@@ -93,9 +93,9 @@ def exhaust(problem: Scoped, options: SearchOptions, store: Store) -> Exhausted:
         plan, problem.system, problem.bounds, {each.id: trials_of(each).checker for each in problem.claims}, options
     )
     schedule = tuple(transition.move for transition in found.path(found.states - 1)) if found.is_refuted else ()
-    refuted = keep_counterexample(problem, schedule, store) if found.is_refuted else {}
+    refuted = save_counterexample(problem, schedule, store) if found.is_refuted else {}
     verdicts = _verdicts(problem, found)
-    return Exhausted(
+    return ExhaustResult(
         system=plan.system,
         variant=plan.variant,
         mutants=plan.mutants,
@@ -121,7 +121,7 @@ def exhaust(problem: Scoped, options: SearchOptions, store: Store) -> Exhausted:
     )
 
 
-def _verdicts(problem: Scoped, found: ScheduleSearch) -> dict[str, Verdict]:
+def _verdicts(problem: SearchProblem, found: ScheduleSearch) -> dict[str, Verdict]:
     """Return the verdicts of the claims that no state refutes. Upheld requires a schedule that puts the claim at risk."""
     if found.is_refuted or found.cut_short:
         return dict.fromkeys(
@@ -134,7 +134,7 @@ def _verdicts(problem: Scoped, found: ScheduleSearch) -> dict[str, Verdict]:
             break
         for claim in waiting:
             if claim.antecedent is None or claim.antecedent(evidence):
-                match judged(claim, evidence):
+                match check_schedule(claim, evidence):
                     case Upheld():
                         verdicts[claim.id] = Upheld(method=f"all {found.states:,} states")
                     case Refuted():
@@ -147,7 +147,7 @@ def _verdicts(problem: Scoped, found: ScheduleSearch) -> dict[str, Verdict]:
     return {name: verdicts.get(name, vacuous) for name in problem.plan.claims}
 
 
-def _some_schedules(problem: Scoped, found: ScheduleSearch) -> Iterator[Evidence]:
+def _some_schedules(problem: SearchProblem, found: ScheduleSearch) -> Iterator[Evidence]:
     """Yield an even sample of schedules, from the longest to the shortest."""
     for state in range(found.states - 1, -1, -(found.states // WITNESSES_MAX + 1)):
         yield evidence_of(

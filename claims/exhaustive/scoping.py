@@ -12,7 +12,7 @@ from msgspec.structs import asdict, replace
 
 from ...harness.exhaustive.observers import is_understood
 from ...harness.exhaustive.schedule import ANY_NODE, ScheduleBounds, ScheduledPlan
-from ...harness.modules import as_typed, import_origin
+from ...harness.modules import display_path, import_origin
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import generate_plan, kinds_within
 from ...harness.system import System
@@ -21,15 +21,15 @@ from ...histories.values import freeze, identity
 from ...impl.node import Invocation
 from ..claim import Claim, Trials
 from ..registry import Registry
+from .builtin_scopes import SCOPES
 from .scope import Scope
-from .shipped import SCOPES
 
 DEFAULT_SIZES: Final = {"clients": 2, "operations": 2}
 """Default numbers of clients and operations to draw from the workload if a scope lists no operations."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class Scoped:
+class SearchProblem:
     """A fully resolved model checking problem.
 
     Attributes:
@@ -70,7 +70,7 @@ def scopes_of(system: str, registry: Registry) -> dict[str, Scope]:
     origin = registry.origin_of(system)
     scopes = getattr(import_origin(origin), "SCOPES", None) or SCOPES.get(system, ())
     if not isinstance(scopes, Sequence) or not all(isinstance(each, Scope) for each in scopes):
-        raise UsageError(f"{as_typed(origin)}: SCOPES must be a tuple of upheld.Scope")
+        raise UsageError(f"{display_path(origin)}: SCOPES must be a tuple of upheld.Scope")
     found = {each.name: each for each in scopes}
     found.setdefault("small", Scope(name="small"))
     return found
@@ -122,9 +122,9 @@ def _setup(by: Trials) -> str:
     return repr((by.workload, sorted(by.settings.items()), by.nodes))
 
 
-def scoped(
+def resolve_scope(
     request: ScheduledPlan, registry: Registry, scope_name: str | None = None, bounds: Mapping[str, int] | None = None
-) -> Scoped:
+) -> SearchProblem:
     """Resolve a plan that names a system, and optionally a variant, mutants, claims, a seed and a determinism mode.
 
     Raises:
@@ -162,7 +162,7 @@ def scoped(
     )
     sizes = {name: limits.pop(name, size) for name, size in DEFAULT_SIZES.items()}
     operations = _draw_operations(system, plan, **sizes) if scope.clients is None else _listed_operations(scope, plan)
-    return Scoped(
+    return SearchProblem(
         system=system,
         origin=registry.origin_of(system.name),
         scope=scope.name,

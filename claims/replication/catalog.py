@@ -5,13 +5,13 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from ...checkers.consensus.elections import EntitledAnswers
+from ...checkers.consensus.elections import AcknowledgedByLeader
 from ...checkers.consensus.logs import KeepsAcknowledged
 from ...checkers.invariants.existence import RefusesUnknown
 from ...checkers.runs.load_balance import BalancedRequests
 from ...checkers.runs.progress import Progress
 from ...checkers.traces.refines import Refines
-from ...checkers.verdict import Judge, all_of, on_history
+from ...checkers.verdict import RunChecker, all_of, on_history
 from ...harness.system import Budget, Experiment, System, Variant
 from ...histories.event import Operation
 from ...histories.evidence import Evidence
@@ -27,8 +27,8 @@ from ..consensus.risks import consensus_bound_ns, leader_changes, leader_crashes
 from ..parameters import USUAL_FAULTS, client_timeout_ns
 from .checkers.primary import ConsistentPrefix, ConvergesToPrimary
 from .checkers.replica_reads import AvailableWithoutPrimary, ClientsSurvive, SearchMatchesGet
-from .registers import ProductModel, reflects_recent_writes, reflects_writes
-from .risks import behind_primary_at_heal, states_of_latecomers
+from .registers import ProductModel, check_bounded_staleness, check_regular_reads
+from .risks import behind_primary_at_heal, lagging_states
 from .shopping import Shopping
 
 SETTINGS: Final = {
@@ -68,7 +68,7 @@ SYSTEM: Final = System(
             front="both",
         ),
     },
-    budget=Budget(faults=USUAL_FAULTS, crashed_max="all", forsaken=True),
+    budget=Budget(faults=USUAL_FAULTS, crashed_max="all", permanent_crashes=True),
     sizes=(3, 4, 5),
     experiment=Experiment(
         first=Invocation("add", "p1", ("Laptop", 999, 2)),
@@ -97,12 +97,12 @@ SLOW_FAILOVER: Final = {
 """Settings that delay failover until reads issued during the outage have completed or timed out."""
 
 
-def fault_free_trials(checker: Judge) -> Trials:
+def fault_free_trials(checker: RunChecker) -> Trials:
     """Return fault-free trials of the browsing workload."""
     return trials(checker, workload="browsing", faults="calm", settings=SLOW_FAILOVER)
 
 
-def crash_trials(checker: Judge) -> Trials:
+def crash_trials(checker: RunChecker) -> Trials:
     """Return trials with crashes, asynchronous replication and slow failover."""
     settings = {**SLOW_FAILOVER, "synchronous": False, "max_staleness_ns": None}
     return trials(checker, workload="browsing", faults="crash", settings=settings)
@@ -125,23 +125,23 @@ CLAIMS: Final = (
         statement="Catalog reads are load balanced: none of n healthy nodes serves more than 2/n of them.",
         source=f"{GUIDE}: 'Read operations can be distributed'",
         by=fault_free_trials(BalancedRequests(actions=READS)),
-        killers=("first-replica-only",),
+        must_kill=("first-replica-only",),
     ),
     _claim(
         id="replication.no_split_brain",
         statement="No split brain: at most one node acknowledges writes as the primary of an epoch.",
         source=f"{GUIDE}: 'Network partitions: Handling split-brain scenarios'",
-        by=trials(EntitledAnswers()),
+        by=trials(AcknowledgedByLeader()),
         antecedent=leader_changes,
         variants=("reference",),
-        killers=("keeps-acting-as-primary",),
+        must_kill=("keeps-acting-as-primary",),
     ),
     _claim(
         id="catalog.single_writer",
         statement="Only the catalog's primary acknowledges writes.",
         source=f"{GUIDE}: 'Master: Handles all writes'",
-        by=trials(EntitledAnswers()),
-        killers=("replica-accepts",),
+        by=trials(AcknowledgedByLeader()),
+        must_kill=("replica-accepts",),
     ),
     _claim(
         id="catalog.converges",
@@ -151,7 +151,7 @@ CLAIMS: Final = (
         by=trials(ConvergesToPrimary(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=behind_primary_at_heal,
         bound=BOUND,
-        killers=("no-catch-up",),
+        must_kill=("no-catch-up",),
     ),
     _claim(
         id="catalog.prefix",
@@ -159,44 +159,44 @@ CLAIMS: Final = (
         "backward.",
         source=f"{GUIDE}: 'Slaves: Handle reads and replicate from master'",
         by=trials(ConsistentPrefix()),
-        antecedent=states_of_latecomers,
-        killers=("unordered-apply",),
+        antecedent=lagging_states,
+        must_kill=("unordered-apply",),
     ),
     _claim(
         id="catalog.read_available",
         statement="Reads succeed while the primary is down, provided that a majority of nodes is up.",
         source=f"{GUIDE}: 'Availability: High read availability'",
         by=crash_trials(AvailableWithoutPrimary(actions=READS, bound=client_timeout_ns)),
-        killers=("reads-ask-primary",),
+        must_kill=("reads-ask-primary",),
     ),
     _claim(
         id="catalog.update_missing",
         statement="Updating a nonexistent product returns an error and does not crash the client.",
         source=f"{GUIDE}, `UpdateProduct`, which returns an error; the guide does not say when",
         by=trials(all_of(on_history(MISSING_REFUSED), ClientsSurvive())),
-        killers=("answers-nil",),
+        must_kill=("answers-nil",),
     ),
     _claim(
         id="catalog.stale_reads",
         kind="sometimes",
         statement="Stale reads: a read can miss a write that was acknowledged before the read was invoked.",
         source=f"{GUIDE}: 'Eventually consistent'; the guide does not say it",
-        by=fault_free_trials(reflects_writes),
+        by=fault_free_trials(check_regular_reads),
     ),
     _claim(
         id="catalog.search_matches_get",
         statement="A search and a get at the same replica agree if its state does not change between them.",
         source=f"{GUIDE}, `SearchProducts` and `GetProduct`; the guide does not say it",
         by=trials(SearchMatchesGet()),
-        killers=("stale-index",),
+        must_kill=("stale-index",),
     ),
     _claim(
         id="catalog.staleness_bound",
         statement="Bounded staleness: a read with bound t reflects every write acknowledged at least t before it.",
         source="Ongaro, Consensus: Bridging Theory and Practice, 6.4; the guide does not say it",
-        by=trials(reflects_recent_writes),
+        by=trials(check_bounded_staleness),
         variants=("reference",),
-        killers=("ignores-bound",),
+        must_kill=("ignores-bound",),
     ),
     _claim(
         id="catalog.failover_sync",
@@ -205,7 +205,7 @@ CLAIMS: Final = (
         by=trials(KeepsAcknowledged()),
         antecedent=leader_changes,
         variants=("reference",),
-        killers=("promotes-behind",),
+        must_kill=("promotes-behind",),
     ),
     _claim(
         id="catalog.refines",
@@ -224,7 +224,7 @@ CLAIMS: Final = (
         antecedent=leader_crashes,
         bound=BOUND,
         variants=("reference",),
-        killers=("never-promotes",),
+        must_kill=("never-promotes",),
     ),
     _claim(
         id="catalog.failover_async_loses",

@@ -9,11 +9,11 @@ from itertools import count
 from typing import Any, Final
 
 from ...checkers.convergence.decision import decide
-from ...checkers.convergence.quiescence import Rested
+from ...checkers.convergence.quiescence import AfterSettling
 from ...checkers.convergence.registers import NewestWins
 from ...checkers.crdt.laws import merge_is_a_join
 from ...checkers.runs.load_balance import BalancedUpdates
-from ...checkers.verdict import Judge, Refuted, Undecided, Upheld, Verdict, on_history
+from ...checkers.verdict import Refuted, RunChecker, Undecided, Upheld, Verdict, on_history
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
 from ...harness.system import Budget, Experiment, Stage, System, Variant
@@ -30,7 +30,7 @@ from ...impl.replication.profiles.resolvers import RESOLVERS
 from ...specs.objects import KeyValue
 from ..claim import Claim, Trials
 from ..parameters import USUAL_FAULTS
-from .checkers.primary import TakenWhereAsked
+from .checkers.primary import HandledLocally
 from .risks import unseen_writes
 
 ANTI_ENTROPY_NS: Final = 100 * MS
@@ -143,7 +143,7 @@ class WithResolver:
     """A checker that applies only to runs with the given conflict resolver."""
 
     resolver: str
-    checker: Judge
+    checker: RunChecker
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return the checker's verdict, or a vacuous one if the run used another resolver."""
@@ -178,8 +178,8 @@ CLAIMS: Final = (
         id="profiles.any_primary_writes",
         statement="Every primary of the profile store accepts writes itself.",
         source=f"{GUIDE}: 'Multiple Masters: Each can handle writes'",
-        by=trials(on_history(TakenWhereAsked(actions=("put",)))),
-        killers=("first-only",),
+        by=trials(on_history(HandledLocally(actions=("put",)))),
+        must_kill=("first-only",),
     ),
     _claim(
         id="profiles.write_scaling",
@@ -196,10 +196,10 @@ CLAIMS: Final = (
         statement="Convergence: all primaries of the profile store reach the same state, with either conflict "
         "resolver.",
         source=f"{GUIDE}: 'Eventual Consistency: All masters eventually agree'",
-        by=trials(Rested(judge=check_agreement, rest_ns=BOUND_NS, updates=("put",))),
+        by=trials(AfterSettling(checker=check_agreement, rest_ns=BOUND_NS, updates=("put",))),
         antecedent=unseen_writes,
         bound="10 anti-entropy periods plus 4 maximum message delays after the heal",
-        killers=("tie-takes-second",),
+        must_kill=("tie-takes-second",),
     ),
     _claim(
         id="profiles.resolver_laws",
@@ -208,7 +208,7 @@ CLAIMS: Final = (
         source=f"{GUIDE}: 'Resolve(user1, user2 *User)'; the guide does not say it",
         by=trials(check_resolver_laws),
         antecedent=unseen_writes,
-        killers=("merge-keeps-first",),
+        must_kill=("merge-keeps-first",),
     ),
     _claim(
         id="profiles.lww_loses",
@@ -224,7 +224,7 @@ CLAIMS: Final = (
         source=f"{GUIDE}: 'Merge profiles field by field'",
         by=trials(WithResolver("field-merge", check_no_lost_writes)),
         antecedent=unseen_writes,
-        killers=("whole-record",),
+        must_kill=("whole-record",),
     ),
     _claim(
         id="profiles.skew",

@@ -36,7 +36,7 @@ class ProductModel:
         yield (state, state) if call.action == "get" else (call.argument, None)
 
 
-def reflects_writes(evidence: Evidence) -> Verdict:
+def check_regular_reads(evidence: Evidence) -> Verdict:
     """Check that each price is a regular register: a read returns the last price written or a concurrent one.
 
     Updates are ignored. An update may return null without taking effect, so a read that misses one proves nothing.
@@ -44,7 +44,7 @@ def reflects_writes(evidence: Evidence) -> Verdict:
     return decide(registers(evidence.history, PRICE), ["register.regular"])["register.regular"]
 
 
-def reflects_recent_writes(evidence: Evidence) -> Verdict:
+def check_bounded_staleness(evidence: Evidence) -> Verdict:
     """Check that every read with a staleness bound meets it. These runs have no clock drift."""
     history = evidence.history
     extra: Mapping[str, Any] = history.header.extra

@@ -9,7 +9,7 @@ from ...histories.values import Value, identity
 from .checkers.primary import Primaries, last_states
 
 
-def states_of_latecomers(evidence: Evidence) -> int:
+def lagging_states(evidence: Evidence) -> int:
     """Count the state changes that leave a replica in a state other than the primary's current one."""
     primaries, count, latest = Primaries(), 0, None
     for note in evidence.trace:

@@ -173,7 +173,7 @@ CLAIMS: Final = (
         statement="The cache's hash function distributes keys uniformly over the shards (chi-square test).",
         source=f"{GUIDE}: 'Hash function distributes data evenly'",
         by=on_placement(check_uniformity),
-        killers=("sum-of-characters",),
+        must_kill=("sum-of-characters",),
     ),
     _claim(
         id="cache.no_hot_spots",
@@ -194,28 +194,28 @@ CLAIMS: Final = (
         statement="A full shard evicts its least recently used entry.",
         source=f"{GUIDE}: 'evictionPolicy: \"LRU\"'",
         by=trials(on_trace(EvictsLeastRecentlyUsed())),
-        killers=("evicts-oldest",),
+        must_kill=("evicts-oldest",),
     ),
     _claim(
         id="cache.capacity",
         statement="A shard never holds more entries than its capacity.",
         source=f"{GUIDE}: 'Check if shard is full'",
         by=trials(check_capacity),
-        killers=("no-eviction",),
+        must_kill=("no-eviction",),
     ),
     _claim(
         id="cache.update_evicts_nothing",
         statement="Overwriting an existing key evicts no entry.",
         source=f"{GUIDE}: 'len(shard.data) >= shard.maxSize'; the guide does not say it",
         by=trials(on_trace(EvictsOnlyForNewKeys())),
-        killers=("evicts-on-update",),
+        must_kill=("evicts-on-update",),
     ),
     _claim(
         id="cache.ttl",
         statement="No value is read after its TTL has expired.",
         source=f"{GUIDE}: 'Check if expired'",
         by=trials(check_ttl),
-        killers=("ignores-ttl",),
+        must_kill=("ignores-ttl",),
     ),
     _claim(
         id="cache.rebalance_cost",
@@ -223,7 +223,7 @@ CLAIMS: Final = (
         "between existing shards.",
         source=f"{GUIDE}: 'Adding/removing shards requires data movement'",
         by=on_placement(check_remapping),
-        killers=("modulo",),
+        must_kill=("modulo",),
     ),
     _claim(
         id="cache.coherent",
@@ -232,6 +232,6 @@ CLAIMS: Final = (
         source="what is expected of a cache; the guide does not say it",
         by=trials(all_of(check_lossy_map, check_hit_rate)),
         antecedent=disturbances,
-        killers=("serves-stale-after-delete", "asks-nobody"),
+        must_kill=("serves-stale-after-delete", "asks-nobody"),
     ),
 )

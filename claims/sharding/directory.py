@@ -73,7 +73,7 @@ def check_registers(evidence: Evidence) -> Verdict:
     return Linearizable(KeyValue()).check(evidence.history.filter(lambda event: event.action != "move"))
 
 
-def dispensable(evidence: Evidence) -> Verdict:
+def check_available_without_directory(evidence: Evidence) -> Verdict:
     """Check that a request to a live shard can succeed while the only directory node is down."""
     down = Timeline(evidence).down[evidence.trace.nodes[0]]
     for operation in evidence.history.operations:
@@ -83,7 +83,7 @@ def dispensable(evidence: Evidence) -> Verdict:
     return check_fault_isolation(evidence)
 
 
-def survives(evidence: Evidence) -> Verdict:
+def check_available_with_majority(evidence: Evidence) -> Verdict:
     """Check that requests to live shards succeed while a majority of nodes is up."""
     down = Timeline(evidence).down.values()
     minority = (len(evidence.trace.nodes) - 1) // 2
@@ -106,16 +106,20 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Single point of failure: while the only directory node is down, requests to live shards can fail.",
         source=GUIDE,
-        by=trials(dispensable, blames=frozenset({"crash"}), settings={"copies": 1, "client_timeout_ns": 300 * MS}),
+        by=trials(
+            check_available_without_directory,
+            blames=frozenset({"crash"}),
+            settings={"copies": 1, "client_timeout_ns": 300 * MS},
+        ),
     ),
     _claim(
         id="directory.survives_minority",
         statement="With the directory on a replicated log, requests to live shards succeed while a minority of nodes "
         "is down.",
         source=f"{GUIDE}; the guide does not say it",
-        by=trials(survives),
+        by=trials(check_available_with_majority),
         antecedent=requests_during_outage,
-        killers=("single-copy",),
+        must_kill=("single-copy",),
     ),
     _claim(
         id="directory.move_loses_nothing",
@@ -123,6 +127,6 @@ CLAIMS: Final = (
         source=f"{GUIDE}; the guide does not say it",
         by=trials(check_registers, faults="storm"),
         antecedent=migrations,
-        killers=("moves-without-fence", "forgets-too-early"),
+        must_kill=("moves-without-fence", "forgets-too-early"),
     ),
 )

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Final
 
-from ...checkers.convergence.appearance import DuplicateFree
+from ...checkers.convergence.elements import DuplicateFree
 from ...checkers.invariants import GrowOnly, RangeQueries, Set
 from ...checkers.runs.load_balance import BalancedRequests
 from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict, all_of, on_history
@@ -167,7 +167,7 @@ CLAIMS: Final = (
         source="guide, 4, Why Sharding: 'Failure of one shard doesn't affect others'",
         by=trials(check_fault_isolation, faults="crash"),
         antecedent=requests_during_outage,
-        killers=("asks-every-shard", "off-by-one"),
+        must_kill=("asks-every-shard", "off-by-one"),
     ),
     _claim(
         id="orders.total_map",
@@ -181,7 +181,7 @@ CLAIMS: Final = (
         source=f"{GUIDE}, `CreateOrder`, `GetOrder`, `GetOrdersByUser`",
         by=trials(on_history(GrowOnly())),
         antecedent=crashes_after_creation,
-        killers=("caches-reads",),
+        must_kill=("caches-reads",),
     ),
     _claim(
         id="orders.range_local",
@@ -189,7 +189,7 @@ CLAIMS: Final = (
         source=f"{GUIDE}: 'Efficient for queries like \"users between 1000-2000\"'",
         by=trials(all_of(LocalScans(), on_history(RangeQueries(adds=("create",))))),
         variants=("reference",),
-        killers=("visits-all",),
+        must_kill=("visits-all",),
     ),
     _claim(
         id="orders.hot_spot",
@@ -205,7 +205,7 @@ CLAIMS: Final = (
         by=trials(all_of(on_history(Set(**CREATED)), on_history(DuplicateFree(**CREATED)))),
         antecedent=migrations,
         variants=("reference",),
-        killers=("moves-without-fence",),
+        must_kill=("moves-without-fence",),
     ),
     _claim(
         id="orders.rebalance_blocks_little",
@@ -213,7 +213,7 @@ CLAIMS: Final = (
         source=f"{GUIDE}: 'Difficult to rebalance data'; the guide does not say it",
         by=trials(AvailableDuringMigration(bound=client_timeout_ns), faults="crash"),
         variants=("reference",),
-        killers=("blocks-while-moving",),
+        must_kill=("blocks-while-moving",),
     ),
     _claim(
         id="orders.durable",
@@ -221,6 +221,6 @@ CLAIMS: Final = (
         source=f"{GUIDE}, `writeToDatabase`",
         by=trials(on_history(Set(**CREATED)), faults="crash"),
         antecedent=crashes_after_creation,
-        killers=("no-sync",),
+        must_kill=("no-sync",),
     ),
 )

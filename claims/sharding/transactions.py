@@ -103,7 +103,7 @@ CLAIMS: Final = (
         "respects real time.",
         source=f"{GUIDE}; Papadimitriou, 'The Serializability of Concurrent Database Updates'",
         by=trials(on_history(Linearizable(MultiRegister()))),
-        killers=("takes-no-locks",),
+        must_kill=("takes-no-locks",),
     ),
     _claim(
         id="txn.ac1",
@@ -111,7 +111,7 @@ CLAIMS: Final = (
         source=f"{GUIDE}; {BOOK}, AC1",
         by=trials(on_trace(CommitAgreement())),
         antecedent=crashes_while_in_doubt,
-        killers=("decision-not-persisted", "aborts-while-prepared"),
+        must_kill=("decision-not-persisted", "aborts-while-prepared"),
     ),
     _claim(
         id="txn.ac2",
@@ -119,7 +119,7 @@ CLAIMS: Final = (
         source=f"{GUIDE}; {BOOK}, AC2",
         by=trials(on_trace(IrrevocableDecision())),
         antecedent=crashes_while_in_doubt,
-        killers=("decision-not-persisted", "acknowledges-before-sync", "votes-on-copies"),
+        must_kill=("decision-not-persisted", "acknowledges-before-sync", "votes-on-copies"),
     ),
     _claim(
         id="txn.ac3",
@@ -127,7 +127,7 @@ CLAIMS: Final = (
         source=f"{GUIDE}; {BOOK}, AC3",
         by=trials(on_trace(CommitsUnanimously())),
         antecedent=no_votes,
-        killers=("ignores-one-vote",),
+        must_kill=("ignores-one-vote",),
     ),
     _claim(
         id="txn.ac4",
@@ -135,7 +135,7 @@ CLAIMS: Final = (
         "or timeout.",
         source=f"{GUIDE}; {BOOK}, AC4",
         by=trials(commits_if_all_agree),
-        killers=("aborts-anyway",),
+        must_kill=("aborts-anyway",),
     ),
     _claim(
         id="txn.ac5",
@@ -145,7 +145,7 @@ CLAIMS: Final = (
         source=f"{GUIDE}; {BOOK}, AC5",
         by=trials(CommitTermination(bound=decision_ns, period=retry_ns)),
         bound="the coordinator's vote timeout, two retry intervals and one round trip",
-        killers=("never-asks", "vote-not-persisted"),
+        must_kill=("never-asks", "vote-not-persisted"),
     ),
     _claim(
         id="txn.refines",

@@ -105,6 +105,6 @@ CLAIMS = (
         id="tickets.unique",
         kind="always",
         statement="No two tickets have the same number.",
-        by=Trials(system="tickets", workload="queue", faults="crashes", judge=on_history(UniqueIds())),
+        by=Trials(system="tickets", workload="queue", faults="crashes", checker=on_history(UniqueIds())),
     ),
 )

@@ -12,9 +12,9 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final, Literal
 
-from .engines import Done, Job
-from .guide import UNGUIDED, GuidedSearch
-from .minimising import Minimal
+from .executors import Job, SeedResult
+from .failures import ShrunkFailure
+from .guided_search import UNGUIDED_RUNS, GuidedSearch
 from .run_group import RunGroup, RunResult, VerdictSummary
 from .variation import Variation
 
@@ -124,16 +124,16 @@ class Campaign:
         self.group, self.seeds, self.needed = group, seeds, needed
         self.taken, self.first_digest, self.is_over = 0, "", not claims
         self.tallies = {claim: ClaimTally() for claim in claims}
-        self.minimal: dict[tuple[str, str], Minimal] = {}
+        self.minimal: dict[tuple[str, str], ShrunkFailure] = {}
         self.fired: Counter[str] = Counter()
         self.findings: Counter[str] = Counter()
         self.unproven: Counter[str] = Counter()
-        self.guide = GuidedSearch()
+        self.search = GuidedSearch()
         self._until = until
         self._kinds = () if until == "failed" else group.kinds
         self._sometimes = {each.claim for each in group.properties if each.is_sometimes}
-        self._buffered: dict[int, Done] = {}
-        self._submitted, self._first = 0, min(first, UNGUIDED) if group.is_guided else first
+        self._buffered: dict[int, SeedResult] = {}
+        self._submitted, self._first = 0, min(first, UNGUIDED_RUNS) if group.is_guided else first
 
     @property
     def open_claims(self) -> tuple[str, ...]:
@@ -141,7 +141,7 @@ class Campaign:
         return tuple(claim for claim, tally in self.tallies.items() if self._until == "end" or not tally.failures)
 
     @property
-    def quiet_kinds(self) -> tuple[str, ...]:
+    def unfired_kinds(self) -> tuple[str, ...]:
         """The fault kinds that are required to fire and have not fired yet."""
         return tuple(kind for kind in self._kinds if not self.fired[kind])
 
@@ -173,10 +173,10 @@ class Campaign:
         seeds = self.seeds[self._submitted : self._submitted + size]
         self._submitted += len(seeds)
         if self.group.is_guided and self.group.kinds:
-            self.group = replace(self.group, varied=self._failed_variations() | self.guide.choose_variations(seeds))
+            self.group = replace(self.group, varied=self._failed_variations() | self.search.choose_variations(seeds))
         return Job(self.group.name, partial(self.group.result, self.open_claims), seeds)
 
-    def take(self, done: Done) -> Iterator[tuple[str, str]]:
+    def take(self, done: SeedResult) -> Iterator[tuple[str, str]]:
         """Consume a result, along with buffered results of later seeds that are now next in order.
 
         Yields:
@@ -198,7 +198,7 @@ class Campaign:
         self.first_digest = self.first_digest or result.digest
         self.fired.update(result.fired)
         if result.course:
-            self.guide.add(result.course)
+            self.search.add(result.course)
         self.findings.update(result.findings)
         self.unproven.update([result.lacking] if result.lacking else [])
         for claim in self.open_claims:
@@ -211,7 +211,7 @@ class Campaign:
                 yield claim, summary.kind
 
     def _is_complete(self) -> bool:
-        awaits_faults = bool(self.open_claims and self.quiet_kinds) and self.taken < FAULT_WAIT_FACTOR * self.needed
+        awaits_faults = bool(self.open_claims and self.unfired_kinds) and self.taken < FAULT_WAIT_FACTOR * self.needed
         return not awaits_faults and all(map(self._has_enough, self.open_claims))
 
     def _has_enough(self, claim: str) -> bool:

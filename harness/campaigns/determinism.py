@@ -31,7 +31,7 @@ from ..system import System
 Timeline: TypeAlias = tuple[tuple[int, str], ...]
 """A sequence of (virtual time in nanoseconds, description)."""
 
-Trial: TypeAlias = tuple[Plan, str]
+PlanWithSystem: TypeAlias = tuple[Plan, str]
 """A plan and a `load_system` reference to its system, which a fresh process can import."""
 
 HASH_SEEDS: Final = ("1", "2", "3")
@@ -62,7 +62,7 @@ class RunSnapshot(msgspec.Struct, frozen=True):
     history: Timeline
 
 
-def check_digests(cases: Sequence[Trial]) -> tuple[str, ...]:
+def check_digests(cases: Sequence[PlanWithSystem]) -> tuple[str, ...]:
     """Run each plan three times in this process and once in a shared fresh process, and return the digests.
 
     Raises:
@@ -214,7 +214,9 @@ def _in_fresh_process(plan: Plan, system_reference: str, hash_seed: str) -> RunS
     return msgspec.msgpack.decode(output, type=RunSnapshot)
 
 
-def _from_fresh_process(cases: Sequence[Trial], hash_seed: str, request: Literal["digests", "account"]) -> bytes:
+def _from_fresh_process(
+    cases: Sequence[PlanWithSystem], hash_seed: str, request: Literal["digests", "account"]
+) -> bytes:
     """Run plans in a process with another hash seed and user, and return all digests or the first snapshot, encoded."""
     overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
     references = [reference for _, reference in cases]

@@ -10,7 +10,7 @@ from typing import TypeAlias
 import msgspec
 
 from ..plan import Fences
-from .engines import Engine, Inline
+from .executors import Executor, Inline
 from .store import Store
 
 
@@ -69,7 +69,7 @@ class Options:
     fences: Fences = "strict"
     runs: int | None = None
     seed: int = 0
-    engine: Engine = field(default_factory=Inline)
+    engine: Executor = field(default_factory=Inline)
     store: Store | None = None
     time_limit_s: float | None = None
     progress: Report = lambda _: None

@@ -14,11 +14,11 @@ import msgspec
 from msgspec.structs import replace
 
 from ...checkers.traces.reached import Arrival
-from ...checkers.verdict import Judge, Refuted, Undecided, Verdict, word
+from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict, word
 from ...histories.evidence import Evidence
 from ..experiment import EXPERIMENT, experiment_plan
 from ..plan import Fences, Plan
-from ..shrinking.edits import prolonged, without_kinds
+from ..shrinking.edits import extend_until, without_kinds
 from ..simulator.run import Run, run_plan
 from ..swarm import generate_plan, kinds_within
 from ..system import System
@@ -42,7 +42,7 @@ class Property:
     """
 
     claim: str
-    judge: Judge
+    checker: RunChecker
     antecedent: Callable[[Evidence], int] | None = None
     blames: frozenset[str] = frozenset()
     is_sometimes: bool = False
@@ -124,7 +124,7 @@ class RunGroup:
     beyond_budget: bool = False
     fences: Fences = "strict"
     settings: tuple[tuple[str, Any], ...] = ()
-    kept: tuple[Plan, ...] = ()
+    saved_plans: tuple[Plan, ...] = ()
     store: Path | None = None
     states: Callable[[Evidence], Sequence[Arrival]] | None = None
     is_guided: bool = False
@@ -160,8 +160,8 @@ class RunGroup:
 
     def plan(self, seed: int) -> Plan:
         """Return the plan for a seed. If the group has saved plans, `seed` is an index into them."""
-        if self.kept:
-            return self._adapt(self.kept[seed])
+        if self.saved_plans:
+            return self._adapt(self.saved_plans[seed])
         arguments: dict[str, Any] = {
             "variant": self.variant,
             "mutants": self.mutants,
@@ -241,13 +241,13 @@ class RunGroup:
 
     def decide(self, prop: Property, run: Run) -> tuple[Run, Verdict]:
         """Return the run and its verdict. If the run was too short to decide, repeat it with a later end."""
-        verdict = self.judge(prop, run)
+        verdict = self.check(prop, run)
         if not isinstance(verdict, Undecided) or verdict.until_ns <= run.plan.phases.end_ns:
             return run, verdict
-        longer = self.run(prolonged(run.plan, verdict.until_ns))
-        return longer, self.judge(prop, longer)
+        longer = self.run(extend_until(run.plan, verdict.until_ns))
+        return longer, self.check(prop, longer)
 
-    def judge(self, prop: Property, run: Run) -> Verdict:
+    def check(self, prop: Property, run: Run) -> Verdict:
         """Check a run. A refutation becomes undecided if it also occurs without the blamed faults or without the mutants."""
         verdict = self.check_without_baseline(prop, run)
         if isinstance(verdict, Refuted) and isinstance(self.check_baseline(prop, run.plan), Refuted):
@@ -262,10 +262,10 @@ class RunGroup:
 
     def check_without_baseline(self, prop: Property, run: Run) -> Verdict:
         """Check a run without comparing it to the unmutated system."""
-        verdict = prop.judge(run.evidence)
+        verdict = prop.checker(run.evidence)
         if isinstance(verdict, Refuted) and prop.blames:
             control = self.run(without_kinds(run.plan, prop.blames))
-            if isinstance(prop.judge(control.evidence), Refuted):
+            if isinstance(prop.checker(control.evidence), Refuted):
                 return _downgrade(verdict, sorted(prop.blames), "shows")
         return verdict
 

@@ -12,13 +12,13 @@ from typing import Any, Final, Self
 import msgspec
 
 from ...histories.errors import UsageError
-from ..modules import as_typed
+from ..modules import display_path
 from .campaign import Campaign
 from .determinism import check_digests
-from .engines import Done, Job, NoWorkers
-from .journal import Journal
-from .minimising import Minimal, as_found, minimise
+from .executors import Job, NoWorkers, SeedResult
+from .failures import ShrunkFailure, reproduce_failure, shrink_failure
 from .options import CampaignProgress, Options
+from .results_file import ResultsFile
 from .run_group import RunGroup, RunResult
 from .store import clear_running
 
@@ -74,7 +74,7 @@ class Runner:
             self.cut_short = "interrupted by the user"
         return self.is_interrupted
 
-    def also(
+    def submit(
         self,
         key: str,
         work: Callable[[int], Any],
@@ -105,7 +105,7 @@ class Runner:
             batch = tuple(groups[at : at + GROUPS_PER_CHECK])
             key = f"checking the determinism of {batch[0].name}"
             self._activities[key] = "checking determinism"
-            self.also(key, partial(_check_determinism, batch), self.options.seed, digests.update)
+            self.submit(key, partial(_check_determinism, batch), self.options.seed, digests.update)
         return digests
 
     def run(self, campaigns: Sequence[Campaign]) -> None:
@@ -134,7 +134,7 @@ class Runner:
             self._shrink(*failure)
         self.finish()
 
-    def run_to_end(self, campaigns: Sequence[Campaign], journal: Journal | None = None) -> None:
+    def run_to_end(self, campaigns: Sequence[Campaign], journal: ResultsFile | None = None) -> None:
         """Run every seed for all groups, then shrink the first failure of each kind.
 
         The journal, if any, is resumed and receives the result of each seed.
@@ -176,7 +176,7 @@ class Runner:
             self._check_time_limit(under_way)
             self._report_progress(campaigns, done)
 
-    def _completed(self) -> Iterator[Done]:
+    def _completed(self) -> Iterator[SeedResult]:
         """Yield finished work until there is no work or no worker left.
 
         Raises:
@@ -192,7 +192,7 @@ class Runner:
                 self._report(msgspec.structs.replace(self._progress, news=news))
             self.cut_short = str(error)
 
-    def _resume(self, campaigns: Sequence[Campaign], journal: Journal, digests: Mapping[str, str]) -> None:
+    def _resume(self, campaigns: Sequence[Campaign], journal: ResultsFile, digests: Mapping[str, str]) -> None:
         """Load the results in a journal, after checking that the systems still produce the same first runs."""
         for line in journal.read():
             _distribute(campaigns, line.seed, line.runs, line.lost)
@@ -205,14 +205,14 @@ class Runner:
         resumed = sum(campaign.taken for campaign in campaigns)
         self._progress = msgspec.structs.replace(self._progress, resumed=resumed)
 
-    def _run_remaining_seeds(self, campaigns: Sequence[Campaign], journal: Journal | None) -> None:
+    def _run_remaining_seeds(self, campaigns: Sequence[Campaign], journal: ResultsFile | None) -> None:
         """Run all remaining seeds, and record them in order so that the journal has no gaps."""
         if self.cut_short:
             return
         first = campaigns[0]
         work = partial(_results, [partial(each.group.result, each.open_claims) for each in campaigns])
         self._engine.submit(Job(first.group.name, work, first.seeds[first.taken :]))
-        early: dict[int, Done] = {}
+        early: dict[int, SeedResult] = {}
         for done in self._completed():
             early[done.seed] = done
             while not first.is_over and (due := early.pop(first.seeds[first.taken], None)):
@@ -226,44 +226,44 @@ class Runner:
         """Save and announce the first failure of this kind before shrinking it, which may take long."""
         seed = campaign.tallies[claim].failures[kind]
 
-        def announce(found: Minimal) -> None:
+        def announce(found: ShrunkFailure) -> None:
             campaign.minimal[claim, kind] = found
             what = found.story[0].rstrip(":.") if found.story else kind
-            where = f"; the original run is saved in {as_typed(found.folder)}" if found.folder else ""
+            where = f"; the original run is saved in {display_path(found.folder)}" if found.folder else ""
             news = f"{claim} failed in run {1 + campaign.seeds.index(seed):,}: {what}. Shrinking{where}"
             self._report(msgspec.structs.replace(self._progress, news=news))
 
         group = replace(campaign.group, store=None)
-        work = partial(as_found, group, claim, kind, self.options.store)
+        work = partial(reproduce_failure, group, claim, kind, self.options.store)
         key = f"saving {kind} of {claim} of {group.name}"
         self._activities[key] = f"saving a failure of {_subject(group)}"
-        self.also(key, work, seed, announce, is_needed=False)
+        self.submit(key, work, seed, announce, is_needed=False)
         self.finish()
 
     def _announce(self, campaign: Campaign, claim: str, kind: str) -> None:
         """Announce the first sentence of a failure's explanation as soon as it is available."""
         group = replace(campaign.group, store=None)
 
-        def announce(found: Minimal) -> None:
+        def announce(found: ShrunkFailure) -> None:
             what = found.story[0].rstrip(":.") if found.story else kind
             self._report(msgspec.structs.replace(self._progress, news=f"{_subject(group)} violates {claim}: {what}"))
 
-        work = partial(as_found, group, claim, kind, None)
+        work = partial(reproduce_failure, group, claim, kind, None)
         key = f"explaining {kind} of {claim} of {group.name}"
         self._activities[key] = f"explaining a failure of {_subject(group)}"
-        self.also(key, work, campaign.tallies[claim].failures[kind], announce, is_needed=False)
+        self.submit(key, work, campaign.tallies[claim].failures[kind], announce, is_needed=False)
 
     def _shrink(self, campaign: Campaign, claim: str, kind: str) -> None:
         """Submit a job that shrinks the first failure of this kind."""
         group = replace(campaign.group, store=None)  # only the last of the many runs is saved
-        work = partial(minimise, group, claim, kind, self.options.store, until=self._deadline)
+        work = partial(shrink_failure, group, claim, kind, self.options.store, until=self._deadline)
         key = f"shrinking {kind} of {claim} of {group.name}"
         self._activities[key] = f"shrinking a run of {_subject(group)}"
         seed = campaign.tallies[claim].failures[kind]
         then = partial(campaign.minimal.__setitem__, (claim, kind))
-        self.also(key, work, seed, then, timeout_factor=SHRINK_TIMEOUT_FACTOR, is_needed=False)
+        self.submit(key, work, seed, then, timeout_factor=SHRINK_TIMEOUT_FACTOR, is_needed=False)
 
-    def _finish_job(self, done: Done) -> None:
+    def _finish_job(self, done: SeedResult) -> None:
         if done.lost:
             raise UsageError(f"{done.key}: {done.lost}. Check whether a node loops forever or exits the process")
         self._needed.discard(done.key)
@@ -280,7 +280,7 @@ class Runner:
         running = (f"running {_subject(each.group)}" for each in campaigns if each.group.name == key)
         return next(running, self._activities.get(key, key))
 
-    def _report_progress(self, campaigns: Sequence[Campaign], done: Done) -> None:
+    def _report_progress(self, campaigns: Sequence[Campaign], done: SeedResult) -> None:
         self._progress = msgspec.structs.replace(self._progress, doing=self._activity(done.key, campaigns))
         if campaigns:
             # Start from the previous report, so that refutations by corpus plans remain when the seeds begin.
@@ -316,7 +316,7 @@ def _distribute(campaigns: Sequence[Campaign], seed: int, results: Sequence[RunR
     """Pass each campaign its part of a seed's results."""
     for number, campaign in enumerate(campaigns):
         for _ in campaign.take(
-            Done(campaign.group.name, seed, None if lost or results is None else results[number], lost)
+            SeedResult(campaign.group.name, seed, None if lost or results is None else results[number], lost)
         ):
             pass
 

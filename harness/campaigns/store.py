@@ -22,7 +22,8 @@ from msgspec.structs import replace
 
 from ...histories.errors import UsageError
 from ...histories.event import Event, Kind, Process
-from ...histories.formats import jsonl, trace
+from ...histories.formats import trace
+from ...histories.formats.json import jsonl
 from ...histories.history import HistoryBuilder
 from ..plan import Plan, read_plan, write_plan
 from ..simulator.run import Run, Simulator, header_of
@@ -62,7 +63,7 @@ class Store:
 
     root: Path
 
-    def keep(self, name: str, run: Run, verdicts: Sequence[dict[str, Any]], *, world: str = Simulator.name) -> Path:
+    def save(self, name: str, run: Run, verdicts: Sequence[dict[str, Any]], *, world: str = Simulator.name) -> Path:
         """Save a run, replacing any run of the same name, point `latest` at it, and return its folder.
 
         Args:
@@ -79,7 +80,7 @@ class Store:
         }
         return self.write(run.plan.system, name, files, world=world)
 
-    def told(self, plan: Plan, name: str, origin: str) -> Plan:
+    def with_source(self, plan: Plan, name: str, origin: str) -> Plan:
         """Return the plan to save under `name`, with the system's module and the digest of its source code.
 
         A module path is made relative to the run's folder, so that the file does not depend on the location of the

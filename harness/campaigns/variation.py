@@ -6,7 +6,7 @@ import msgspec
 from msgspec.structs import fields, replace
 
 from ..faults.aiming import Moment, aimed_faults
-from ..faults.storm import Storm
+from ..faults.generator import FaultGenerator
 from ..plan import Fault
 from ..randomness import SeededRng, stream
 
@@ -26,11 +26,11 @@ class Variation(msgspec.Struct, frozen=True, kw_only=True):
     moment: Moment
     fault_seed: int
 
-    def faults(self, storm: Storm) -> tuple[Fault, ...]:
+    def faults(self, storm: FaultGenerator) -> tuple[Fault, ...]:
         """Return the faults of the varied plan. The old ones usually end at `moment`, so that they do not mask the new ones."""
-        storm.draw = SeededRng(stream(self.fault_seed, "variation"))
+        storm.rng = SeededRng(stream(self.fault_seed, "variation"))
         prefix = self.prefix_faults
-        if not storm.draw.happens(1, 4):
+        if not storm.rng.happens(1, 4):
             prefix = tuple((at_ns, self._truncate(at_ns, old)) for at_ns, old in prefix)
         for began_ns, fault in prefix:
             may_be_later = fault.on is not None and began_ns == self.moment.at_ns  # a new fault may come before it

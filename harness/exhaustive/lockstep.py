@@ -11,8 +11,8 @@ from traceback import walk_stack
 from typing import Any, Final, TypeAlias
 
 from ...checkers.traces.logs import notes
-from ...checkers.traces.mapping import Event, LogMap
-from ...checkers.traces.validate import begun
+from ...checkers.traces.mapping import Event, TraceMapping, for_first_event, get_for_events, get_read, get_run_of
+from ...checkers.traces.validate import new_validator
 from ...histories.trace import Note, Trace
 from .actor import Observation
 from .numbering import Numbering
@@ -25,18 +25,18 @@ Place: TypeAlias = tuple[int, int]
 Numbers: TypeAlias = tuple[int, ...]
 
 
-def is_incremental(mapping: LogMap) -> bool:
+def is_incremental(mapping: TraceMapping) -> bool:
     """Return whether a trace mapping reads notes one at a time. One that needs the whole trace cannot be used here."""
-    read = getattr(mapping, "read", None)
-    return not hasattr(mapping, "knowing") and (read is None or inspect.isgeneratorfunction(read))
+    read = get_read(mapping)
+    return get_for_events(mapping) is None and (read is None or inspect.isgeneratorfunction(read))
 
 
 class LockStep:
     """The incremental form of `Refines`. Each protocol run in a trace is validated separately."""
 
-    def __init__(self, mapping: LogMap, nodes: tuple[str, ...]) -> None:
+    def __init__(self, mapping: TraceMapping, nodes: tuple[str, ...]) -> None:
         self._mapping, self._header = mapping, next(notes(Trace(nodes=nodes)))
-        self._run_of = getattr(mapping, "run_of", None)
+        self._run_of = get_run_of(mapping)
         self._followers: dict[Hashable, _Follower] = {}
         self._states: Numbering[dict[Any, tuple[_Follower, Place]]] = Numbering()
         self._states.number(frozenset(), {})
@@ -65,11 +65,10 @@ class LockStep:
 
     def _follower(self, first: Note) -> _Follower:
         if first not in self._followers:
-            starting = getattr(self._mapping, "starting", lambda _: self._mapping)
             self._followers[first] = (
-                _Follower(starting(_to_event(first)), ())
+                _Follower(for_first_event(self._mapping, _to_event(first)), ())
                 if self._run_of
-                else _Follower(starting(self._header), (self._header,))
+                else _Follower(for_first_event(self._mapping, self._header), (self._header,))
             )
         return self._followers[first]
 
@@ -82,8 +81,8 @@ class _Follower:
         header: The events that precede the first note.
     """
 
-    def __init__(self, mapping: LogMap, header: tuple[Event, ...]) -> None:
-        self._mapping, self._validator = mapping, begun(mapping)
+    def __init__(self, mapping: TraceMapping, header: tuple[Event, ...]) -> None:
+        self._mapping, self._validator = mapping, new_validator(mapping)
         self._events: Numbering[Event] = Numbering()
         self._readings: Numbering[tuple[tuple[Event, ...], int]] = Numbering()
         self._readings.number(None, (header, 0))
@@ -127,9 +126,11 @@ class _Follower:
         return self._readings.number(None if memory is None else (memory, last), (past, len(given))), new, last
 
 
-def _read_until_blocked(mapping: LogMap, past: tuple[Event, ...]) -> tuple[Hashable | None, list[Event], list[Event]]:
+def _read_until_blocked(
+    mapping: TraceMapping, past: tuple[Event, ...]
+) -> tuple[Hashable | None, list[Event], list[Event]]:
     """Run the mapping's `read` until it requests the next note. Return its variables, emitted and buffered events."""
-    if not hasattr(mapping, "read"):
+    if (read := get_read(mapping)) is None:
         return (), list(past), []
     events: list[Event] = []
     memory: Hashable | None = None
@@ -149,9 +150,9 @@ def _read_until_blocked(mapping: LogMap, past: tuple[Event, ...]) -> tuple[Hasha
             memory = snapshot(variables, without=(fed,))
 
     fed = source()
-    for event in mapping.read(fed):
+    for event in read(fed):
         events.append(event)  # noqa: PERF402  # `source` reads the length during the loop
-    return memory, events[:given], list(mapping.read(iter(past)))[given:]
+    return memory, events[:given], list(read(iter(past)))[given:]
 
 
 def _to_event(note: Note) -> Event:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from ...checkers.runs.monitor import SafetyProperty
 from ...checkers.traces.refines import Refines
-from ...checkers.verdict import AllOf, Judge, OnHistory, OnTrace, Refuted, Undecided
+from ...checkers.verdict import AllOf, OnHistory, OnTrace, Refuted, RunChecker, Undecided
 from ...histories.event import Event
 from ...histories.trace import Note, Trace
 from ..plan import Plan
@@ -21,26 +21,26 @@ from .replay import evidence_of
 from .snapshot import snapshot
 
 
-def observers_of(checker: Judge, plan: Plan) -> list[Observer]:
+def observers_of(checker: RunChecker, plan: Plan) -> list[Observer]:
     """Return observers that together refute exactly what `checker` refutes."""
     if isinstance(checker, AllOf):
-        return [observer for each in checker.judges for observer in observers_of(each, plan)]
+        return [observer for each in checker.checkers for observer in observers_of(each, plan)]
     if isinstance(checker, Refines) and is_incremental(checker.mapping):
         return [LockStep(checker.mapping, plan.node_ids)]
     monitor = _monitor_of(checker)
     return [RecordingObserver(checker, plan) if monitor is None else MonitorObserver(monitor, plan.node_ids)]
 
 
-def is_understood(checker: Judge) -> bool:
+def is_understood(checker: RunChecker) -> bool:
     """Return whether the checker's inputs are known. An opaque checker may measure time or need a complete run."""
     if isinstance(checker, AllOf):
-        return all(map(is_understood, checker.judges))
+        return all(map(is_understood, checker.checkers))
     if isinstance(checker, Refines):
         return is_incremental(checker.mapping)
     return isinstance(checker, OnHistory) or _monitor_of(checker) is not None
 
 
-def _monitor_of(checker: Judge) -> SafetyProperty | None:
+def _monitor_of(checker: RunChecker) -> SafetyProperty | None:
     """Return the safety property that `checker` consists of, or None."""
     inner: object = checker.checker if isinstance(checker, OnTrace) else checker
     is_plain = all(getattr(type(inner), name, None) is getattr(SafetyProperty, name) for name in ("__call__", "check"))
@@ -50,7 +50,7 @@ def _monitor_of(checker: Judge) -> SafetyProperty | None:
 class RecordingObserver:
     """Stores all observations and runs the checker after each step. For a history checker it stores only events."""
 
-    def __init__(self, checker: Judge, plan: Plan) -> None:
+    def __init__(self, checker: RunChecker, plan: Plan) -> None:
         self._checker, self._plan = checker, plan
         self._histories: list[tuple[Observation, ...]] = [()]
 
@@ -88,7 +88,7 @@ class MonitorObserver:
         self._pasts.number(self._key(self._monitor()), ())
 
     def heeds(self, seen: Observation, /) -> bool:
-        return isinstance(seen, Note) and (not self._checker.heeds or seen.kind in self._checker.heeds)
+        return isinstance(seen, Note) and (not self._checker.observed_notes or seen.kind in self._checker.heeds)
 
     def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
         """Return the monitor's state after these notes.

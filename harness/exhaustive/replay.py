@@ -11,7 +11,7 @@ from ...histories.event import Event
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import Note, Trace
-from ..guards import fenced
+from ..guards import determinism_guards
 from ..plan import Plan
 from ..simulator.run import Run, digest_of, header_of
 from ..system import System, Variant
@@ -78,7 +78,7 @@ def run_schedule(plan: ScheduledPlan, system: System) -> tuple[Run, tuple[int, .
     """
     variant = system.variant(plan.variant, plan.mutants)
     plan = replace(plan, settings={**variant.settings, **plan.settings})
-    with fenced(plan, (variant.nodes, variant.client)):
+    with determinism_guards(plan, (variant.nodes, variant.client)):
         world = UntimedCluster(plan, variant)
         skipped = tuple(number for number, move in enumerate(plan.schedule, 1) if not world.take(move))
     evidence, whole = evidence_of(plan, [each.seen for each in world.reactions]), merge_reactions(world.reactions)

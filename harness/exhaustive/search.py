@@ -20,9 +20,9 @@ from math import inf
 from time import monotonic
 from typing import Final, TypeAlias
 
-from ...checkers.verdict import Judge
+from ...checkers.verdict import RunChecker
 from ...histories.errors import UsageError
-from ..guards import fenced
+from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
 from ..plan import Plan
 from ..system import System
@@ -147,7 +147,7 @@ class ScheduleSearch:
 
 
 def search(
-    plan: Plan, system: System, bounds: ScheduleBounds, checkers: Mapping[str, Judge], options: SearchOptions
+    plan: Plan, system: System, bounds: ScheduleBounds, checkers: Mapping[str, RunChecker], options: SearchOptions
 ) -> ScheduleSearch:
     """Explore all schedules of a plan's nodes and operations, checking the given claims.
 
@@ -159,7 +159,7 @@ def search(
     observers = {claim: observers_of(checker, plan) for claim, checker in checkers.items()}
     deadline = inf if options.seconds_max is None else monotonic() + options.seconds_max
     while True:  # restarts at most once for each dictionary of a monitor
-        with suppress(RestartSearch), collector_paused(), fenced(plan, (variant.nodes, variant.client)):
+        with suppress(RestartSearch), collector_paused(), determinism_guards(plan, (variant.nodes, variant.client)):
             found = ScheduleSearch(StateSpace(plan, variant, bounds, observers), options)
             try:
                 found.run(bounds, deadline)

@@ -8,7 +8,7 @@ import msgspec
 
 from ..plan import LEADER, Fault, Occurrence
 from .drawing import draw_faults
-from .storm import Storm
+from .generator import FaultGenerator
 
 RESTARTS: Final = (8, 40)
 """The minimum and maximum number of consecutive restarts."""
@@ -29,13 +29,13 @@ class Moment(msgspec.Struct, frozen=True):
     k_of_all: int
 
 
-def aimed_faults(generator: Storm, moment: Moment) -> list[Fault]:
+def aimed_faults(generator: FaultGenerator, moment: Moment) -> list[Fault]:
     """Return an isolation or a series of restarts from `moment` on, usually with a membership change.
 
     The faults respect the generator's kinds and bounds. With probability 1/8, or if no targeted fault is allowed,
     ordinary random faults are returned instead.
     """
-    rng = generator.draw
+    rng = generator.rng
     generator.earliest_ns = moment.at_ns + 1
     aims = {aim: weight for kind, aim, weight in AIMS if kind in generator.kinds}
     faults = rng.weighted(aims)(generator, moment) if aims and rng.happens(7, 8) else []
@@ -46,9 +46,9 @@ def aimed_faults(generator: Storm, moment: Moment) -> list[Fault]:
     return faults
 
 
-def _isolation(generator: Storm, moment: Moment) -> list[Fault]:
+def _isolation(generator: FaultGenerator, moment: Moment) -> list[Fault]:
     """Isolate the leader, the moment's node or a random node in a minority until the heal, at once or soon after."""
-    rng = generator.draw
+    rng = generator.rng
     node = rng.choice((LEADER, LEADER, moment.node, rng.choice(generator.names)))
     others = rng.shuffled([name for name in generator.names if name != node])
     side = (node, *others[: max(0, (len(generator.names) - 1) // 2 - 1)])
@@ -56,10 +56,10 @@ def _isolation(generator: Storm, moment: Moment) -> list[Fault]:
     return [Fault(fault="partition", at_ns=at_ns, sides=(side,), one_way=rng.happens(1, 8))]
 
 
-def _restarts(generator: Storm, moment: Moment) -> list[Fault]:
+def _restarts(generator: FaultGenerator, moment: Moment) -> list[Fault]:
     """Crash and immediately restart the node at this note and at later ones of its kind, on this or any node."""
-    times = generator.draw.between(*RESTARTS)
-    if generator.draw.happens(3, 4) and generator.reserve_downtime(times, moment.at_ns, generator.heal_ns):
+    times = generator.rng.between(*RESTARTS)
+    if generator.rng.happens(3, 4) and generator.reserve_downtime(times, moment.at_ns, generator.heal_ns):
         node, first = "*", moment.k_of_all
     elif generator.reserve_downtime(1, moment.at_ns, generator.heal_ns):
         node, first = moment.node, moment.k
@@ -69,10 +69,10 @@ def _restarts(generator: Storm, moment: Moment) -> list[Fault]:
     return [Fault(fault="crash", on=on, undo_after_ns=0) for on in series]
 
 
-def _replacement(generator: Storm, moment: Moment, at_ns: int) -> list[Fault]:
+def _replacement(generator: FaultGenerator, moment: Moment, at_ns: int) -> list[Fault]:
     """Replace the moment's node or a random one with a new node. As always, only initial nodes leave."""
-    is_own = generator.draw.happens(1, 2) and moment.node in generator.names
-    node = moment.node if is_own else generator.draw.choice(generator.names)
+    is_own = generator.rng.happens(1, 2) and moment.node in generator.names
+    node = moment.node if is_own else generator.rng.choice(generator.names)
     faults = []
     if "leave" in generator.kinds and generator.reserve_departure(node, at_ns):
         faults.append(Fault(fault="leave", at_ns=at_ns, nodes=(node,)))
@@ -81,9 +81,9 @@ def _replacement(generator: Storm, moment: Moment, at_ns: int) -> list[Fault]:
     return faults
 
 
-def _soon_after(generator: Storm, at_ns: int) -> int:
+def _soon_after(generator: FaultGenerator, at_ns: int) -> int:
     """Return a time in the first quarter of the interval from `at_ns` to the heal."""
-    return at_ns + generator.draw.below(1 + (generator.heal_ns - at_ns) // 4)
+    return at_ns + generator.rng.below(1 + (generator.heal_ns - at_ns) // 4)
 
 
 AIMS: Final = (("partition", _isolation, 5), ("crash", _restarts, 3))

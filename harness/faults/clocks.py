@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from ...impl.node import MS
 from ..plan import Fault
+from .generator import FaultGenerator
 from .kind import FaultKind
-from .storm import Storm
 
 
 def _check_jump(fault: Fault) -> str:
@@ -24,29 +24,27 @@ def _check_drift(fault: Fault) -> str:
     return "" if fault.rate > 0 else "needs a `rate` above 0; 1 means no drift"
 
 
-def _draw_strobe(generator: Storm) -> list[Fault]:
-    count = generator.draw.logarithmic(1, 1_000)
+def _draw_strobe(generator: FaultGenerator) -> list[Fault]:
+    count = generator.rng.logarithmic(1, 1_000)
     return [replace(_jump(generator, "clock-strobe"), undo_after_ns=generator.lasts_ns(), count=count)]
 
 
-def _jump(generator: Storm, kind: str) -> Fault:
+def _jump(generator: FaultGenerator, kind: str) -> Fault:
     """Draw a clock jump of 1 ms to 10 s, forward or backward."""
-    sign = 1 if generator.draw.happens(1, 2) else -1
+    sign = 1 if generator.rng.happens(1, 2) else -1
     return Fault(
         fault=kind,
         at_ns=generator.begin_ns(),
-        nodes=(generator.draw.choice(generator.names),),
-        amount_ns=sign * generator.draw.logarithmic(1, 10_000) * MS,
+        nodes=(generator.rng.choice(generator.names),),
+        amount_ns=sign * generator.rng.logarithmic(1, 10_000) * MS,
     )
 
 
-def _draw_drift(generator: Storm) -> list[Fault]:
-    faster = generator.draw.happens(1, 2)
-    by = generator.draw.rate("0.0001", "0.5")
+def _draw_drift(generator: FaultGenerator) -> list[Fault]:
+    faster = generator.rng.happens(1, 2)
+    by = generator.rng.rate("0.0001", "0.5")
     drift = generator.timed_fault("clock-drift")
-    return [
-        replace(drift, nodes=(generator.draw.choice(generator.names),), rate=round(1 + by if faster else 1 - by, 6))
-    ]
+    return [replace(drift, nodes=(generator.rng.choice(generator.names),), rate=round(1 + by if faster else 1 - by, 6))]
 
 
 KINDS: Final = (

@@ -8,49 +8,49 @@ from msgspec.structs import replace
 
 from ...impl.node import MS
 from ..plan import Fault, Occurrence
+from .generator import FaultGenerator
 from .kind import FaultKind, needs_amount, needs_rate
-from .storm import Storm
 
 
-def _draw_torn(generator: Storm) -> list[Fault]:
+def _draw_torn(generator: FaultGenerator) -> list[Fault]:
     nodes = generator.one_or_all()
     return [Fault(fault="torn", at_ns=0, nodes=nodes), *_crash_at_a_write(generator, nodes or generator.names)]
 
 
-def _crash_at_a_write(generator: Storm, nodes: tuple[str, ...]) -> list[Fault]:
+def _crash_at_a_write(generator: FaultGenerator, nodes: tuple[str, ...]) -> list[Fault]:
     """Draw a crash during a write, without which no write is torn."""
-    node = generator.draw.choice(nodes)
+    node = generator.rng.choice(nodes)
     if "crash" not in generator.kinds or not generator.reserve_downtime(1, 0, generator.heal_ns):
         return []
-    on = Occurrence(node, generator.draw.choice(("store", "sync")), generator.draw.logarithmic(1, 200))
-    return [Fault(fault="crash", on=on, undo_after_ns=generator.draw.logarithmic(1, 500) * MS)]
+    on = Occurrence(node, generator.rng.choice(("store", "sync")), generator.rng.logarithmic(1, 200))
+    return [Fault(fault="crash", on=on, undo_after_ns=generator.rng.logarithmic(1, 500) * MS)]
 
 
-def _draw_stopping(generator: Storm, kind: str) -> list[Fault]:
+def _draw_stopping(generator: FaultGenerator, kind: str) -> list[Fault]:
     """Draw a fault of a kind that keeps a node down until the fault ends."""
     fault = replace(generator.timed_fault(kind), nodes=(generator.one_or_leader(),))
-    rate = generator.draw.rate("0.02", "1") if kind == "fsync-error" else 0.0
+    rate = generator.rng.rate("0.02", "1") if kind == "fsync-error" else 0.0
     return [replace(fault, rate=rate)] if generator.reserve_for(fault) else []
 
 
-def _draw_slow(generator: Storm) -> list[Fault]:
+def _draw_slow(generator: FaultGenerator) -> list[Fault]:
     return [
         replace(
             generator.timed_fault("disk-slow"),
             nodes=generator.one_or_all(),
-            amount_ns=generator.draw.logarithmic(1, 500) * MS,
+            amount_ns=generator.rng.logarithmic(1, 500) * MS,
         )
     ]
 
 
-def _draw_rot(generator: Storm) -> list[Fault]:
-    node = generator.draw.choice(generator.names)
+def _draw_rot(generator: FaultGenerator) -> list[Fault]:
+    node = generator.rng.choice(generator.names)
     if not generator.reserve_data_loss(node):
         return []
-    return _with_a_crash(generator, Fault(fault="rot", nodes=(node,), rate=generator.draw.rate("0.02", "1")))
+    return _with_a_crash(generator, Fault(fault="rot", nodes=(node,), rate=generator.rng.rate("0.02", "1")))
 
 
-def _with_a_crash(generator: Storm, fault: Fault) -> list[Fault]:
+def _with_a_crash(generator: FaultGenerator, fault: Fault) -> list[Fault]:
     """Pair a fault that takes effect at startup with a crash, so that the node restarts while it is active."""
     at_ns, lasts_ns = generator.begin_ns(), generator.lasts_ns()
     if "crash" not in generator.kinds or not generator.reserve_downtime(1, at_ns, at_ns + lasts_ns):
@@ -98,7 +98,7 @@ KINDS: Final = (
         inverse="reads succeed and the crashed nodes restart",
         reads=("nodes",),
         draw=lambda generator: _with_a_crash(
-            generator, Fault(fault="read-error", nodes=(generator.draw.choice(generator.names),))
+            generator, Fault(fault="read-error", nodes=(generator.rng.choice(generator.names),))
         ),
     ),
     FaultKind(

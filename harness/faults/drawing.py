@@ -8,7 +8,7 @@ from typing import Final
 from ...impl.node import MS
 from ..plan import Fault
 from . import FAULTS
-from .storm import Storm
+from .generator import FaultGenerator
 
 KIND_COUNT_WEIGHTS: Final[Mapping[int, int]] = {1: 2, 2: 4, 3: 4, 4: 3, 5: 2}
 """Weights for the number of fault kinds in a plan. With all kinds at once, they would mask each other."""
@@ -17,12 +17,12 @@ LASTING_MAX: Final = 6
 """The maximum number of attempts to add a long fault. The fault budget may allow none."""
 
 
-def draw_faults(generator: Storm) -> tuple[Fault, ...]:
+def draw_faults(generator: FaultGenerator) -> tuple[Fault, ...]:
     """Draw faults of a few random kinds, and return them in order of start time.
 
     A kind that does not fit the fault budget is replaced by another.
     """
-    rng = generator.draw
+    rng = generator.rng
     wanted = rng.weighted(KIND_COUNT_WEIGHTS)
     enabled: list[str] = []
     faults: list[Fault] = []
@@ -41,21 +41,21 @@ def draw_faults(generator: Storm) -> tuple[Fault, ...]:
     return tuple(sorted(faults, key=lambda fault: fault.at_ns or 0))
 
 
-def _by_weight(generator: Storm) -> Iterator[str]:
+def _by_weight(generator: FaultGenerator) -> Iterator[str]:
     """Yield all kinds in a weighted random order."""
     left = {kind: FAULTS[kind].weight for kind in generator.kinds}
     while left:
-        kind = generator.draw.weighted(left)
+        kind = generator.rng.weighted(left)
         del left[kind]
         yield kind
 
 
-def _count_max(generator: Storm, kind: str) -> int:
+def _count_max(generator: FaultGenerator, kind: str) -> int:
     """Return the maximum number of faults of a kind. Shorter faults allow more."""
     return min(FAULTS[kind].most, max(3, generator.heal_ns // (generator.tempo_ms * MS)))
 
 
-def _active_ns(generator: Storm, faults: Iterable[Fault]) -> int:
+def _active_ns(generator: FaultGenerator, faults: Iterable[Fault]) -> int:
     """Return the total duration of the timed faults. Event-triggered faults are ignored, as they may never start."""
     return sum(
         min(generator.heal_ns - fault.at_ns, generator.heal_ns if fault.undo_after_ns is None else fault.undo_after_ns)

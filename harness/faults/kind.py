@@ -7,7 +7,7 @@ from collections.abc import Callable
 import msgspec
 
 from ..plan import Fault
-from .storm import Storm
+from .generator import FaultGenerator
 
 
 def _always_valid(_: Fault) -> str:
@@ -42,7 +42,7 @@ class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
     does: str
     inverse: str
     reads: tuple[str, ...]
-    draw: Callable[[Storm], list[Fault]]
+    draw: Callable[[FaultGenerator], list[Fault]]
     problem: Callable[[Fault], str] = _always_valid
     most: int = 4
     weight: int = 1

@@ -9,17 +9,19 @@ from msgspec.structs import replace
 
 from ...impl.node import MS
 from ..plan import Fault
+from .generator import FaultGenerator
 from .kind import FaultKind, needs_rate
-from .storm import Storm
 
 
 def _check_limit(fault: Fault) -> str:
     return "" if fault.count > 0 else "needs a `count` of at least 1"
 
 
-def _on_messages(generator: Storm, kind: str, *, rate: float = 0.0, most_ms: int = 0, count: int = 0) -> list[Fault]:
-    amount_ns = generator.draw.logarithmic(2, most_ms) * MS if most_ms else 0
-    is_throughout = generator.draw.happens(1, 3)
+def _on_messages(
+    generator: FaultGenerator, kind: str, *, rate: float = 0.0, most_ms: int = 0, count: int = 0
+) -> list[Fault]:
+    amount_ns = generator.rng.logarithmic(2, most_ms) * MS if most_ms else 0
+    is_throughout = generator.rng.happens(1, 3)
     fault = Fault(fault=kind, at_ns=0) if is_throughout else generator.timed_fault(kind)
     return [replace(fault, nodes=generator.one_or_all(), rate=rate, amount_ns=amount_ns, count=count)]
 
@@ -32,7 +34,7 @@ KINDS: Final = (
         does="each message to or from the nodes is lost with probability `rate`",
         inverse="messages are no longer lost",
         reads=("nodes", "rate"),
-        draw=lambda generator: _on_messages(generator, "loss", rate=generator.draw.rate("0.005", "0.4")),
+        draw=lambda generator: _on_messages(generator, "loss", rate=generator.rng.rate("0.005", "0.4")),
         weight=3,
     ),
     _probabilistic(
@@ -40,7 +42,7 @@ KINDS: Final = (
         does="with probability `rate` a message to or from the nodes arrives again, up to `amount_ns` later",
         inverse="each message arrives once",
         draw=lambda generator: _on_messages(
-            generator, "duplication", rate=generator.draw.rate("0.01", "0.5"), most_ms=1_000
+            generator, "duplication", rate=generator.rng.rate("0.01", "0.5"), most_ms=1_000
         ),
         weight=2,
     ),
@@ -48,7 +50,7 @@ KINDS: Final = (
         name="delay",
         does="with probability `rate` a message to or from the nodes is delayed by up to `amount_ns` and may be overtaken",
         inverse="messages have their normal delay",
-        draw=lambda generator: _on_messages(generator, "delay", rate=generator.draw.rate("0.02", "1"), most_ms=1_000),
+        draw=lambda generator: _on_messages(generator, "delay", rate=generator.rng.rate("0.02", "1"), most_ms=1_000),
         weight=3,
     ),
     _probabilistic(
@@ -59,7 +61,7 @@ KINDS: Final = (
         ),
         inverse="held messages are delivered and no more are held",
         draw=lambda generator: _on_messages(
-            generator, "reordering", rate=generator.draw.rate("0.02", "1"), most_ms=1_000
+            generator, "reordering", rate=generator.rng.rate("0.02", "1"), most_ms=1_000
         ),
         weight=2,
     ),
@@ -78,12 +80,12 @@ KINDS: Final = (
         name="bandwidth",
         does="each link to or from the nodes transmits messages one at a time, at `count` bytes of JSON per second",
         inverse="queued messages are sent at once and the limit is removed",
-        draw=lambda generator: _on_messages(generator, "bandwidth", count=generator.draw.logarithmic(1_000, 1_000_000)),
+        draw=lambda generator: _on_messages(generator, "bandwidth", count=generator.rng.logarithmic(1_000, 1_000_000)),
     ),
     _limit(
         name="queue",
         does="each link to or from the nodes holds at most `count` messages in flight and drops the rest",
         inverse="the limit is removed",
-        draw=lambda generator: _on_messages(generator, "queue", count=generator.draw.logarithmic(1, 16)),
+        draw=lambda generator: _on_messages(generator, "queue", count=generator.rng.logarithmic(1, 16)),
     ),
 )

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 
 from ...impl.node import MS
 from ..plan import Fault
+from .generator import FaultGenerator
 from .kind import FaultKind, needs_amount
-from .storm import Storm
 
 
 def needs_operator(fault: Fault) -> bool:
@@ -40,25 +40,25 @@ def _check_rollback(fault: Fault) -> str:
 # --- generation
 
 
-def _draw_join(generator: Storm) -> list[Fault]:
+def _draw_join(generator: FaultGenerator) -> list[Fault]:
     return [replace(generator.timed_fault("join"), joins=generator.newcomer())] if generator.bounds.is_operated else []
 
 
-def _draw_leave(generator: Storm) -> list[Fault]:
+def _draw_leave(generator: FaultGenerator) -> list[Fault]:
     """Draw the departure of one node, or of as many at once as the fault budget allows."""
     if not generator.bounds.is_operated:
         return []
     at_ns, lasts_ns = generator.begin_ns(), generator.lasts_ns()
-    wanted = generator.draw.shuffled(generator.names)[: 1 if generator.draw.happens(1, 2) else len(generator.names)]
+    wanted = generator.rng.shuffled(generator.names)[: 1 if generator.rng.happens(1, 2) else len(generator.names)]
     going = [node for node in wanted if generator.reserve_departure(node, at_ns)]
     return [Fault(fault="leave", at_ns=at_ns, undo_after_ns=lasts_ns, nodes=(node,)) for node in going]
 
 
-def _draw_lost_disk(generator: Storm, kind: str, amount_ns: int) -> list[Fault]:
+def _draw_lost_disk(generator: FaultGenerator, kind: str, amount_ns: int) -> list[Fault]:
     """Draw a disk loss. Outside the fault budget, the node may restart under its old name."""
-    node, at_ns = generator.draw.choice(generator.names), generator.begin_ns()
+    node, at_ns = generator.rng.choice(generator.names), generator.begin_ns()
     lost = Fault(fault=kind, at_ns=at_ns, undo_after_ns=generator.lasts_ns(), nodes=(node,), amount_ns=amount_ns)
-    if generator.bounds.is_unbounded and (not generator.bounds.is_operated or generator.draw.happens(1, 2)):
+    if generator.bounds.is_unbounded and (not generator.bounds.is_operated or generator.rng.happens(1, 2)):
         return [lost]
     if not generator.bounds.is_operated or not generator.reserve_departure(node, at_ns):
         return []
@@ -101,7 +101,7 @@ KINDS: Final = (
         "with the node that `joins`, which gets that disk",
         inverse="if no node joins, the same node restarts with that disk",
         reads=("nodes", "joins", "amount_ns"),
-        draw=lambda generator: _draw_lost_disk(generator, "rollback", generator.draw.logarithmic(10, 2_000) * MS),
+        draw=lambda generator: _draw_lost_disk(generator, "rollback", generator.rng.logarithmic(10, 2_000) * MS),
         problem=_check_rollback,
     ),
 )

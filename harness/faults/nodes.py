@@ -8,35 +8,35 @@ from msgspec.structs import replace
 
 from ...impl.node import MS
 from ..plan import LEADER, Fault
+from .generator import FaultGenerator, in_order
 from .kind import FaultKind, needs_amount
-from .storm import Storm, in_order
 
 
-def _draw_crash(generator: Storm) -> list[Fault]:
+def _draw_crash(generator: FaultGenerator) -> list[Fault]:
     if generator.is_lasting:
         return _within_budget(
-            generator, (generator.draw.choice(generator.names),), generator.begin_ns(), generator.lasts_ns()
+            generator, (generator.rng.choice(generator.names),), generator.begin_ns(), generator.lasts_ns()
         )
-    shape = generator.draw.weighted({"event": 6, "one": 1, "leader": 3, "all": 1, "some": 1})
+    shape = generator.rng.weighted({"event": 6, "one": 1, "leader": 3, "all": 1, "some": 1})
     if shape == "event":
         return _crash_on_event(generator)
     lasts_ns = _restart_ns(generator)
     at_ns = generator.begin_ns()
     if shape == "leader":
         return _within_budget(generator, (LEADER,), at_ns, lasts_ns)
-    count = {"one": 1, "some": generator.draw.between(1, len(generator.names)), "all": len(generator.names)}[shape]
+    count = {"one": 1, "some": generator.rng.between(1, len(generator.names)), "all": len(generator.names)}[shape]
     count = max(1, min(count, generator.bounds.down_max))
-    nodes = in_order(generator.draw.shuffled(generator.names)[:count])
+    nodes = in_order(generator.rng.shuffled(generator.names)[:count])
     return _within_budget(generator, nodes, at_ns, lasts_ns)
 
 
-def _within_budget(generator: Storm, nodes: tuple[str, ...], at_ns: int, lasts_ns: int) -> list[Fault]:
+def _within_budget(generator: FaultGenerator, nodes: tuple[str, ...], at_ns: int, lasts_ns: int) -> list[Fault]:
     crash = Fault(fault="crash", at_ns=at_ns, undo_after_ns=lasts_ns, nodes=nodes)
     return [crash] if generator.reserve_for(crash, len(nodes)) else []
 
 
-def _crash_on_event(generator: Storm) -> list[Fault]:
-    rng = generator.draw
+def _crash_on_event(generator: FaultGenerator) -> list[Fault]:
+    rng = generator.rng
     node = "*" if rng.happens(1, 4) else rng.choice(generator.names)
     series = generator.series(node)
     restart_ns = rng.logarithmic(1, 20) * MS if rng.happens(1, 2) else _restart_ns(generator)
@@ -47,21 +47,21 @@ def _crash_on_event(generator: Storm) -> list[Fault]:
     return [Fault(fault="crash", on=on, undo_after_ns=restart_ns) for on in series]
 
 
-def _restart_ns(generator: Storm) -> int:
+def _restart_ns(generator: FaultGenerator) -> int:
     """Draw a restart delay: zero, or 1 ms to 2 s."""
-    return 0 if generator.draw.happens(1, 4) else generator.draw.logarithmic(1, 2_000) * MS
+    return 0 if generator.rng.happens(1, 4) else generator.rng.logarithmic(1, 2_000) * MS
 
 
-def _draw_crash_loop(generator: Storm) -> list[Fault]:
+def _draw_crash_loop(generator: FaultGenerator) -> list[Fault]:
     fault = generator.timed_fault("crash-loop")
     if not generator.reserve_for(fault):
         return []
-    fault = replace(fault, nodes=(generator.one_or_leader(),), amount_ns=generator.draw.logarithmic(5, 500) * MS)
-    return [replace(fault, count=generator.draw.between(2, 8) if generator.draw.happens(1, 2) else 0)]
+    fault = replace(fault, nodes=(generator.one_or_leader(),), amount_ns=generator.rng.logarithmic(5, 500) * MS)
+    return [replace(fault, count=generator.rng.between(2, 8) if generator.rng.happens(1, 2) else 0)]
 
 
-def _draw_pause(generator: Storm) -> list[Fault]:
-    rng = generator.draw
+def _draw_pause(generator: FaultGenerator) -> list[Fault]:
+    rng = generator.rng
     if not generator.is_lasting and rng.happens(1, 2):
         node = "*" if rng.happens(1, 4) else rng.choice(generator.names)
         lasts_ns = rng.logarithmic(10, 2_000) * MS
@@ -73,10 +73,10 @@ def _draw_pause(generator: Storm) -> list[Fault]:
     return [replace(pause, nodes=(generator.one_or_leader(),))]
 
 
-def _draw_slow_node(generator: Storm) -> list[Fault]:
+def _draw_slow_node(generator: FaultGenerator) -> list[Fault]:
     fault = generator.timed_fault("slow-node")
-    nodes = () if generator.draw.happens(1, 4) else (generator.one_or_leader(),)
-    return [replace(fault, nodes=nodes, amount_ns=generator.draw.logarithmic(100, 30_000) * MS // 1_000)]
+    nodes = () if generator.rng.happens(1, 4) else (generator.one_or_leader(),)
+    return [replace(fault, nodes=nodes, amount_ns=generator.rng.logarithmic(100, 30_000) * MS // 1_000)]
 
 
 KINDS: Final = (

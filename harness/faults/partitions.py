@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from ...impl.node import MS
 from ..plan import LEADER, Fault
 from ..randomness import SeededRng
+from .generator import FaultGenerator, in_order
 from .kind import FaultKind
-from .storm import Storm, in_order
 
 Sides = tuple[tuple[str, ...], ...]
 
@@ -130,8 +130,8 @@ def _problem(fault: Fault) -> str:
     return ""
 
 
-def _draw(generator: Storm) -> list[Fault]:
-    rng = generator.draw
+def _draw(generator: FaultGenerator) -> list[Fault]:
+    rng = generator.rng
     shape = rng.weighted({shape: shape.weight for shape in SHAPES if shape.least <= len(generator.names)})
     cut = shape.cuts(rng, rng.shuffled(generator.names))
     if rng.happens(1, 4):

@@ -33,7 +33,7 @@ Guard = Callable[..., Any]
 
 
 @contextmanager
-def fenced(plan: Plan, factories: Iterable[Any] = ()) -> Iterator[None]:
+def determinism_guards(plan: Plan, factories: Iterable[Any] = ()) -> Iterator[None]:
     """Guard a run of `plan` on the current thread.
 
     Args:

@@ -15,7 +15,7 @@ from ...histories.errors import NondeterministicRun, UsageError
 from ..campaigns.store import Store, clear_running
 from ..plan import Plan, Timing, write_plan
 from ..programs.time_control import UncontrolledTime, time_mode_name
-from ..shrinking.failure import Basis, Failure, recovery_ns, shown_at, sizes_kept
+from ..shrinking.failure import Failure, Preconditions, allowed_sizes, anomaly_time_ns, recovery_ns
 from ..shrinking.shrink import FRUGAL, shrink
 from .plans import Setup, read_settings
 from .runs import ProgramRun
@@ -109,8 +109,8 @@ class _Shrinker:
             "protocol",
             "availability",
         }
-        self._basis = Basis(
-            sizes=sizes_kept(tuple(range(plan.nodes)), plan),
+        self._basis = Preconditions(
+            sizes=allowed_sizes(tuple(range(plan.nodes)), plan),
             recovery_ns=recovery_ns(plan) if is_about_end else (0, 0),
             reads_all=is_about_end,
         )
@@ -154,4 +154,4 @@ class _Shrinker:
 
     def _failure(self, made: ProgramRun) -> Failure:
         assert isinstance(made.verdict, Refuted)
-        return Failure(made.run, shown_at(made.verdict, made.run), basis=self._basis)
+        return Failure(made.run, anomaly_time_ns(made.verdict, made.run), preconditions=self._basis)

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 
 from ...histories.errors import UsageError, no_such
 from ...impl.node import MS, SECOND, Invocation
+from ..faults.generator import in_order
 from ..faults.partitions import SHAPES
-from ..faults.storm import in_order
 from ..plan import Delay, Fault, Link, Phases, Plan, PlannedOperation, Program
 from ..randomness import SeededRng, stream
 from .operations import KeyLimits, KeyPool

@@ -10,7 +10,7 @@ from typing import Final, Literal
 
 from msgspec.structs import replace
 
-from ...checkers.maelstrom import misbehaviour, with_availability
+from ...checkers.maelstrom import find_protocol_violation, with_availability
 from ...checkers.verdict import Refuted, Undecided, Verdict, describe
 from ...histories.event import PHASES
 from ...histories.files import write_history
@@ -83,7 +83,7 @@ def run_program(
     )
     system = System(name=SYSTEM, variants={"reference": variant}, budget=Budget())
     run = run_plan(plan, system, trace=trace, watch=lambda note: note.kind == "misbehaved", history=history)
-    verdict: Verdict | None = misbehaviour(run.evidence)
+    verdict: Verdict | None = find_protocol_violation(run.evidence)
     if verdict is None and run.findings:
         advice = " Raise --events-max to run longer" if "cut off" in run.findings[0] else ""
         verdict = Undecided(run.findings[0] + advice, checker="protocol")
@@ -102,7 +102,7 @@ def save_run(checked: ProgramRun, store: Store, name: str, *, world: str) -> Pat
         {plan.workload: checked.anomaly} if checked.anomaly else {},
     )
     run = dataclasses.replace(checked.run, plan=replace(plan, program=replace(program, home=home), expect=expect))
-    folder = store.keep(name, run, [{"claim": plan.workload, **describe(checked.verdict)}], world=world)
+    folder = store.save(name, run, [{"claim": plan.workload, **describe(checked.verdict)}], world=world)
     if events := [event for event in run.evidence.history if event.process != PHASES]:
         write_history(
             History.of_events(events, header=run.evidence.history.header), folder / "history.edn", format="edn"

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any, Final
 
 from ...checkers.invariants import Echo, FinalSums, Logs, UniqueIds
-from ...checkers.maelstrom import STRICT, consistent, spread
+from ...checkers.maelstrom import STRICT, check_consistency, check_delivery
 from ...checkers.verdict import Verdict
 from ...histories.errors import no_such
 from ...histories.history import History
@@ -46,7 +46,7 @@ _converging: Final = partial(MaelstromWorkload, final=operations.final_read, con
 
 def _set(add: str, element: str, elements: str) -> MaelstromWorkload:
     client = partial(PlainClient, {add: element}, {"read": (elements, list)})
-    return _converging(partial(operations.elements, add), client, lambda history, _: spread(add, history))
+    return _converging(partial(operations.elements, add), client, lambda history, _: check_delivery(add, history))
 
 
 def _counter(least: int) -> MaelstromWorkload:
@@ -56,7 +56,7 @@ def _counter(least: int) -> MaelstromWorkload:
 
 def _transactions(write: str, model: str | None) -> MaelstromWorkload:
     return MaelstromWorkload(
-        partial(operations.transactions, write), TxnClient, partial(consistent, model, STRICT), has_models=True
+        partial(operations.transactions, write), TxnClient, partial(check_consistency, model, STRICT), has_models=True
     )
 
 
@@ -76,7 +76,11 @@ WORKLOADS: Final[Mapping[str, MaelstromWorkload]] = {
     "g-counter": _counter(0),
     "pn-counter": _counter(-5),
     "lin-kv": MaelstromWorkload(
-        operations.registers, LinKvClient, partial(consistent, "cas-register", None), has_models=True, timeout_ns=SECOND
+        operations.registers,
+        LinKvClient,
+        partial(check_consistency, "cas-register", None),
+        has_models=True,
+        timeout_ns=SECOND,
     ),
     "txn-list-append": _transactions("append", None),
     "txn-rw-register": _transactions("w", "multi-register"),

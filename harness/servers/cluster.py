@@ -14,10 +14,10 @@ from msgspec.structs import asdict, replace
 
 from ...checkers.verdict import Verdict
 from ...histories.errors import UsageError, no_such
-from ...histories.open_operation import describe
+from ...histories.open_operation import describe_exception
 from ...impl.node import Rng
 from ...specs.model import Call, Model, model_name
-from ..modules import model_of
+from ..modules import resolve_model
 from ..plan import Fault, Phases, Plan, read_plan
 from ..threads.subject import Subject
 from .clients import in_background
@@ -90,7 +90,7 @@ class ServerCluster:
                 else "`ready` returned false"
             )
         except Exception as error:  # noqa: BLE001  # a starting server may cause any exception
-            return f"`ready` raised {describe(error)}"
+            return f"`ready` raised {describe_exception(error)}"
 
     def can(self, fault: str) -> str:
         """Return the reason why this fault cannot be injected into this cluster, or "" if it can."""
@@ -162,7 +162,7 @@ class ServerCluster:
             UsageError: An argument is invalid, a result is not a JSON value, or the cluster has already been used for a
                 run.
         """
-        resolved_model = model_of(model)
+        resolved_model = resolve_model(model)
         subject = Subject(
             make=lambda: None,
             model=resolved_model,

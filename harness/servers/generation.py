@@ -13,9 +13,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from ...histories.errors import MalformedHistory, UsageError, no_such
-from ...histories.open_operation import told
+from ...histories.open_operation import freeze_for_recording
 from ...impl.node import MS, SECOND, Rng
-from ...specs.model import Call, acknowledgements, is_pure, model_name
+from ...specs.model import Call, acknowledgements, get_validate, is_pure, model_name
 from ..faults import FAULTS, PROFILES
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Fault, Plan, PlannedOperation
@@ -109,7 +109,7 @@ def draw_operations(
     for call, at_ns in zip(calls, sorted(rng.below(plan.phases.heal_ns) for _ in calls), strict=True):
         client = rng.below(clients)
         node = nodes[client % len(nodes)] if clients >= len(nodes) else rng.choice(nodes)
-        key, argument = told(call.key), told(call.argument)
+        key, argument = freeze_for_recording(call.key), freeze_for_recording(call.argument)
         if problem := _problem(subject, Call(call.action, key, argument)):
             raise UsageError(f"cannot generate operations for {model_name(subject.model)}: {problem}. Pass `draw`")
         yield PlannedOperation(client, at_ns, call.action, key, argument, node)
@@ -118,7 +118,7 @@ def draw_operations(
         each for each in subject.actions if each not in ELEMENT_ACTIONS and not _problem(subject, Call(each))
     )
     reader = Subject(make=subject.make, model=subject.model, actions=read_actions, perform=subject.perform)
-    for read in final_reads(reader, tuple(dict.fromkeys(told(call.key) for call in calls)), writes + 1):
+    for read in final_reads(reader, tuple(dict.fromkeys(freeze_for_recording(call.key) for call in calls)), writes + 1):
         everywhere = is_pure(subject.model, Call(read.action, read.key), 1)
         for number in range(len(nodes)) if everywhere else [rng.below(len(nodes))]:
             yield PlannedOperation(number, plan.phases.final_ns, read.action, read.key, node=nodes[number])
@@ -126,7 +126,8 @@ def draw_operations(
 
 def _problem(subject: Subject, call: Call) -> str:
     try:
-        getattr(subject.model, "examine", lambda _: None)(call)
+        if (validate := get_validate(subject.model)) is not None:
+            validate(call)
     except MalformedHistory as problem:
         return str(problem).rstrip(".")
     return ""

@@ -13,7 +13,7 @@ from ...histories.errors import UsageError
 from ...histories.history import Header
 from ...specs.model import Model
 from ...specs.objects import MODELS
-from ..modules import model_of
+from ..modules import resolve_model
 from ..plan import Plan, write_plan
 from ..world import PlanRunner
 from .clients import takes_server
@@ -62,7 +62,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
             raise UsageError("these servers hold data from an earlier run; start a new cluster for each run")
         if request.model is None and not settings.model:
             raise UsageError("the plan does not name its model; pass it as `model`")
-        model = model_of(settings.model) if request.model is None else request.model
+        model = resolve_model(settings.model) if request.model is None else request.model
         question = Question(model=model, consistency=settings.consistency)
         takes_server(request.ask)
         check_live_plan(plan, self.targets)

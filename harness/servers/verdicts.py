@@ -11,13 +11,13 @@ import msgspec
 
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
-from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, finding_of
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, finding_fields
 from ...histories.files import read_history
 from ...histories.formats import trace
 from ...histories.trace import Trace
 from ...specs.model import Model, acknowledgements, model_name
 from ..campaigns.store import write_atomically
-from ..modules import as_typed
+from ..modules import display_path
 from ..threads.client import qualify_verdict
 from .explain import explain_with_faults, format_fault
 from .generation import NAMED, fault_names
@@ -50,7 +50,7 @@ def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Map
         notes += node.deaths[:1]
     notes.append("this run used real time: the same plan may give another result")
     if not isinstance(verdict, Upheld):
-        notes.append(f"plan, history and logs are in {as_typed(folder)}")
+        notes.append(f"plan, history and logs are in {display_path(folder)}")
     verdict = replace(verdict, notes=(*verdict.notes, *notes))
     verdicts = [{"claim": question.consistency or model_name(model), **describe(verdict)}]
     write_atomically(folder / "trace.jsonl", b"".join(trace.write(Trace())))
@@ -77,7 +77,7 @@ def _with_faults(verdict: Verdict, run: LiveRun, left_out: Mapping[str, str]) ->
     verdict = replace(verdict, notes=(*verdict.notes, *notes), evidence=evidence)
     if isinstance(verdict, Refuted):
         explanation = explain_with_faults(verdict.anomaly, run.faults)
-        return replace(verdict, anomaly=replace(verdict.anomaly, story=explanation))
+        return replace(verdict, anomaly=replace(verdict.anomaly, explanation=explanation))
     if {read.key for read in run.unread} - {read.key for read in run.read}:
         return _make_undecided(
             verdict, "some final reads failed on every node, so writes may be lost; raise `recovery` to wait longer"
@@ -91,7 +91,7 @@ def _make_undecided(verdict: Verdict, why: str) -> Verdict:
     """Turn an upheld verdict into an undecided one."""
     if not isinstance(verdict, Upheld):
         return verdict
-    return Undecided(f"no anomaly was found, but {why}", **finding_of(verdict))
+    return Undecided(f"no anomaly was found, but {why}", **finding_fields(verdict))
 
 
 def _why_no_effect(kind: str) -> str:

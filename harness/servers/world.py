@@ -16,7 +16,7 @@ import msgspec
 from ...checkers.verdict import Verdict
 from ...histories.errors import UsageError
 from ..campaigns.store import Store
-from ..modules import as_typed, fetch
+from ..modules import display_path, load_object
 from ..plan import read_plan
 from ..world import ReplayOptions, World
 from .cluster import REFUSED
@@ -89,11 +89,11 @@ def run_on_new_cluster(
     `faults` determines whether the servers start with libfaketime or on lazyfs. If the run is interrupted, `warn` is
     called with the location of the partial run.
     """
-    ask, definite = fetch(config.client), {name: fetch(name) for name in config.definite or ()}
+    ask, definite = load_object(config.client), {name: load_object(name) for name in config.definite or ()}
     for name, kind in definite.items():
         if not (isinstance(kind, type) and issubclass(kind, BaseException)):
             raise UsageError(f"--definite: {name} is not an exception class; pass one such as builtins:KeyError")
-    ready, leader = (fetch(name) if name else None for name in (config.ready, config.leader))
+    ready, leader = (load_object(name) if name else None for name in (config.ready, config.leader))
     folder = _create_run_folder(store.absolute() / SYSTEM)
     try:
         with cluster(
@@ -111,7 +111,7 @@ def run_on_new_cluster(
             (folder / CONFIG_FILE).write_bytes(_encode_config(config, folder))  # so that a killed run can be replayed
             verdict = work(servers, ask=ask, definite=(*REFUSED, *definite.values()))
     except KeyboardInterrupt:
-        warn(f"interrupted; the partial run is saved in {as_typed(folder)}")
+        warn(f"interrupted; the partial run is saved in {display_path(folder)}")
         raise
     result = ServersResult(verdict, folder, config)
     ServersWorld.save(result, store, folder.name)

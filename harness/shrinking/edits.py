@@ -109,7 +109,7 @@ def _map_fault_times(fault: Fault, move: Callable[[int], int]) -> Fault:
     return replace(fault, at_ns=at_ns, undo_after_ns=move(fault.at_ns + fault.undo_after_ns) - at_ns)
 
 
-def prolonged(plan: Plan, until_ns: int) -> Plan:
+def extend_until(plan: Plan, until_ns: int) -> Plan:
     """Return the plan with its final phase postponed so that it ends at `until_ns`."""
     phases, more_ns = plan.phases, until_ns - plan.phases.end_ns
     return map_times(plan, lambda at_ns: at_ns + more_ns if at_ns >= phases.final_ns > phases.heal_ns else at_ns)

@@ -16,7 +16,7 @@ from ..simulator.run import Run
 
 
 @dataclass(frozen=True, kw_only=True)
-class Basis:
+class Preconditions:
     """The preconditions that a plan must keep during shrinking.
 
     Attributes:
@@ -38,11 +38,11 @@ class Basis:
         )
 
 
-NONE: Final = Basis()
+NONE: Final = Preconditions()
 """No preconditions."""
 
 
-def sizes_kept(sizes: tuple[int, ...], plan: Plan) -> frozenset[int]:
+def allowed_sizes(sizes: tuple[int, ...], plan: Plan) -> frozenset[int]:
     """Return the sizes that shrinking may use: the plan's own, and the system's sizes above one."""
     return frozenset({plan.nodes, *(size for size in sizes if size > 1)})
 
@@ -73,14 +73,14 @@ class Failure:
     run: Run
     at_ns: int
     retrace: Callable[[], Run] | None = None
-    basis: Basis = NONE
+    preconditions: Preconditions = NONE
 
     @property
     def plan(self) -> Plan:
         return self.run.plan
 
 
-def shown_at(verdict: Refuted, run: Run) -> int:
+def anomaly_time_ns(verdict: Refuted, run: Run) -> int:
     """Return the time of the last event in the anomaly."""
     times = [note.time for note in verdict.anomaly.facts]
     times += [at for op in verdict.anomaly.operations for at in (op.invoked_ns, op.completed_ns) if at is not None]

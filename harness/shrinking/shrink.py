@@ -78,7 +78,7 @@ FRUGAL: Final = (Strategy((observed_start_times, *FEWER), ()), Strategy(FEWER + 
 
 
 @dataclass(frozen=True)
-class Shrunk:
+class ShrinkResult:
     """The smallest plan found, its run, and the number of replays used."""
 
     plan: Plan
@@ -94,7 +94,7 @@ def shrink(
     until: float | None = None,
     is_spent: Callable[[], bool] = lambda: False,
     strategies: Sequence[Strategy] = (),
-) -> Shrunk:
+) -> ShrinkResult:
     """Return the smallest plan found that fails in the same way, using `replays_max` replays and two to confirm it.
 
     The search also stops at `until`, a Unix time (the only clock that processes and machines share), or when `is_spent`
@@ -109,7 +109,7 @@ def shrink(
         while search.detour(strategy):
             search.settle(strategy)
     plan = search.failure.plan
-    return Shrunk(plan, _confirmed(plan, reproduce), search.replays + 2)
+    return ShrinkResult(plan, _confirmed(plan, reproduce), search.replays + 2)
 
 
 def weight(plan: Plan) -> int:
@@ -197,7 +197,7 @@ class _Search:
         failure with a minority down must not shrink to one with a majority down.
         """
         text = write_plan(candidate)
-        if text in self._visited or text in self._rejected or not self.failure.basis.allows(candidate):
+        if text in self._visited or text in self._rejected or not self.failure.preconditions.allows(candidate):
             return False
         self.replays += 1
         try:

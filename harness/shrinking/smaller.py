@@ -150,7 +150,9 @@ def cut_time(failure: Failure) -> Proposals:
 
 def less_waiting(failure: Failure) -> Proposals:
     """Remove or halve idle intervals, longest first."""
-    yield from greedily(failure.plan, lambda plan: islice(filter(failure.basis.allows, _squeezed(plan)), SQUEEZED_MAX))
+    yield from greedily(
+        failure.plan, lambda plan: islice(filter(failure.preconditions.allows, _squeezed(plan)), SQUEEZED_MAX)
+    )
 
 
 def rounder_times(failure: Failure) -> Proposals:

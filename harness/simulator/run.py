@@ -20,7 +20,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import Header, HistoryBuilder
 from ...histories.trace import TRANSPORT, Note, Trace
 from ...histories.values import Map, freeze, thaw
-from ..guards import fenced
+from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
 from ..plan import Plan
 from ..system import System
@@ -171,7 +171,7 @@ class Simulator(PlanRunner[Plan, Run]):
         check_plan(plan, self.system)
         self.check_faults(fault.fault for fault in plan.faults)
         variant = self.system.variant(plan.variant, plan.mutants)
-        with collector_paused(), fenced(plan, (variant.nodes, variant.client, variant.operator)):
+        with collector_paused(), determinism_guards(plan, (variant.nodes, variant.client, variant.operator)):
             events = HistoryBuilder() if self.history is None else self.history
             kernel = Kernel(plan, variant, full=self.trace == "full", watch=self.watch, history=events)
             simulation = Simulation(kernel)

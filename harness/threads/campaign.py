@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import UsageError
-from ...histories.formats import jsonl
+from ...histories.formats.json import jsonl
 from ...histories.history import History
 from ...impl.node import Rng
 from ...specs.model import Model
@@ -204,7 +204,7 @@ def _report_failure(checked: CheckedRun, testbed: Testbed, runs: int, store: Pat
     return replace(result, folder=folder, replay=command)
 
 
-def kept(store: Store) -> Iterator[StoredRun]:
+def list_saved_failures(store: Store) -> Iterator[StoredRun]:
     """Yield the saved thread failures, sorted by name.
 
     Raises:

@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final
 
 from ...checkers.assess import assess
-from ...checkers.verdict import Undecided, Verdict, finding_of
+from ...checkers.verdict import Undecided, Verdict, finding_fields
 from ...histories.errors import UsageError
 from ...histories.event import MISSING, PHASES, Event, Kind
 from ...histories.files import read_history
@@ -127,7 +127,7 @@ def qualify_verdict(verdict: Verdict, history: History, results: Collection[str]
 
     reason = _why_vacuous(results, ended, reads=reads)
     if reason:
-        about = finding_of(verdict, consistency="", evidence={}, notes=())
+        about = finding_fields(verdict, consistency="", evidence={}, notes=())
         verdict = Undecided(f"nothing was proven: {reason}", is_vacuous=True, **about)
     if isinstance(verdict, Undecided) and verdict.is_vacuous:
         error = next((event.error for event in ended if event.error is not None), None)

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from ...histories.errors import UsageError
 from ...specs.model import Model, model_name
-from ..modules import fetch, model_of
+from ..modules import load_object, resolve_model
 from .execution import format_error
 from .locks import make_substitute, patch_modules
 from .plan import StressPlan
@@ -36,10 +36,10 @@ def prepare_testbed(
     Raises:
         UsageError: The object cannot be found or created, or has no methods for the model.
     """
-    given = fetch(factory) if isinstance(factory, str) else factory
-    performs = fetch(invoke) if isinstance(invoke, str) else invoke
+    given = load_object(factory) if isinstance(factory, str) else factory
+    performs = load_object(invoke) if isinstance(invoke, str) else invoke
     make = given if callable(given) else lambda: given
-    resolved_model = model_of(model)
+    resolved_model = resolve_model(model)
     blank = StressPlan(
         factory=source_of(factory),
         model=source_of(model) if isinstance(model, str) else model_name(resolved_model),

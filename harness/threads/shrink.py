@@ -10,7 +10,7 @@ from typing import Final, TypeAlias
 
 from msgspec.structs import replace
 
-from ...checkers.minimal import ddmin, followed
+from ...checkers.minimal import ddmin, run_proposals
 from .plan import StressPlan, Switch
 
 Fails: TypeAlias = Callable[[StressPlan], bool]
@@ -47,8 +47,8 @@ def _least(plan: StressPlan, fails: Fails) -> StressPlan:
     before = None
     while plan != before:
         before = plan
-        plan = only(plan, followed(ddmin(range(len(plan.operations)), partial(only, plan)), fails))
-        plan = _switching(plan, followed(ddmin(plan.switches, partial(_switching, plan)), fails))
+        plan = only(plan, run_proposals(ddmin(range(len(plan.operations)), partial(only, plan)), fails))
+        plan = _switching(plan, run_proposals(ddmin(plan.switches, partial(_switching, plan)), fails))
     return plan
 
 

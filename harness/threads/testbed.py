@@ -156,7 +156,9 @@ class Testbed:
             replace(switch, before=self.points.describe(place) if place else "") for switch, place in stops
         )
         anomaly = checked.verdict.anomaly
-        anomaly = dataclasses.replace(anomaly, story=(*anomaly.story, *_schedule(checked.plan.operations, switches)))
+        anomaly = dataclasses.replace(
+            anomaly, explanation=(*anomaly.explanation, *_schedule(checked.plan.operations, switches))
+        )
         verdict = dataclasses.replace(checked.verdict, anomaly=anomaly)
         return checked._replace(plan=replace(checked.plan, switches=switches, anomaly=anomaly.kind), verdict=verdict)
 

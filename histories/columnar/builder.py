@@ -9,9 +9,9 @@ from typing import Any
 import numpy as np
 import numpy.typing as npt
 
-from ..columns import ABSENT, CODES, NO_TIME, Codes, Columns, StringTable, Table
 from ..event import MISSING, NOTHING, RESERVED, Event, Kind, Missing, Process, fields_of, may_be_client
 from ..values import Map, Value
+from .columns import ABSENT, CODES, NO_TIME, Codes, Columns, StringTable, Table
 from .native_table import NativeTable
 
 

@@ -7,9 +7,9 @@ from typing import Any
 
 import numpy.typing as npt
 
-from ..columns import KINDS, NO_TIME, Codes, Columns
 from ..event import MISSING, NOTHING
 from .builder import ColumnsBuilder
+from .columns import KINDS, NO_TIME, Codes, Columns
 from .external_sort import Batch, object_column
 
 

@@ -12,8 +12,8 @@ import numpy as np
 import numpy.typing as npt
 
 from ... import native
-from ..columns import ABSENT, StringTable, Table
 from ..values import Map, Value, to_json
+from .columns import ABSENT, StringTable, Table
 
 Scalar: TypeAlias = int | str | bool | None
 PlainValue: TypeAlias = Scalar | tuple[Scalar | tuple[Scalar | tuple[Scalar, ...], ...], ...]

@@ -12,9 +12,9 @@ from typing import IO, Any, Protocol, Self
 
 import msgspec
 
-from ..columns import Columns
 from ..errors import UsageError
 from ..header import Header
+from .columns import Columns
 
 
 class Page(msgspec.Struct, frozen=True, kw_only=True):

@@ -7,13 +7,13 @@ from typing import Any, Final
 
 import numpy as np
 
-from ..columns import CODES, NO_TIME, Columns
 from ..event import Kind
-from ..real_time import EventTimes, is_end, places_by_time, session_numbers, session_successions, widen
-from ..turns import Rows
+from .columns import CODES, NO_TIME, Columns
 from .event_batches import batch_of
 from .external_sort import Batch, Sorter, concatenate, size_of, take
+from .matching import Rows
 from .pages import Page, PageBuffer
+from .real_time import EventTimes, is_end, places_by_time, session_numbers, session_successions, widen
 
 _FIRST_PROCESS_SESSION: Final = 1 << 40
 """The first session number used for processes; named sessions have lower numbers."""

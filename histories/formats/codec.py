@@ -12,13 +12,13 @@ import msgspec
 import numpy as np
 
 from ..columnar.builder import ColumnsBuilder
+from ..columnar.columns import NO_TIME, Columns, reorder, sort_order
 from ..columnar.native_table import NativeTable
 from ..columnar.pages import PageBuffer, Paged, PageList
-from ..columns import NO_TIME, Columns, reorder, sort_order
 from ..errors import MalformedHistory
 from ..event import MISSING, NOTHING, Event, Kind, Missing, Process, fields_of, may_be_client
 from ..header import EMPTY_HEADER, Header
-from ..sources import Limits, Source
+from ..io.sources import Limits, Source
 from ..values import Map, Value
 from .parsing.cas_errors import is_mismatch
 from .parsing.dates import DateOrder
@@ -39,7 +39,7 @@ class Codec(Protocol):
         """Return whether a file that starts with `head` is a history in this format."""
         ...
 
-    def read(self, source: Source, draft: Draft, /) -> None:
+    def read(self, source: Source, draft: PartialHistory, /) -> None:
         """Add all events of the file to `draft`.
 
         Raises:
@@ -56,7 +56,7 @@ class Writer(Codec, Protocol):
         ...
 
 
-class Draft:
+class PartialHistory:
     """A history that is being read. Variables of this type are called `draft`.
 
     Attributes:

@@ -8,11 +8,11 @@ from typing import Final, TypeVar
 
 from ..errors import MalformedHistory, no_such
 from ..event import Kind
-from ..sources import HEAD_BYTES, Source
-from . import edn_events, embedded_events, jsonl, short
-from .codec import Codec, Draft, Writer
-from .jepsen import jepsen_json, jepsen_log, kv_log
-from .json import json_array
+from ..io.sources import HEAD_BYTES, Source
+from . import embedded_events, short
+from .codec import Codec, PartialHistory, Writer
+from .jepsen import edn_events, jepsen_json, jepsen_log, kv_log
+from .json import json_array, jsonl
 from .tables import csv_table, logfmt, records
 from .third_party import etcd, otlp, porcupine
 
@@ -55,7 +55,7 @@ def find_format(name: str, codecs: Sequence[C]) -> C:
     raise no_such("format", name, [codec.NAME for codec in codecs])
 
 
-def recognise(source: Source, draft: Draft, codecs: Sequence[Codec] = CODECS) -> Codec:
+def detect_format(source: Source, draft: PartialHistory, codecs: Sequence[Codec] = CODECS) -> Codec:
     """Detect the format of `source`, and set up `source` to strip any text around the events.
 
     Raises:
@@ -118,7 +118,7 @@ def _first_match(codecs: Sequence[Codec], head: bytes) -> Codec | None:
     return next((codec for codec in codecs if codec.recognize(head)), None)
 
 
-def _detect_after_banner(source: Source, draft: Draft) -> Codec | None:
+def _detect_after_banner(source: Source, draft: PartialHistory) -> Codec | None:
     """Detect the format of a history that follows unrelated lines, and skip those.
 
     Raises:

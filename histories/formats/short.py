@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from ..columnar.columns import KINDS, Columns
 from ..columnar.pages import Paged
-from ..columns import KINDS, Columns
 from ..errors import MalformedHistory
 from ..event import NOTHING
 from ..event_notation import format_token, parse_event, render_extra
 from ..header import EMPTY_HEADER
-from ..sources import Source
-from .codec import Draft
-from .jsonl import add_header, decode_object, encode_header
+from ..io.sources import Source
+from .codec import PartialHistory
+from .json.jsonl import add_header, decode_object, encode_header
 from .line_based.fields import decode
 from .line_based.reader import read_lines
 from .line_based.writer import format_lines, optional_field, time_field, trailing_fields
@@ -35,7 +35,7 @@ def recognize(head: bytes) -> bool:
     return False
 
 
-def read(source: Source, draft: Draft) -> None:
+def read(source: Source, draft: PartialHistory) -> None:
     read_lines(source, draft, _line, PlainLines().add, closed=False)
 
 
@@ -70,7 +70,7 @@ def _lines(columns: Columns) -> Iterator[bytes]:
     )
 
 
-def _line(line: bytes, number: int, draft: Draft) -> None:
+def _line(line: bytes, number: int, draft: PartialHistory) -> None:
     if line.startswith(_HEADER + b'{"upheld":'):
         add_header(decode_object(line.removeprefix(_HEADER)), draft)
         return

@@ -9,7 +9,7 @@ from typing import Any, Final
 from ..errors import MalformedHistory
 from ..event import MISSING, Kind
 from ..event_notation import parse_token
-from .codec import Draft
+from .codec import PartialHistory
 
 _WORD: Final = r"[\w./+-]++"
 _STRING: Final = r'"(?:[^"\\\n]|\\.)*+"'
@@ -45,7 +45,7 @@ class PlainLines:
         )
         self._node, self._session = _TokenCache(_typed_parser(*text), None), _TokenCache(_typed_parser(*name), None)
 
-    def add(self, lines: Sequence[bytes], first: int, draft: Draft) -> bool:
+    def add(self, lines: Sequence[bytes], first: int, draft: PartialHistory) -> bool:
         """Add the events of `lines`, starting at line `first`. Return False, and add nothing, unless all are plain."""
         if not draft.takes_all(len(lines)):
             return False

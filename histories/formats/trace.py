@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from ..errors import MalformedHistory
-from ..sources import Source
+from ..io.sources import Source
 from ..trace import Note, Trace
 from ..values import freeze, to_json
-from .jsonl import decode_object
+from .json.jsonl import decode_object
 
 VERSION: Final = 1
 

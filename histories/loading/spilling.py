@@ -12,25 +12,25 @@ import msgspec
 import numpy as np
 
 from ..columnar.builder import ColumnsBuilder
+from ..columnar.columns import CODES, Columns
 from ..columnar.event_batches import add_batch, batch_of
 from ..columnar.external_sort import Batch, Sorter, size_of, take
 from ..columnar.pages import Page, PageBuffer, Paged, PageFile
 from ..columnar.time_sort import TimeSorter
-from ..columns import CODES, Columns
 from ..errors import MalformedHistory
 from ..event import Kind, Process
-from ..formats.codec import SORTED_BY_INDEX_NOTE, Draft
+from ..formats.codec import SORTED_BY_INDEX_NOTE, PartialHistory
 from ..formats.parsing.key_value_pairs import are_pairs, split_pairs
 from ..header import Header
 from ..history import History
-from ..sources import Limits
+from ..io.sources import Limits
 from .streamed_history import StreamedHistory
 
 PAGE_EVENTS: Final = 1 << 14
 """The number of events after which a page is spilled."""
 
 
-class SpillingHistory(Draft):
+class SpillingHistory(PartialHistory):
     """A `PartialHistory` that spills its events to a temporary file, page by page."""
 
     def __init__(self, file: PageFile, limits: Limits, **options: Any) -> None:

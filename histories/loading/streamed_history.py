@@ -7,14 +7,14 @@ from contextlib import contextmanager
 
 import numpy as np
 
+from ..columnar.columns import NO_TIME
+from ..columnar.matching import Matcher, Where, validate_completions
 from ..columnar.pages import Page, Paged
-from ..columns import NO_TIME
+from ..columnar.pairing import times_go_back
+from ..columnar.real_time import require_times
 from ..errors import MalformedHistory
 from ..header import Header
 from ..history import BACKWARD_TIMES_NOTE
-from ..pairing import times_go_back
-from ..real_time import require_times
-from ..turns import Matcher, Where, validate_completions
 
 
 class StreamedHistory:

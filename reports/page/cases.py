@@ -14,12 +14,12 @@ from ...checkers.verdict import worst
 from ...claims.claim import Claim
 from ...claims.results import ClaimResult
 from ...harness.plan import write_plan
-from ...histories.event import repeats
+from ...histories.event import echoes_argument
 from ...histories.values import to_json
-from ..exhibit import Exhibit
 from ..findings import describe_variant
-from ..story import format_basis
-from ..words import counted, variant_label
+from ..inputs import ReportInput
+from ..text import counted, variant_label
+from ..verdicts import format_basis
 from .drawing import drawing
 
 ORDERED_MIN: Final = 3
@@ -67,7 +67,7 @@ class Case:
 
 
 def cases_of(
-    inputs: Sequence[Exhibit], claims_by_id: Mapping[str, Claim | ClaimResult], replays: Mapping[str, str]
+    inputs: Sequence[ReportInput], claims_by_id: Mapping[str, Claim | ClaimResult], replays: Mapping[str, str]
 ) -> list[Case]:
     """Return a case for each input, in order.
 
@@ -82,12 +82,12 @@ def cases_of(
     ]
 
 
-def _replay(item: Exhibit) -> str:
+def _replay(item: ReportInput) -> str:
     plan = Path(item.path).absolute().with_name("plan.json")
     return shlex.join(["upheld", "replay", str(plan)]) if item.plan else ""
 
 
-def _case(name: str, item: Exhibit, claims_by_id: Mapping[str, Claim | ClaimResult], replay: str) -> Case:
+def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult], replay: str) -> Case:
     plan = item.plan
     verdicts = [_verdict(described, item, claims_by_id) for described in item.verdicts]
     explained = verdicts if len(verdicts) == 1 else [verdict for verdict in verdicts if verdict["has_anomaly"]]
@@ -112,7 +112,7 @@ def _case(name: str, item: Exhibit, claims_by_id: Mapping[str, Claim | ClaimResu
     )
 
 
-def _made_of(item: Exhibit) -> str:
+def _made_of(item: ReportInput) -> str:
     plan = item.plan
     if plan is None:
         return f"{item.path}, {counted(len(item.history.pairing), 'operation')}"
@@ -125,7 +125,7 @@ def _made_of(item: Exhibit) -> str:
     )
 
 
-def _variants(item: Exhibit, claims_by_id: Mapping[str, Claim | ClaimResult]) -> list[dict[str, str]]:
+def _variants(item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]) -> list[dict[str, str]]:
     """Return the names of the variant and the mutants, with their meanings."""
     plan = item.plan
     if plan is None:
@@ -135,7 +135,7 @@ def _variants(item: Exhibit, claims_by_id: Mapping[str, Claim | ClaimResult]) ->
 
 
 def _verdict(
-    described: Mapping[str, Any], item: Exhibit, claims_by_id: Mapping[str, Claim | ClaimResult]
+    described: Mapping[str, Any], item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]
 ) -> dict[str, Any]:
     """Return the template fields of a verdict. A run that refutes the negation of a *sometimes* claim upholds it."""
     claim = described.get("claim", "")
@@ -164,16 +164,16 @@ def _merge_duplicates(verdicts: Sequence[dict[str, Any]]) -> list[dict[str, Any]
     return list(found.values())
 
 
-def _in_order(order: Sequence[int], item: Exhibit) -> list[str]:
+def _in_order(order: Sequence[int], item: ReportInput) -> list[str]:
     """Format the operations of a partial linearization, if there are enough for the order to matter."""
     if len(order) < ORDERED_MIN:
         return []
     operations = {each.invocation: each for each in item.history.operations}
     found = [operations[each] for each in order if each in operations]
-    return [str(replace(each, result=None) if repeats(each) else each) for each in found]
+    return [str(replace(each, result=None) if echoes_argument(each) else each) for each in found]
 
 
-def _graph(edges: Sequence[Sequence[Any]], item: Exhibit) -> Iterator[dict[str, str]]:
+def _graph(edges: Sequence[Sequence[Any]], item: ReportInput) -> Iterator[dict[str, str]]:
     """Yield the edges of a dependency graph with formatted operations."""
     operations = {each.invocation: each for each in item.history.operations} if edges else {}
     for before, after, reason in edges:

@@ -7,8 +7,8 @@ from itertools import groupby
 from typing import Any, Final
 
 from ...claims.results import ClaimResult
-from ..exhaustive import kills_label, kills_note, stored_search_lines
-from ..words import counted, listed, whole_ms
+from ..stored import kills_label, kills_note, stored_search_lines
+from ..text import counted, format_counts, whole_ms
 
 HEADINGS: Final = {"cap": "CAP"}
 
@@ -80,7 +80,7 @@ def _more(row: ClaimResult) -> list[str]:
     lines = [] if row.history else list(row.story)
     lines += stored_search_lines(row)
     lines += [counted(row.operations, "operation")] if row.operations else []
-    lines += [f"faults that fired: {listed(row.faults)}"] if row.faults else []
+    lines += [f"faults that fired: {format_counts(row.faults)}"] if row.faults else []
     if row.mutants_killed is not None:
         provenance = row.evidence.get("stored_kills")
         note = kills_note(provenance) if provenance else kills_label(row)
@@ -98,4 +98,8 @@ def _spark(series: Sequence[tuple[str, int]]) -> dict[str, Any] | None:
         height = 2 if word in {"vacuous", "undecided"} else max(4, round(BAR_HEIGHT_MAX * operations / most))
         bars.append({"word": word, "x": place * BAR_WIDTH, "y": BAR_HEIGHT_MAX - height, "height": height})
     counts = {word: sum(each == word for each, _ in series) for word, _ in series}
-    return {"width": len(series) * BAR_WIDTH, "bars": bars, "label": f"the first {len(series)} runs: {listed(counts)}"}
+    return {
+        "width": len(series) * BAR_WIDTH,
+        "bars": bars,
+        "label": f"the first {len(series)} runs: {format_counts(counts)}",
+    }

@@ -11,18 +11,18 @@ from typing import Any
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, CODES, Table
+from ...histories.columnar.columns import ABSENT, CODES, Table
 from ...histories.event import Kind
 from ...histories.trace import TRANSPORT, Note
 from ...histories.values import Value, thaw, to_json
 from ..columns import RETRIES
-from ..exhibit import Exhibit
 from ..faults import faults_in
+from ..inputs import ReportInput
 from .escaping import visible
 from .steps import Lanes, PageSteps
 
 
-def drawing(exhibit: Exhibit) -> dict[str, Any]:
+def drawing(exhibit: ReportInput) -> dict[str, Any]:
     """Return the data of a diagram as JSON values."""
     return _Drawing(exhibit).to_json()
 
@@ -30,7 +30,7 @@ def drawing(exhibit: Exhibit) -> dict[str, Any]:
 class _Drawing:
     """Builds the data. Each item has a lane, a start step and an end step; -1 means absent."""
 
-    def __init__(self, exhibit: Exhibit) -> None:
+    def __init__(self, exhibit: ReportInput) -> None:
         self.exhibit, self.history = exhibit, exhibit.history
         self.lanes = Lanes(exhibit.history, exhibit.trace)
         self.steps = PageSteps(exhibit.history, exhibit.trace)

@@ -8,10 +8,10 @@ from heapq import heappop, heappush
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, CODES, NO_TIME
+from ...histories.columnar.columns import ABSENT, CODES, NO_TIME
+from ...histories.columnar.real_time import real_time_places
 from ...histories.event import Kind
 from ...histories.history import History
-from ...histories.real_time import real_time_places
 from ...histories.trace import Note, Trace
 
 LANES_MAX = 30

@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import Any
 
 from ...claims.results import ClaimResult
-from ..answers import short_replay
 from ..findings import (
     GUIDE_NOTE,
     VARIANTS,
@@ -21,7 +20,8 @@ from ..findings import (
     short_counterexample,
     undecided_references,
 )
-from ..words import counted, tally
+from ..summaries import short_replay
+from ..text import counted, tally
 
 
 def headline(results: Sequence[ClaimResult]) -> str:

@@ -12,9 +12,9 @@ from jinja2 import Environment, FileSystemLoader, StrictUndefined
 
 from ...claims.claim import Claim
 from ...claims.results import ClaimResult
-from ..exhibit import Exhibit
+from ..inputs import ReportInput
 from ..partitions import CAPTION, NOTE, partition_rows
-from ..words import SIGNS, tally
+from ..text import SIGNS, tally
 from .cases import Case, cases_of
 from .claims import chapters_of
 from .escaping import exact, finalized
@@ -35,14 +35,14 @@ SCRIPTS: Final = (
 """The scripts, which are concatenated in this order. Each uses only definitions from earlier ones."""
 
 
-def report_on_claims(results: Sequence[ClaimResult], inputs: Sequence[Exhibit]) -> bytes:
+def report_on_claims(results: Sequence[ClaimResult], inputs: Sequence[ReportInput]) -> bytes:
     """Return the report of `upheld verify`: its results and their shrunk runs."""
     claims_by_id = {row.id: row for row in results}
     replays = {each.history: each.replay for row in results for each in row.failures if each.history and each.replay}
     return _page(headline(results), cases_of(inputs, claims_by_id, replays), results)
 
 
-def report_on(inputs: Sequence[Exhibit], claims: Mapping[str, Claim] | None = None) -> bytes:
+def report_on(inputs: Sequence[ReportInput], claims: Mapping[str, Claim] | None = None) -> bytes:
     """Return a report on runs and histories.
 
     Args:

@@ -67,7 +67,7 @@ def refuting(name: str) -> tuple[str, ...]:
     return tuple(dict.fromkeys(kinds))
 
 
-def spread(verdicts: Mapping[str, Word]) -> dict[str, Conclusion]:
+def propagate(verdicts: Mapping[str, Word]) -> dict[str, Conclusion]:
     """Return every conclusion that follows from the verdicts on one history, in lattice order.
 
     Raises:

@@ -1,8 +1,8 @@
 """Generation of histories by simulated clients of a model, optionally with one planted anomaly."""
 
 from .generator import generate
-from .order import Order
+from .options import GenerationOptions
 from .planting import SCENES
 from .workloads import WORKLOADS
 
-__all__ = ["SCENES", "WORKLOADS", "Order", "generate"]
+__all__ = ["SCENES", "WORKLOADS", "GenerationOptions", "generate"]

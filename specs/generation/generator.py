@@ -10,13 +10,13 @@ import msgspec
 import numpy as np
 
 from ...histories.event import MISSING, Missing
-from ...histories.formats.jsonl import encode_header
+from ...histories.formats.json.jsonl import encode_header
 from ...histories.history import Header
 from ...histories.values import Map, Value, to_json
 from ..model import Call, is_by_process
 from ..objects.registry import MODELS
 from .execution import Objects
-from .order import Order
+from .options import GenerationOptions
 
 _LATENCY_NS: Final = 1_000_000
 """The mean latency of an operation."""
@@ -37,7 +37,7 @@ class Simulation:
         begun: The number of operations invoked so far.
     """
 
-    def __init__(self, order: Order, source: np.random.RandomState) -> None:
+    def __init__(self, order: GenerationOptions, source: np.random.RandomState) -> None:
         self._order, self._random = order, source
         self._workload = MODELS[order.model].call_mix
         self._objects = Objects(MODELS[order.model].for_generation(order.initial))
@@ -181,7 +181,7 @@ BATCH_OPERATIONS: Final = 1 << 13
 """The number of operations generated at a time."""
 
 
-def generate(order: Order) -> Iterator[bytes]:
+def generate(order: GenerationOptions) -> Iterator[bytes]:
     """Yield a history as chunks of JSON Lines.
 
     The header records the options and, under `planted`, the anomaly and the index of its first event.
@@ -204,7 +204,7 @@ def _play(stage: Simulation, operations: int) -> Iterator[bytes]:
         yield stage.take_lines()
 
 
-def _header(order: Order, event: int) -> Header:
+def _header(order: GenerationOptions, event: int) -> Header:
     named = {"model", "seed", "size", "anomaly"}  # recorded elsewhere in the header
     about: dict[str, Value] = {
         "generated": Map({name: value for name, value in msgspec.structs.asdict(order).items() if name not in named})

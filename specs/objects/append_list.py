@@ -39,7 +39,7 @@ class AppendList:
         else:
             yield (*state, call.argument), None
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002
         return call.action == self._read
 
     def explain(self, state: Values, call: Call) -> str:  # noqa: ARG002  # there is one list to a key

@@ -9,7 +9,7 @@ from typing import Any, ClassVar, Final, NamedTuple, cast
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Map, Value, to_json
-from ..model import NO_SUCH_SUM, Call, Shift
+from ..model import IMPOSSIBLE_SHIFT, Call, Shift
 from ..scenes import READ_SCENES, Scene, lost_update
 from .base import BuiltinModel, CallMix
 
@@ -96,10 +96,10 @@ class Bank(BuiltinModel):
     def is_pure(self, call: Call, result: Value) -> bool:
         return call.action == "read" or result is False
 
-    def puts(self, call: Call) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
+    def puts(self, call: Call) -> tuple[Value, ...]:  # noqa: ARG002
         return ()
 
-    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
+    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002
         return ()
 
     @cached_property
@@ -115,7 +115,7 @@ class Bank(BuiltinModel):
         if call.action == "transfer":
             source, target, amount = parse_transfer(call)
             if amount <= 0 or source not in began or target not in began:
-                yield NO_SUCH_SUM
+                yield IMPOSSIBLE_SHIFT
             elif result is False:
                 yield Shift([*began].index(source), most=amount - 1 - began[source])
             else:
@@ -125,15 +125,15 @@ class Bank(BuiltinModel):
         elif isinstance(result, Map) and len(result) == len(began):
             for place, (account, first) in enumerate(began.items()):
                 balance = result.get(account)
-                yield Shift(place, 0, balance - first, balance - first) if type(balance) is int else NO_SUCH_SUM
+                yield Shift(place, 0, balance - first, balance - first) if type(balance) is int else IMPOSSIBLE_SHIFT
         elif result is not MISSING:
-            yield NO_SUCH_SUM
+            yield IMPOSSIBLE_SHIFT
 
     def state_after(self, call: Call, result: Value) -> Iterator[Map]:
         if call.action == "read" and isinstance(result, Map) and all(type(each) is int for each in result.values()):
             yield result
 
-    def explain(self, state: Map, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
+    def explain(self, state: Map, call: Call) -> str:  # noqa: ARG002
         return f"the balances are {to_json(state)}"
 
 

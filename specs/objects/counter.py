@@ -9,7 +9,7 @@ from typing import Any, ClassVar, Final, Self
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
-from ..model import NO_SUCH_SUM, ActsAs, Call, Shift
+from ..model import IMPOSSIBLE_SHIFT, ActsAs, Call, Shift
 from ..scenes import STALE_READ_SCENES, Scene, lost_update
 from .base import BuiltinModel, CallMix
 
@@ -57,7 +57,7 @@ class Counter(BuiltinModel):
         else:
             yield state, state
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002
         return call.action == "read"
 
     def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[int]:
@@ -70,10 +70,10 @@ class Counter(BuiltinModel):
                 )
                 return
 
-    def puts(self, call: Call) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
+    def puts(self, call: Call) -> tuple[Value, ...]:  # noqa: ARG002
         return ()
 
-    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
+    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002
         return ()
 
     @property
@@ -86,13 +86,13 @@ class Counter(BuiltinModel):
         elif type(result) is int:
             yield Shift(least=result - self.initial(), most=result - self.initial())
         elif result is not MISSING:
-            yield NO_SUCH_SUM
+            yield IMPOSSIBLE_SHIFT
 
     def state_after(self, call: Call, result: Value) -> Iterator[int]:
         if call.action == "read" and type(result) is int:
             yield result
 
-    def explain(self, state: int, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
+    def explain(self, state: int, call: Call) -> str:  # noqa: ARG002
         return f"the counter holds {state}"
 
 

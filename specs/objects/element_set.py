@@ -9,7 +9,7 @@ from typing import Any, ClassVar, Final, TypeAlias
 import msgspec
 import numpy as np
 
-from ...histories.columns import ABSENT
+from ...histories.columnar.columns import ABSENT
 from ...histories.event import MISSING, Missing
 from ...histories.history import History
 from ...histories.values import Value, freeze, to_json
@@ -45,19 +45,19 @@ class ElementSet(BuiltinModel):
     call_mix: ClassVar = CallMix(ask=_random_call, read="read", change=with_number("add"))
     scenes: ClassVar[Mapping[str, Scene]] = {"stale-read": stale_read}
 
-    def __init__(self, initial: Value | Missing = MISSING, *, tells: bool = False) -> None:
-        self._initial, self._reports_changes, self._is_per_element = initial, tells, False
+    def __init__(self, initial: Value | Missing = MISSING, *, reports_changes: bool = False) -> None:
+        self._initial, self._reports_changes, self._is_per_element = initial, reports_changes, False
         self._all_elements: list[str] | None = None
 
     def with_initial(self, value: Value) -> ElementSet:
-        return ElementSet(value, tells=self._reports_changes) if isinstance(self._initial, Missing) else self
+        return ElementSet(value, reports_changes=self._reports_changes) if isinstance(self._initial, Missing) else self
 
     def for_history(self, history: History) -> ElementSet:
         """Treat each element as an independent object if the history never reads the whole set."""
-        found = ElementSet(self._initial, tells=self._reports_changes)
-        found._is_per_element = not history.columns.does({"read"}).any()
+        found = ElementSet(self._initial, reports_changes=self._reports_changes)
+        found._is_per_element = not history.columns.has_action({"read"}).any()
         columns = history.columns
-        added = np.flatnonzero(np.bincount(columns.value[columns.does({"add"})] - ABSENT)) + ABSENT
+        added = np.flatnonzero(np.bincount(columns.value[columns.has_action({"add"})] - ABSENT)) + ABSENT
         if found._is_per_element or len(added) <= TOUCHED_MAX:
             named = (
                 ()

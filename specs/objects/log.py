@@ -60,7 +60,7 @@ class Log(BuiltinModel):
             offset = call.argument
             yield state, state[offset] if type(offset) is int and 0 <= offset < len(state) else None
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002
         return call.action == "read"
 
     def puts(self, call: Call) -> Entries:
@@ -69,7 +69,7 @@ class Log(BuiltinModel):
     def shows(self, call: Call, result: Value) -> Entries:
         return (result,) if call.action == "read" and result is not None else ()
 
-    def explain(self, state: Entries, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
+    def explain(self, state: Entries, call: Call) -> str:  # noqa: ARG002
         return f"the log holds {to_json(state)}"
 
 

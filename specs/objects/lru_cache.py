@@ -83,5 +83,5 @@ class LruCache(BuiltinModel):
         else:
             yield Touch(call.key, missed=None) if result is MISSING else Touch(call.key, found=result)
 
-    def explain(self, state: Entries, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
+    def explain(self, state: Entries, call: Call) -> str:  # noqa: ARG002
         return f"the cache holds {', '.join(to_json(key) for key, _ in state) or 'nothing'}"

@@ -10,11 +10,11 @@ from typing import Any, ClassVar, Final, TypeAlias, cast
 
 import numpy as np
 
-from ...histories.columns import ABSENT, CODES
+from ...histories.columnar.columns import ABSENT, CODES
+from ...histories.columnar.pairing import operations
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.pairing import operations
 from ...histories.values import Value, identities, identity, same, to_json
 from ..model import IMPOSSIBLE_TOUCH, Call, Touch
 from ..scenes import READ_SCENES, Scene, SceneStage
@@ -164,7 +164,7 @@ class MultiRegister(BuiltinModel):
             for action, key, value in steps_of(call)
         )
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002
         return WRITES.isdisjoint(map(itemgetter(0), cast("tuple[Step, ...]", call.argument)))
 
     def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[Registers]:
@@ -183,7 +183,7 @@ class MultiRegister(BuiltinModel):
     def puts(self, call: Call) -> tuple[Value, ...]:
         return tuple((key, value) for action, key, value in steps_of(call) if action in WRITES)
 
-    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
+    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002
         steps = cast("tuple[Step, ...]", result)
         return tuple((key, value) for action, key, value in steps if action not in WRITES and value is not None)
 
@@ -265,7 +265,7 @@ def seen_values(transactions: Sequence[Transaction]) -> frozenset[Any]:
 def _transactions(history: History) -> list[Transaction]:
     """Return the distinct transactions, or raise `MalformedHistory`. Other actions are reported when the history is prepared."""
     columns, found = history.columns, []
-    pairing = history.pairing.take(columns.does(MultiRegister.actions)[history.pairing.invocation])
+    pairing = history.pairing.take(columns.has_action(MultiRegister.actions)[history.pairing.invocation])
     is_ok = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == CODES[Kind.OK])
     results = np.where(is_ok, columns.value[pairing.completion], ABSENT)
     rows = (each.tolist() for each in (columns.key[pairing.invocation], columns.value[pairing.invocation], results))

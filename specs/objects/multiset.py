@@ -7,7 +7,7 @@ from typing import Any, ClassVar
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
-from ..model import NO_SUCH_SUM, Call, Shift
+from ..model import IMPOSSIBLE_SHIFT, Call, Shift
 from ..scenes import Scene, SceneStage
 from .base import BuiltinModel, CallMix, with_number
 
@@ -58,13 +58,13 @@ class Multiset(BuiltinModel):
         elif call.action == "remove":
             yield Shift(most=0) if result is False else Shift(added=-1, least=1)
         elif result is not MISSING:
-            yield Shift(least=result, most=result) if type(result) is int else NO_SUCH_SUM
+            yield Shift(least=result, most=result) if type(result) is int else IMPOSSIBLE_SHIFT
 
     def state_after(self, call: Call, result: Value) -> Iterator[int]:
         if (call.action == "count" and type(result) is int) or (call.action == "remove" and result is False):
             yield int(result)
 
-    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
+    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002
         return ()
 
     def explain(self, state: int, call: Call) -> str:

@@ -77,7 +77,7 @@ class Mutex(BuiltinModel):
     def _may_release(self, state: LockState, call: Call) -> bool:  # noqa: ARG002
         return state.times > 0
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002
         return result is False
 
     def states_before(self, call: Call, result: Value) -> Iterator[LockState]:
@@ -114,7 +114,7 @@ class ReentrantMutex(OwnedMutex):
 
     name: ClassVar = "reentrant-mutex"
 
-    def states_before(self, call: Call, result: Value) -> Iterator[LockState]:  # noqa: ARG002  # noqa: ARG002
+    def states_before(self, call: Call, result: Value) -> Iterator[LockState]:  # noqa: ARG002
         """Yield nothing: the hold count before an acquire is unbounded."""
         yield from ()
 

@@ -98,7 +98,7 @@ class Queue(BuiltinModel):
     def _with(self, state: Elements, element: Value) -> Elements:
         return (*state, element)
 
-    def _next(self, state: Elements) -> Iterator[int]:  # noqa: ARG002  # noqa: ARG002
+    def _next(self, state: Elements) -> Iterator[int]:  # noqa: ARG002
         """Yield the positions of the elements that may be removed next."""
         yield 0
 
@@ -126,7 +126,7 @@ class Queue(BuiltinModel):
         if call.action not in self.acknowledgements and result is None and None not in self.initial():
             yield ()
 
-    def explain(self, state: Elements, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
+    def explain(self, state: Elements, call: Call) -> str:  # noqa: ARG002
         return f"the {self.name} holds {to_json(state)}"
 
 

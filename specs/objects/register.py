@@ -68,7 +68,7 @@ class Register(BuiltinModel):
             case "write":
                 yield call.argument, None
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002
         """Return whether the operation is a read."""
         return call.action == "read"
 

@@ -57,7 +57,7 @@ class Semaphore(BuiltinModel):
         after = state - 1 if call.action == "acquire" else state + 1
         yield (after, True) if 0 <= after <= self._permits else (state, False)
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002
         return result is False
 
     def states_before(self, call: Call, result: Value) -> Iterator[int]:
@@ -70,5 +70,5 @@ class Semaphore(BuiltinModel):
         else:
             yield Shift(0, 0, 0, 0) if result is False else Shift(0, -1, 1, self._permits)
 
-    def explain(self, state: int, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
+    def explain(self, state: int, call: Call) -> str:  # noqa: ARG002
         return f"{state} of {self._permits} permits are left"

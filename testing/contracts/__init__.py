@@ -9,9 +9,9 @@ and shows a minimal example. The active Hypothesis profile sets the number of ex
 
 from __future__ import annotations
 
-from .checkers import check_contract, check_executor
+from .checkers import check_against_reference, check_contract
 from .crdts import check_crdt
 from .models import check_model
 from .nodes import check_node
 
-__all__ = ["check_contract", "check_crdt", "check_executor", "check_model", "check_node"]
+__all__ = ["check_against_reference", "check_contract", "check_crdt", "check_model", "check_node"]

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from ...aliases import renamed_parameters
-from ...checkers.linearizability import Linearizable, Witness, fault_in
+from ...checkers.linearizability import Linearizable, Witness, find_witness_error
 from ...checkers.verdict import Checker, Refuted, Upheld, Verdict, describe, is_vacuous, word
 from ...histories.event import Event, Missing, Operation
 from ...histories.history import History
@@ -20,7 +20,7 @@ from ...specs.model import Call, Model, is_pure
 from ..strategies import histories
 from .properties import run_property
 
-__all__ = ["check_contract", "check_executor"]
+__all__ = ["check_against_reference", "check_contract"]
 
 __tracebackhide__ = True  # pytest shows the test's frame and hides those of this module
 
@@ -113,7 +113,7 @@ def _is_read_only(model: Model[Any], operation: Operation) -> bool:
 
 
 @renamed_parameters(engine="checker", asked="calls")
-def check_executor(
+def check_against_reference(
     checker: Checker,
     model: Model[Any],
     calls: st.SearchStrategy[Call] | None = None,
@@ -125,7 +125,7 @@ def check_executor(
     On generated histories, the checker must be deterministic and return the reference's verdict. Each witness must pass
     the linear-time witness check, and the reference must also refute each counterexample.
 
-        check_executor(MyFastSearch(Register()), Register())
+        check_against_reference(MyFastSearch(Register()), Register())
 
     Args:
         checker: The checker under test, which must check against `model`.
@@ -153,7 +153,7 @@ def _disagreements(checker: Checker, reference: Checker, model: Model[Any], hist
     if describe(checker.check(history)) != describe(verdict):
         yield "repeating the check gives a different verdict"
     witness = verdict.witness if isinstance(verdict, Upheld) else None
-    if isinstance(witness, Witness) and (error := fault_in(witness, history, model)) is not None:
+    if isinstance(witness, Witness) and (error := find_witness_error(witness, history, model)) is not None:
         yield f"invalid witness: {error}"
     counterexample = verdict.anomaly.history if isinstance(verdict, Refuted) else None
     if counterexample is not None and (found := word(reference.check(counterexample))) != "refuted":

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from ...aliases import renamed_parameters
 from ...histories.errors import MalformedHistory
 from ...histories.values import Value, freeze, same, to_json
-from ...specs.model import Call, Model, acknowledgements, is_pure
+from ...specs.model import Call, Model, acknowledgements, get_accepts, get_explain, is_pure
 from ..strategies import calls as default_calls
 from .properties import run_property
 
@@ -70,14 +70,14 @@ def _check_results(model: Model[Any], state: Any, call: Call, possible: Sequence
             assert after == state, (
                 f"is_pure({call}, {to_json(result)}) is true, but the state changes from {state!r} to {after!r}"
             )
-        if hasattr(model, "accepts"):
+        if (accepts := get_accepts(model)) is not None:
             expected = {after for after, other in possible if same(other, result)}
-            found = set(model.accepts(state, call, result))
+            found = set(accepts(state, call, result))
             assert found == expected, (
                 f"accepts({state!r}, {call}, {to_json(result)}) gives {found}, but step gives {expected}"
             )
-    if hasattr(model, "explain"):
-        assert isinstance(model.explain(state, call), str), f"explain({state!r}, {call}) must return a string"
+    if (explain := get_explain(model)) is not None:
+        assert isinstance(explain(state, call), str), f"explain({state!r}, {call}) must return a string"
 
 
 def _is_value(result: Any) -> bool:

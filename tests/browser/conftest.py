@@ -17,7 +17,7 @@ from upheld.checkers.verdict import describe
 from upheld.claims.registry import open_registry
 from upheld.claims.verification import replay
 from upheld.harness.campaigns.store import Store
-from upheld.reports.exhibit import Exhibit, load_runs
+from upheld.reports.inputs import ReportInput, load_runs
 from upheld.reports.page.write import report_on, report_on_claims
 
 CORPUS = Path(__file__).resolve().parents[2] / "histories" / "corpus"
@@ -98,9 +98,9 @@ def long(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return written(tmp_path_factory.mktemp("long"), report_on([judged("\n".join(lines))]))
 
 
-def judged(text: str) -> Exhibit:
+def judged(text: str) -> ReportInput:
     history = parse(text)
-    return Exhibit(path="history.txt", history=history, verdicts=[describe(assess(history).verdict)])
+    return ReportInput(path="history.txt", history=history, verdicts=[describe(assess(history).verdict)])
 
 
 def written(folder: Path, page: bytes) -> Path:

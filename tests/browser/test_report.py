@@ -15,7 +15,7 @@ from upheld import History
 from upheld.histories.event import Event, Kind
 from upheld.histories.trace import Note, Trace
 from upheld.histories.values import Map
-from upheld.reports.exhibit import Exhibit
+from upheld.reports.inputs import ReportInput
 from upheld.reports.page.write import report_on
 
 Visit: TypeAlias = Callable[..., webdriver.Chrome]
@@ -203,7 +203,7 @@ def test_nothing_that_a_history_says_is_run(visit: Visit, tmp_path: Path) -> Non
     told = {**verdict, "claim": evil, "evidence": {}, "anomaly": anomaly}
     trace = Trace([Note(0, "c0", "send", (1, evil, evil, Map({evil: evil})))], nodes=[evil])
     page = tmp_path / "evil.html"
-    page.write_bytes(report_on([Exhibit(path=evil, history=history, verdicts=[told], trace=trace)]))
+    page.write_bytes(report_on([ReportInput(path=evil, history=history, verdicts=[told], trace=trace)]))
     browser = visit(page)
     one(browser, ".steps summary").click()
     for line in browser.find_elements(By.CSS_SELECTOR, ".steps tbody button"):

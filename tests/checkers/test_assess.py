@@ -47,7 +47,7 @@ def test_a_counter_example_holds_what_tells_what_the_history_is_about():
     reads = "1 invoke read\n1 ok read [2]\n1 invoke read\n1 ok read [1,2]\n"
     verdict = assess(parse(writes + reads)).verdict
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[-2:] == (
+    assert verdict.anomaly.explanation[-2:] == (
         "Other operations that determine what these mean:",
         "  events 6 to 7, process 1: read() -> [1,2]",
     )

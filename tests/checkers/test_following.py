@@ -13,13 +13,13 @@ from upheld.checkers.verdict import word
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.event import Kind
 from upheld.histories.history import History
-from upheld.specs.generation import Order, generate
+from upheld.specs.generation import GenerationOptions, generate
 
-HISTORIES = 60 if os.environ.get("UPHELD_LAWS") == "long" else 3
+HISTORIES = 60 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 3
 
 
 def lines_of(**order) -> list[bytes]:
-    return b"".join(generate(Order(**order))).splitlines(keepends=True)
+    return b"".join(generate(GenerationOptions(**order))).splitlines(keepends=True)
 
 
 @pytest.mark.parametrize("model", ["cas-register", "kv", "counter", "queue", "stack", "priority-queue", "semaphore"])
@@ -57,7 +57,7 @@ def test_it_stops_within_a_window_of_the_violation_and_tells_who_wrote_what_was_
         stopped = next(number for number, line in enumerate(lines) if follower.add_lines(line))
         verdict = follower.verdict()
     assert 0 <= stopped - verdict.evidence["first_impossible_event"] <= 100
-    assert verdict.anomaly.story[0] == "After write(-2) returned, read() must return -2; it returned -1."
+    assert verdict.anomaly.explanation[0] == "After write(-2) returned, read() must return -2; it returned -1."
 
 
 def test_writes_alone_prove_nothing() -> None:

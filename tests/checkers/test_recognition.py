@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.inference import Recognised, recognise
+from upheld.checkers.inference import InferenceResult, infer
 from upheld.checkers.linearizability import Linearizable
 from upheld.checkers.verdict import word
 from upheld.histories.event import MISSING
@@ -29,8 +29,8 @@ def history(text: str, **header: Any) -> History:
     return parse("\n".join(lines), header=Header(**header))
 
 
-def about(text: str, **header: Any) -> Recognised:
-    return recognise(history(text, **header))
+def about(text: str, **header: Any) -> InferenceResult:
+    return infer(history(text, **header))
 
 
 def told(found: History) -> list[Any]:
@@ -53,14 +53,14 @@ def told(found: History) -> list[Any]:
 
 def test_who_asks_is_believed_before_the_header_and_the_header_before_a_guess() -> None:
     read = history("0 read -> null", model="cas-register")
-    assert recognise(read, "bank").name == "bank"
-    assert recognise(read).name == "cas-register"
+    assert infer(read, "bank").name == "bank"
+    assert infer(read).name == "cas-register"
     assert about("0 read -> null").name == "register"
 
 
 def test_a_model_of_ones_own_is_given_the_history_as_it_is() -> None:
     mine = history('0 append ["x",1] -> null; 0 read x -> [1]')
-    found = recognise(mine, AppendList())
+    found = infer(mine, AppendList())
     assert found.history is mine
     assert not found.notes
 
@@ -300,10 +300,10 @@ def test_names_of_actions_are_told_where_others_are_used() -> None:
     assert [event.action for event in found.history] == ["acquire", "acquire"]
     assert found.notes[0] == "lock is treated as acquire"
     assert about("0 w 1 -> null; 0 juggle").history == history("0 w 1 -> null; 0 juggle")
-    assert recognise(history("0 set 1 -> null; 0 get -> null"), "lossy-map").notes == ()
+    assert infer(history("0 set 1 -> null; 0 get -> null"), "lossy-map").notes == ()
 
 
 def test_clients_of_a_bounded_queue_may_be_told_no() -> None:
-    found = recognise(history("0 enqueue 1 -> true; 0 enqueue 2 -> false"), "bounded-queue")
+    found = infer(history("0 enqueue 1 -> true; 0 enqueue 2 -> false"), "bounded-queue")
     assert (found.name, found.problem) == ("bounded-queue", "")
     assert [operation.result for operation in found.history.operations] == [True, False]

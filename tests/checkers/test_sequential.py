@@ -48,7 +48,7 @@ def test_litmus(text, words) -> None:
 
 
 def test_the_story_goes_round_the_circle() -> None:
-    assert decide(litmus("wx1 ry0 | wy1 rx0"), BOTH)["sequential"].anomaly.story[5:] == (
+    assert decide(litmus("wx1 ry0 | wy1 rx0"), BOTH)["sequential"].anomaly.explanation[5:] == (
         "None of these can come first:",
         "  #2 comes after #0 in session 0",
         "  #0 comes after #6, which read the initial value that #0 overwrites",

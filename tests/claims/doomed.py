@@ -32,7 +32,7 @@ CLAIMS = (
         kind="always",
         statement="It outlives its judge.",
         source="this test",
-        by=Trials(system="doomed", workload="adding", faults="calm", judge=ends_some),
+        by=Trials(system="doomed", workload="adding", faults="calm", checker=ends_some),
         variants=("reference",),
     ),
 )

@@ -90,16 +90,16 @@ def counts_on(evidence: Evidence) -> Verdict:
     seen = counts(evidence)
     if seen == sorted(set(seen)):
         return Upheld(witness=seen)
-    return Refuted(Anomaly(kind="count-repeats", story=(f"the counts are {seen}",)))
+    return Refuted(Anomaly(kind="count-repeats", explanation=(f"the counts are {seen}",)))
 
 
 def never_counts_to_five(evidence: Evidence) -> Verdict:
     seen = counts(evidence)
-    return Refuted(Anomaly(kind="five", story=("it counts to five",))) if 5 in seen else Upheld(witness=seen)
+    return Refuted(Anomaly(kind="five", explanation=("it counts to five",))) if 5 in seen else Upheld(witness=seen)
 
 
 def trials(judge: object) -> Trials:
-    return Trials(system="counter", workload="adding", faults="calm", judge=judge)  # type: ignore[arg-type]  # a judge
+    return Trials(system="counter", workload="adding", faults="calm", checker=judge)  # type: ignore[arg-type]  # a judge
 
 
 SYSTEM = System(
@@ -149,7 +149,7 @@ CLAIMS = (
         source="this test",
         by=Derived(
             claims=("counter.counts", "counter.arithmetic"),
-            judge=lambda found: next(
+            checker=lambda found: next(
                 (verdict for verdict in found.values() if not isinstance(verdict, Upheld)), Upheld(method="from both")
             ),
         ),

@@ -71,7 +71,7 @@ def test_a_careless_system_refutes_that_one_must_choose_and_shows_both_losses() 
     assert isinstance(check_sacrifices_one(found), Upheld)
     verdict = check_preserves_one(found)
     assert isinstance(verdict, Refuted)
-    assert [line.strip() for line in verdict.anomaly.story[1::2]] == ["a stale read", "no answer"]
+    assert [line.strip() for line in verdict.anomaly.explanation[1::2]] == ["a stale read", "no answer"]
     del found["cap.experiment.shop"]
     assert isinstance(check_preserves_one(found), Upheld)
 
@@ -84,7 +84,7 @@ def test_the_claim_kills_its_mutant(claim: str, mutant: str) -> None:
     registry = open_registry()
     (group,) = run_groups([registry.claim(claim)], registry, Options(mutants=(mutant,)))
     (asked,) = group.properties
-    assert any(isinstance(group.judge(asked, group.run(group.plan(seed))), Refuted) for seed in range(20))
+    assert any(isinstance(group.check(asked, group.run(group.plan(seed))), Refuted) for seed in range(20))
 
 
 @pytest.mark.parametrize("claim", ["cap.single_node_ca", "feed.available"])

@@ -32,7 +32,7 @@ def opened(claim: str, variant: str) -> RunGroup:
 def test_the_guides_code_keeps_two_claims_and_shows_one(claim: str, *, is_refuted: bool) -> None:
     group = opened(claim, "as-written")
     runs = (group.run(group.plan(seed)) for seed in range(SEEDS))
-    assert any(isinstance(group.judge(group.properties[0], run), Refuted) for run in runs) is is_refuted
+    assert any(isinstance(group.check(group.properties[0], run), Refuted) for run in runs) is is_refuted
 
 
 def test_every_mutant_has_a_claim_that_must_kill_it() -> None:
@@ -43,5 +43,5 @@ def test_every_mutant_has_a_claim_that_must_kill_it() -> None:
 def test_a_plan_with_a_shared_front_is_run_by_the_reference_as_well() -> None:
     written, reference = (opened("replication.reads_distributed", variant) for variant in ("as-written", "reference"))
     shared = (msgspec.structs.replace(written.plan(0), front="one"),)
-    assert replace(written, kept=shared).plan(0).front == "one"
-    assert reference.run(replace(reference, kept=shared).plan(0)).evidence.history.operations
+    assert replace(written, saved_plans=shared).plan(0).front == "one"
+    assert reference.run(replace(reference, saved_plans=shared).plan(0)).evidence.history.operations

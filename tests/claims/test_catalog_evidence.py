@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.claims.replication.registers import PRICE, STOCK, reflects_recent_writes, reflects_writes, registers
-from upheld.claims.replication.risks import behind_primary_at_heal, states_of_latecomers
+from upheld.claims.replication.registers import PRICE, STOCK, check_bounded_staleness, check_regular_reads, registers
+from upheld.claims.replication.risks import behind_primary_at_heal, lagging_states
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
@@ -57,7 +57,7 @@ LATER = "invoke add q: ['x',7,7]; ok add q: null;".replace("'", '"')
 )
 def test_a_read_reflects_every_write_or_every_one_that_is_old_enough(text: str, any_write: str, recent: str) -> None:
     evidence = Evidence(shop(text), Trace())
-    assert (outcome(reflects_writes(evidence)), outcome(reflects_recent_writes(evidence))) == (any_write, recent)
+    assert (outcome(check_regular_reads(evidence)), outcome(check_bounded_staleness(evidence))) == (any_write, recent)
 
 
 BEGIN = "n1 leads 1; n1 state 0 {}; n2 state 0 {}; n1 state 1 {};"
@@ -75,4 +75,4 @@ BEGIN = "n1 leads 1; n1 state 0 {}; n2 state 0 {}; n1 state 1 {};"
 )
 def test_a_replica_is_late_or_behind_when_the_primary_is_further(notes: str, late: int, behind: int) -> None:
     evidence = Evidence(parse(f"phases info heal time={100 * MS}"), trace(notes))
-    assert (states_of_latecomers(evidence), behind_primary_at_heal(evidence)) == (late, behind)
+    assert (lagging_states(evidence), behind_primary_at_heal(evidence)) == (late, behind)

@@ -15,7 +15,7 @@ def test_the_chooser_gives_the_guides_answers_and_its_mutant_does_not() -> None:
     assert isinstance(check_table(CAPSystemChooser), Upheld)
     verdict = check_table(SwappedAnswer)
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[-1] == "The guide specifies AP."
+    assert verdict.anomaly.explanation[-1] == "The guide specifies AP."
 
 
 def test_systems_have_to_be_what_their_needs_ask_for() -> None:

@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from upheld.claims import digests, power
+from upheld.claims import digests
+from upheld.claims import stored_kills as power
 from upheld.claims.digests import PACKAGE_PATH, dependencies, file_digest
-from upheld.claims.exhaustive import kept
+from upheld.claims.exhaustive import stored as kept
 from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.source import RUNTIME_PACKAGES
 

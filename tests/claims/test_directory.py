@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.claims.sharding.directory import dispensable, survives
+from upheld.claims.sharding.directory import check_available_with_majority, check_available_without_directory
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import Header
 from upheld.histories.notation import parse
@@ -30,4 +30,7 @@ def test_one_answer_shows_that_a_node_can_be_spared_and_a_majority_owes_all(
     history: str, notes: str, alone: str, together: str
 ) -> None:
     evidence = Evidence(parse(history, header=HEADER), trace(notes, nodes=("n1", "n2", "n3")))
-    assert (outcome(dispensable(evidence)), outcome(survives(evidence))) == (alone, together)
+    assert (outcome(check_available_without_directory(evidence)), outcome(check_available_with_majority(evidence))) == (
+        alone,
+        together,
+    )

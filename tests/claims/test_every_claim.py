@@ -23,7 +23,7 @@ from upheld.harness.system import kebab
 from upheld.histories.trace import FACTS
 
 REGISTRY = open_registry()
-SEEDS = 25 if os.environ.get("UPHELD_LAWS") == "long" else 10
+SEEDS = 25 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 10
 
 
 def groups_of(variant: str) -> list[RunGroup]:
@@ -40,7 +40,7 @@ def test_references_keep_what_is_said_about_them(group: RunGroup) -> None:
         run = group.run(group.plan(seed))
         assert run.findings == (), seed
         for asked in firm:
-            refuted[asked.claim] += isinstance(group.judge(asked, run), Refuted)
+            refuted[asked.claim] += isinstance(group.check(asked, run), Refuted)
             at_risk[asked.claim] += asked.antecedent is None or asked.antecedent(run.evidence) > 0
     assert +refuted == {}
     assert [asked.claim for asked in firm if at_risk[asked.claim] < SEEDS // 5] == []

@@ -14,7 +14,7 @@ import pytest
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.results import SystemResult
 from upheld.claims.verification import run_system
-from upheld.harness.campaigns.engines import Local, engine
+from upheld.harness.campaigns.executors import Local, create_executor
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.store import Store
 from upheld.harness.plan import Phases, Plan, PlannedOperation
@@ -69,7 +69,7 @@ def test_the_file_is_the_same_whoever_works_the_seeds_off(
     name: str, jobs: int, campaign: dict[str, Any], expected: bytes, registry: Registry, tmp_path: Path
 ) -> None:
     path = tmp_path / "results.jsonl"
-    keep_going(registry, engine=engine(name, jobs=jobs), results=path, **campaign)
+    keep_going(registry, engine=create_executor(name, jobs=jobs), results=path, **campaign)
     assert path.read_bytes() == expected
     assert len(lines(path)) == campaign["runs"] + 1
 

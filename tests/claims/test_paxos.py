@@ -7,7 +7,12 @@ from collections.abc import Sequence
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.claims.claim import Trials
 from upheld.claims.consensus import multipaxos, paxos
-from upheld.claims.consensus.paxos import ballots_after_decision, ballots_after_heal, crashes_of_acceptors, rivals
+from upheld.claims.consensus.paxos import (
+    ballots_after_decision,
+    ballots_after_heal,
+    competing_proposers,
+    crashes_of_acceptors,
+)
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
 from upheld.histories.event import Event, Kind
@@ -54,8 +59,8 @@ def evidence(text: str, events: Sequence[Event] = ()) -> Evidence:
 
 
 def test_rivals_are_those_who_promise_their_own_ballots() -> None:
-    assert rivals(evidence('n1 promised [1,"n1"]; n2 promised [1,"n1"]; n1 promised [2,"n1"]')) == 0
-    assert rivals(evidence('n1 promised [1,"n1"]; n2 promised [2,"n2"]; n3 promised [3,"n3"]')) == 2
+    assert competing_proposers(evidence('n1 promised [1,"n1"]; n2 promised [1,"n1"]; n1 promised [2,"n1"]')) == 0
+    assert competing_proposers(evidence('n1 promised [1,"n1"]; n2 promised [2,"n2"]; n3 promised [3,"n3"]')) == 2
 
 
 def test_what_is_chosen_is_at_risk_from_ballots_that_begin_later() -> None:

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from upheld.claims import power
+from upheld.claims import stored_kills as power
 from upheld.claims.matrix import kill_jobs, measure, weaknesses
-from upheld.claims.power import KILLS, killed_by, kills_of, kills_provenance, read_kills, vagueness
+from upheld.claims.mutant_search import mutations
 from upheld.claims.registry import open_registry
-from upheld.claims.zoo import mutations
-from upheld.harness.campaigns.engines import Inline
+from upheld.claims.stored_kills import KILLS, killed_by, kills_of, kills_provenance, read_kills, vagueness
+from upheld.harness.campaigns.executors import Inline
 
 REGISTRY = open_registry()
 

@@ -12,7 +12,7 @@ from upheld.claims.consensus.risks import (
     leader_changes,
     leader_crashes,
     retried_writes,
-    writes_elsewhere,
+    writes_to_followers,
 )
 from upheld.harness.simulator.run import Run, run_plan
 from upheld.harness.swarm import generate_plan
@@ -72,7 +72,7 @@ def test_writes_to_another_node_than_the_leader_are_counted() -> None:
         Event(process=2, kind=Kind.INVOKE, action="get", key="x", time=5, node="n2"),
         Event(process=3, kind=Kind.INVOKE, action="put", key="x", value=3, time=5),
     )
-    assert writes_elsewhere(evidence(("n1", "leads"), events=events)) == 1
+    assert writes_to_followers(evidence(("n1", "leads"), events=events)) == 1
 
 
 def test_a_change_of_the_members_counts_when_it_first_comes_into_force_while_a_fault_lasts() -> None:

@@ -8,14 +8,14 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.traces.reached import came_through, states_reached
+from upheld.checkers.traces.reached import find_arrivals, states_reached
 from upheld.claims.groups import run_groups
-from upheld.claims.specified import observed
+from upheld.claims.state_coverage import with_state_coverage
 from upheld.claims.verification import run_system
 from upheld.cli.listing import registry_of
 from upheld.harness.campaigns.campaign import Campaign
-from upheld.harness.campaigns.engines import Done
-from upheld.harness.campaigns.guide import UNGUIDED
+from upheld.harness.campaigns.executors import SeedResult
+from upheld.harness.campaigns.guided_search import UNGUIDED_RUNS
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.histories.errors import UsageError
@@ -30,13 +30,13 @@ COMMITTED: list[dict[str, Any]] = [
 
 
 def test_the_nearest_state_that_a_log_missed_is_told_by_its_steps() -> None:
-    found = states_reached(TwoPhase(managers=1), {each.state for each in came_through(MAP, COMMITTED)})
+    found = states_reached(TwoPhase(managers=1), {each.state for each in find_arrivals(MAP, COMMITTED)})
     assert (found.reached, found.near_reached, found.near) == (4, 4, 12)
     assert found.nearest == ("choose_to_abort(0)",)
 
 
 def test_a_log_tells_by_which_step_and_at_which_event_it_came_to_each_state() -> None:
-    arrivals = [(each.step, each.place) for each in came_through(MAP, COMMITTED)]
+    arrivals = [(each.step, each.place) for each in find_arrivals(MAP, COMMITTED)]
     assert arrivals == [("", None), ("prepare", 1), ("hear_prepared", 2), ("decide_to_commit", 2)]
 
 
@@ -44,17 +44,17 @@ def guided(system: str, claim: str, runs: int, *, is_backwards: bool = False) ->
     """The seeds whose plans a campaign has varied, each with its group as a worker gets it."""
     registry, options = registry_of([system]), Options(is_guided=True, nodes=3)
     (group,) = run_groups([registry.claim(claim)], registry, options)
-    campaign = Campaign(observed(group, registry, options), [claim], range(runs), needed=1, until="failed")
+    campaign = Campaign(with_state_coverage(group, registry, options), [claim], range(runs), needed=1, until="failed")
     job = campaign.next_round()
     for seed in reversed(job.seeds) if is_backwards else job.seeds:
-        assert not list(campaign.take(Done(job.key, seed, job.work(seed))))
+        assert not list(campaign.take(SeedResult(job.key, seed, job.work(seed))))
     campaign.next_round()
     sent = pickle.loads(pickle.dumps(campaign.group))  # our own
     return [(sent, seed) for seed in sent.varied]
 
 
 def test_a_varied_run_is_its_parent_up_to_the_moment_and_another_one_afterwards() -> None:
-    for group, seed in guided("raft-kv", "raft.election_safety", UNGUIDED + 3):
+    for group, seed in guided("raft-kv", "raft.election_safety", UNGUIDED_RUNS + 3):
         moment = group.varied[seed].moment
         parent, child = (list(group.run(group.plan(each)).evidence.trace) for each in (group.varied[seed].seed, seed))
         noted = [at for at, note in enumerate(parent) if (note.node, note.kind) == (moment.node, moment.note)]

@@ -11,7 +11,7 @@ from upheld.claims import verification
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.results import ClaimResult
 from upheld.claims.verification import replay, run_system, verify
-from upheld.harness.campaigns.engines import Engine, Local
+from upheld.harness.campaigns.executors import Executor, Local
 from upheld.harness.campaigns.options import CampaignProgress, Options
 from upheld.harness.campaigns.store import Store
 from upheld.histories.errors import UsageError
@@ -109,7 +109,7 @@ def test_a_derived_claim_is_replayed_as_the_one_that_refuted_it(rows: dict[tuple
 
 
 def test_the_result_does_not_depend_on_the_number_of_processes(counters: Registry) -> None:
-    def worked_off_by(engine: Engine) -> list[ClaimResult]:
+    def worked_off_by(engine: Executor) -> list[ClaimResult]:
         claims = counters.select(["counter.counts"])
         return verify(claims, counters, Options(runs=10, engine=engine), ("reference", "as-written"))
 

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from upheld.claims import zoo
+from upheld.claims import mutant_search as zoo
 from upheld.claims.claim import Claim, Trials
-from upheld.claims.keeping import history_beside, write_corpus
+from upheld.claims.corpus import history_path_of, write_corpus
+from upheld.claims.mutant_search import Calibration, Mutation, calibrate, groups_of, mutations, refutable_claims
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.verification import replay
-from upheld.claims.zoo import Calibration, Mutation, calibrate, groups_of, mutations, refutable_claims
-from upheld.harness.campaigns.engines import Inline, Local
+from upheld.harness.campaigns.executors import Inline, Local
 from upheld.harness.system import with_mutants
 from upheld.histories.errors import UsageError
 from upheld.histories.files import read_history
@@ -199,7 +199,7 @@ def test_the_minimal_failure_of_each_mutant_and_variant_is_kept_with_its_history
         replayed = replay(path, registry)
         assert replayed.digest == replayed.expected
         assert [row.anomaly for row in replayed.results] == list(replayed.run.plan.expect.anomaly.values())
-        history = read_history(history_beside(path))
+        history = read_history(history_path_of(path))
         assert history == replayed.run.evidence.history
         built = "+".join((replayed.run.plan.variant, *replayed.run.plan.mutants))
         assert str(history.header.note).startswith(f"the minimal failure of cell.linearizable in cell {built} (")
@@ -225,7 +225,7 @@ def test_keeping_again_on_other_processes_writes_the_same_bytes(
     assert [path.relative_to(tmp_path) for path in again] == [path.relative_to(folder) for path in written]
     for first, second in zip(written, again, strict=True):
         assert first.read_bytes() == second.read_bytes()
-        assert history_beside(first).read_bytes() == history_beside(second).read_bytes()
+        assert history_path_of(first).read_bytes() == history_path_of(second).read_bytes()
 
 
 def benchmark(*arguments: str) -> subprocess.CompletedProcess[str]:

@@ -10,7 +10,9 @@ from pathlib import Path
 import pytest
 
 from upheld import Scope
-from upheld.claims.exhaustive import kept, shipped, transaction_scopes
+from upheld.claims.exhaustive import builtin_scopes as shipped
+from upheld.claims.exhaustive import stored as kept
+from upheld.claims.exhaustive import transaction_scopes
 
 CELL = Path(__file__).resolve().parents[2] / "examples" / "cell.py"
 LONG = pytest.mark.long

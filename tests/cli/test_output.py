@@ -12,9 +12,9 @@ from typing import Any
 
 import pytest
 
-from upheld.cli.options import json_value, seconds
+from upheld.cli.options import json_value, parse_seconds
 from upheld.cli.output import Output
-from upheld.cli.status import Status, gravest
+from upheld.cli.status import Status, most_severe
 
 STALE = "0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read null\n"
 HEAVY = ("networkx", "hypothesis", "pytest", "numpy", "rich", "jinja2", "dask", "multiprocessing")
@@ -125,9 +125,9 @@ class TestProgress:
     def test_speaks_on_standard_error_about_what_is_not(
         self, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        monkeypatch.setattr("upheld.cli.progress.PATIENCE_S", 0.01)
+        monkeypatch.setattr("upheld.cli.progress.INITIAL_DELAY_S", 0.01)
         with Output().progress("thinking") as line:
-            line.told = "thinking about 7"
+            line.text = "thinking about 7"
             time.sleep(0.3)
         captured = capsys.readouterr()
         assert captured.err.startswith("thinking about 7 ... ")
@@ -136,7 +136,7 @@ class TestProgress:
     def test_is_silent_when_silence_was_asked_for(
         self, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        monkeypatch.setattr("upheld.cli.progress.PATIENCE_S", 0.01)
+        monkeypatch.setattr("upheld.cli.progress.INITIAL_DELAY_S", 0.01)
         with Output(quiet=True).progress("thinking"):
             time.sleep(0.1)
         assert capsys.readouterr().err == ""
@@ -154,12 +154,12 @@ GRAVITY = [
 
 @pytest.mark.parametrize(("statuses", "expected"), GRAVITY)
 def test_of_many_inputs_the_gravest_decides(statuses: list[int], expected: int) -> None:
-    assert gravest(map(Status, statuses)) == expected
+    assert most_severe(map(Status, statuses)) == expected
 
 
 @pytest.mark.parametrize(("text", "expected"), [("90", 90), ("90s", 90), ("2m", 120), ("1.5h", 5400), (None, None)])
 def test_durations(text: str | None, expected: float | None) -> None:
-    assert seconds(text, "--budget") == expected
+    assert parse_seconds(text, "--budget") == expected
 
 
 @pytest.mark.parametrize(

@@ -35,4 +35,4 @@ def test_a_line_tells_runs_pace_and_failures(progress: CampaignProgress, told: s
     report = progress_reporter(line)
     clock[0] += 10
     report(progress)
-    assert line.told == told
+    assert line.text == told

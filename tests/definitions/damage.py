@@ -11,11 +11,11 @@ from pathlib import Path
 from random import Random
 
 from upheld.histories.errors import MalformedHistory
-from upheld.histories.formats.codec import Draft
-from upheld.histories.formats.registry import CODECS, WRITERS, recognise
-from upheld.histories.reading import DEFAULT_OPTIONS
-from upheld.histories.sources import DEFAULT_LIMITS, Source
-from upheld.specs.generation import Order, generate
+from upheld.histories.formats.codec import PartialHistory
+from upheld.histories.formats.registry import CODECS, WRITERS, detect_format
+from upheld.histories.io.sources import DEFAULT_LIMITS, Source
+from upheld.histories.loading.options import DEFAULT_OPTIONS
+from upheld.specs.generation import GenerationOptions, generate
 
 VALUES = (
     *r"""
@@ -59,7 +59,9 @@ def samples() -> dict[str, list[bytes]]:
             DEFAULT_OPTIONS.read_stream(BytesIO(text), "sample")
         except MalformedHistory:
             continue  # an example of something else
-        found[recognise(Source(BytesIO(text), "sample", DEFAULT_LIMITS), Draft(DEFAULT_LIMITS)).NAME].append(text)
+        found[
+            detect_format(Source(BytesIO(text), "sample", DEFAULT_LIMITS), PartialHistory(DEFAULT_LIMITS)).NAME
+        ].append(text)
     return found
 
 
@@ -69,7 +71,7 @@ def _texts() -> Iterator[bytes]:
     for logger in LOGGERS:
         yield _behind(logger, LOG) + b"INFO  jepsen.core - Run complete\n"
     for model, keys in (("kv", 2), ("cas-register", 1)):
-        made = b"".join(generate(Order(model=model, operations=8, keys=keys, failing=0.2, pending=0.1)))
+        made = b"".join(generate(GenerationOptions(model=model, operations=8, keys=keys, failing=0.2, pending=0.1)))
         history = DEFAULT_OPTIONS.read_stream(BytesIO(made), "made")
         yield from (b"".join(writer.write(history)) for writer in WRITERS)
 

@@ -11,7 +11,7 @@ from typing import Final
 from upheld.checkers.linearizability import Linearizable
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from upheld.histories.history import History
-from upheld.specs.consistency.lattice import Contradiction, spread
+from upheld.specs.consistency.lattice import Contradiction, propagate
 
 from .agreement import CHECKERS, JUDGED
 from .requests import Requests, TooMany, Way, allowed, history_of, is_clear, is_sane, side_by_side, told
@@ -147,7 +147,7 @@ def compare(requests: Requests, way: Way, truth: dict[str, bool], found: Tally) 
         if not isinstance(each, Undecided)
     }
     try:
-        spread(words)
+        propagate(words)
     except Contradiction:
         found.contradictions += 1
 

@@ -7,13 +7,14 @@ from io import BytesIO
 from random import Random
 from unittest.mock import patch
 
-from upheld.histories import turns
-from upheld.histories.columns import ARRAYS
+from upheld.histories.columnar import matching as turns
+from upheld.histories.columnar.columns import ARRAYS
 from upheld.histories.errors import MalformedHistory
-from upheld.histories.formats import edn_events, native_lines
-from upheld.histories.formats.codec import Draft
-from upheld.histories.reading import ReadingOptions
-from upheld.histories.sources import Limits
+from upheld.histories.formats.codec import PartialHistory
+from upheld.histories.formats.jepsen import edn_events
+from upheld.histories.formats.line_based import native_lines
+from upheld.histories.io.sources import Limits
+from upheld.histories.loading.options import ReadingOptions
 
 from .damage import damaged
 
@@ -34,7 +35,7 @@ SLOWER = {
         (edn_events, "edn_as_json", lambda _: None),
         (turns, "pair_in_turn", lambda *_: None),
     ),
-    "one by one": ((Draft, "takes_all", lambda *_: False),),
+    "one by one": ((PartialHistory, "takes_all", lambda *_: False),),
 }
 """What is taken away, one after the other."""
 

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from upheld import native
 from upheld.checkers.causality import order
-from upheld.checkers.reads_from.traced import INITIAL, Numbers
+from upheld.checkers.reads_from.relation import INITIAL, Numbers
 
 pytestmark = pytest.mark.skipif(native.core is None, reason="the native core is not there")
 

@@ -18,7 +18,7 @@ import pytest
 
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, is_vacuous, word
 from upheld.histories.history import History
-from upheld.specs.consistency.lattice import refuting, spread
+from upheld.specs.consistency.lattice import propagate, refuting
 from upheld.specs.consistency.models import MODELS
 
 agreement = import_module("definitions.agreement")
@@ -31,7 +31,7 @@ transactions = import_module("definitions.transactions")
 Broken, DECIDES, JUDGED, CHECKERS = agreement.Broken, agreement.DECIDES, agreement.JUDGED, agreement.CHECKERS
 verdicts_on, words_on = agreement.verdicts_on, agreement.words_on
 
-LONG: Final = os.environ.get("UPHELD_LAWS") == "long"
+LONG: Final = os.environ.get("UPHELD_DIFFERENTIAL") == "long"
 SHARDS: Final = 32 if LONG else 1
 RANDOM_HISTORIES: Final = 16_000 if LONG else 96
 """Alone, against all models; a quarter as many for each of the laws whose histories are judged several times."""
@@ -160,7 +160,7 @@ def _agree(ops: Small, history: History, broken: Any) -> dict[str, Verdict]:
         elif name in models.BOUNDED and isinstance(verdict, Upheld):
             broken.expect(_is_least(name, ops, verdict), name, f"{dict(verdict.evidence)} is not the least bound", ops)
     try:
-        spread({name: word(verdict) for name, verdict in verdicts.items() if not isinstance(verdict, Undecided)})  # type: ignore[misc]  # a comprehension of the two words
+        propagate({name: word(verdict) for name, verdict in verdicts.items() if not isinstance(verdict, Undecided)})  # type: ignore[misc]  # a comprehension of the two words
     except AssertionError as problem:
         broken.note("lattice", str(problem), ops)
     return verdicts

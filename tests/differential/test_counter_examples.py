@@ -1,6 +1,6 @@
 """What is shown for a refutation proves it: by itself, and with whoever wrote what was read.
 
-    UPHELD_LAWS=long pytest tests/differential/test_counter_examples.py
+    UPHELD_DIFFERENTIAL=long pytest tests/differential/test_counter_examples.py
 
 judges 10,000 refuted histories of each model.
 """
@@ -23,7 +23,7 @@ from upheld.histories.files import read_history
 from upheld.histories.history import History
 from upheld.histories.notation import parse, render
 from upheld.histories.values import Map, identity
-from upheld.specs.generation import Order, generate
+from upheld.specs.generation import GenerationOptions, generate
 from upheld.specs.model import Call
 from upheld.specs.objects import (
     AppendList,
@@ -43,7 +43,7 @@ from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.mutex import FencedMutex, Mutex, OwnedMutex, ReentrantMutex
 from upheld.testing.execution import Execution, Use
 
-HISTORIES: Final = 10_000 if os.environ.get("UPHELD_LAWS") == "long" else 30
+HISTORIES: Final = 10_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 30
 """How many refuted histories of each model."""
 
 VALUES: Final = (1, 2, 3)
@@ -72,7 +72,7 @@ MODELS: Final[Sequence[tuple[Any, Asked, Sequence[Any]]]] = (
     (Bank(Map({"a": 5, "b": 2, "c": 0})), {"read": READ, "transfer": TRANSFERS}, (Map({"a": 1, "b": 6, "c": 0}),)),
     (AppendList(), {"read": READ, "append": VALUES}, ((), (1,), (2, 1), (3, 9))),
     (ElementSet(), {"read": READ, "contains": VALUES, "add": VALUES, "remove": VALUES}, ((), (1,), (2, 1), (3, 9))),
-    (ElementSet(tells=True), {"contains": VALUES, "add": VALUES, "remove": VALUES}, (True, False)),
+    (ElementSet(reports_changes=True), {"contains": VALUES, "add": VALUES, "remove": VALUES}, (True, False)),
     (GrowOnlyMap(), {"list": READ, "get": ("x", "y"), "create": (("x", 1), ("y", 2))}, (None, 1, 2, 9)),
     (OneValue(), {"propose": VALUES}, (*VALUES, 9)),
     (MultiRegister(), {"txn": TRANSACTIONS}, ()),
@@ -166,7 +166,7 @@ def test_so_is_one_of_a_long_history_in_which_somebody_got_the_answer_of_another
     checker, refuted = Linearizable(name), 0
     for seed in range(max(6, HISTORIES // 100)):
         rng = Random(seed)
-        order = Order(model=name, operations=300, processes=8, pending=0.03, failing=0.03, seed=seed)
+        order = GenerationOptions(model=name, operations=300, processes=8, pending=0.03, failing=0.03, seed=seed)
         (tmp_path / "right.jsonl").write_bytes(b"".join(generate(order)))
         events = list(read_history(tmp_path / "right.jsonl"))
         answers = [each for each in events if each.kind is Kind.OK and not is_write(each.action)]
@@ -176,7 +176,7 @@ def test_so_is_one_of_a_long_history_in_which_somebody_got_the_answer_of_another
         history = History.of_events(events)
         if isinstance(verdict := checker.check(history), Refuted):
             must_prove_itself(checker, history, verdict)
-            assert "no operation had" not in verdict.anomaly.story[0], seed
+            assert "no operation had" not in verdict.anomaly.explanation[0], seed
             is_blamed = one.index in {each.completion for each in verdict.anomaly.operations}
             is_blamed |= one.action in {"dequeue", "pop"}  # what it really took is lost then, and may be told instead
             so_far = history[: verdict.evidence["first_impossible_event"] + 1]

@@ -31,7 +31,7 @@ CORPUS = sorted((Path(str(upheld.__file__)).parent / "histories" / "corpus").glo
 @cache
 def found(path: Path) -> Any:
     """All that is said about the history in this file, but for how it was understood."""
-    told = assess(read_history(path)).told()
+    told = assess(read_history(path)).to_json()
     return {**told, "verdicts": [{**verdict, "notes": []} for verdict in told["verdicts"]]}
 
 
@@ -59,4 +59,4 @@ def test_every_format_tells_values_apart_that_look_alike(tmp_path: Path, codec: 
         write_history(history, tmp_path / "there", format=codec.NAME)
         again = read_history(tmp_path / "there")
         assert again.clients == history.clients
-        assert assess(again).told()["verdicts"][0]["anomaly"] == assess(history).told()["verdicts"][0]["anomaly"]
+        assert assess(again).to_json()["verdicts"][0]["anomaly"] == assess(history).to_json()["verdicts"][0]["anomaly"]

@@ -1,6 +1,6 @@
 """Whoever takes the operations of a story, and asks the same question about them alone, finds them refuted for the same reason.
 
-    UPHELD_LAWS=long pytest tests/differential/test_judged_alone.py
+    UPHELD_DIFFERENTIAL=long pytest tests/differential/test_judged_alone.py
 
 judges 10,000 random histories of each workload that `upheld check` tells by itself, and of each question that it may be asked.
 """
@@ -22,7 +22,7 @@ from upheld.histories.history import Header, History
 from upheld.histories.notation import render
 from upheld.histories.values import freeze
 
-HISTORIES: Final = 10_000 if os.environ.get("UPHELD_LAWS") == "long" else 10
+HISTORIES: Final = 10_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 10
 
 NOTHING: Final = (None,)
 NUMBERS: Final = (1, 2, 3, 4)

@@ -11,12 +11,12 @@ from typing import Final
 import pytest
 
 from upheld.checkers.consistency import ConsistencyCheck
-from upheld.checkers.reads_from.traced import Outside
+from upheld.checkers.reads_from.relation import Outside
 
 random_history = import_module("definitions.enumerate").random_history
 history_of = import_module("definitions.small").history_of
 
-HISTORIES: Final = 4_000 if os.environ.get("UPHELD_LAWS") == "long" else 40
+HISTORIES: Final = 4_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 40
 
 
 @pytest.mark.parametrize("outside", ["nothing", "start", "anything"])

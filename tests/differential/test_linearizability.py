@@ -16,7 +16,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from upheld import native
-from upheld.checkers.linearizability import Linearizable, fault_in
+from upheld.checkers.linearizability import Linearizable, find_witness_error
 from upheld.checkers.linearizability.explain import shrink as reduce
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe
 from upheld.histories.event import MISSING, Event, Kind, Operation
@@ -272,7 +272,7 @@ def test_engines_and_definition_agree_and_their_evidence_holds() -> None:
         assert not isinstance(first, Undecided) or first.is_vacuous
         assert all(describe(other) == describe(first) for other in others)
         if isinstance(first, Upheld):
-            assert fault_in(first.witness, history, model) is None
+            assert find_witness_error(first.witness, history, model) is None
             assert all(isinstance(other, Upheld) and other.witness == first.witness for other in others)
         elif isinstance(first, Refuted):
             holds(first, history, world)

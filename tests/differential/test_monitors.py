@@ -1,6 +1,6 @@
 """Differential tests of the monitors: against brute force, and the Rust core against the Python fallback.
 
-    UPHELD_LAWS=long pytest tests/differential/test_monitors.py
+    UPHELD_DIFFERENTIAL=long pytest tests/differential/test_monitors.py
 
 checks 10,000 histories per object. `native/difftest` checks the Rust monitors against brute force on a million.
 """
@@ -19,20 +19,20 @@ import pytest
 from definitions.orders import is_linearizable
 
 from upheld import native
-from upheld.checkers.linearizability import Linearizable, fault_in
-from upheld.checkers.linearizability.monitors import ALGORITHMS, settled
+from upheld.checkers.linearizability import Linearizable, find_witness_error
+from upheld.checkers.linearizability.monitors import ALGORITHMS, run_monitor
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.histories.event import Kind
 from upheld.histories.files import read_history
 from upheld.histories.history import History
 from upheld.histories.notation import render
 from upheld.specs import objects
-from upheld.specs.generation import Order, generate
+from upheld.specs.generation import GenerationOptions, generate
 from upheld.specs.model import ActsAs, Call, acts_as
-from upheld.specs.objects.spoken_counter import SpokenCounter, Word
+from upheld.specs.objects.configurable_counter import ConfigurableCounter, CounterAction
 from upheld.testing.execution import Execution, Use
 
-HISTORIES = 10_000 if os.environ.get("UPHELD_LAWS") == "long" else 100
+HISTORIES = 10_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 100
 
 FRESH = object()
 """Stands for a value that nobody gave to the object before."""
@@ -110,7 +110,7 @@ OBJECTS = {
         objects.CasRegister(), {"read": (None,), "write": (1, 2, 3), "cas": FEW}, (None, 1, 2, 3)
     ),
     "tickets": Object(
-        SpokenCounter({"next": Word(1, "before"), "look": Word(0, "before")}),
+        ConfigurableCounter({"next": CounterAction(1, "before"), "look": CounterAction(0, "before")}),
         {"next": (None,), "look": (None,)},
         (0, 1, 2, 9),
     ),
@@ -155,14 +155,16 @@ def test_monitor_agrees_with_brute_force(name: str) -> None:
         verdict, rendered = Linearizable(model).check(history), render(history)
         assert isinstance(verdict, Refuted) is not is_linearizable(history, model), rendered
         if isinstance(verdict, Upheld):
-            assert fault_in(verdict.witness, history, model) is None, rendered
+            assert find_witness_error(verdict.witness, history, model) is None, rendered
         seen[type(verdict), verdict.method == "search"] += 1
     assert min(seen[kind, False] for kind in (Upheld, Refuted)) > HISTORIES / 20, seen
 
 
 @pytest.mark.parametrize("name", OBJECTS)
 def test_counterexample_is_refuted_by_itself(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(import_module("upheld.checkers.linearizability.monitors.settled"), "FEW", 0)
+    monkeypatch.setattr(
+        import_module("upheld.checkers.linearizability.monitors.run_monitor"), "SEARCH_WHOLE_OPERATIONS_MAX", 0
+    )
     model = OBJECTS[name].model
     for history in histories(OBJECTS[name]):
         verdict = Linearizable(model).check(history)
@@ -180,7 +182,7 @@ def test_both_engines_find_the_same_orders_and_cores(name: str) -> None:
 
 
 def run_backend(history: History, model: Any, engine: str) -> Any:
-    known = settled(history, model, engine)
+    known = run_monitor(history, model, engine)
     if known is None:
         return None
     refuted = known.refuted and (known.refuted.object, known.refuted.event, list(known.refuted.core))
@@ -192,6 +194,6 @@ def run_backend(history: History, model: Any, engine: str) -> Any:
 @pytest.mark.parametrize("name", ["bag", "priority-queue", "queue", "stack"])
 def test_both_engines_find_the_same_in_long_histories_of_containers(name: str, anomaly: str, tmp_path: Path) -> None:
     path = tmp_path / "long.jsonl"
-    path.write_bytes(b"".join(generate(Order(model=name, operations=5000, pending=0.002, anomaly=anomaly))))
+    path.write_bytes(b"".join(generate(GenerationOptions(model=name, operations=5000, pending=0.002, anomaly=anomaly))))
     history, model = read_history(path), objects.MODELS[name]()
     assert run_backend(history, model, "native") == run_backend(history, model, "pure")

@@ -15,7 +15,7 @@ from typing import Any, Final
 import pytest
 from definitions.orders import is_linearizable
 
-from upheld.checkers.linearizability import Linearizable, fault_in
+from upheld.checkers.linearizability import Linearizable, find_witness_error
 from upheld.checkers.verdict import Refuted, Upheld, is_vacuous, word
 from upheld.histories.event import Kind, Operation
 from upheld.histories.history import History
@@ -24,7 +24,7 @@ from upheld.specs.model import Call
 from upheld.specs.objects import CasRegister, KeyValue
 from upheld.testing.execution import Execution, Use
 
-HISTORIES: Final = 20_000 if os.environ.get("UPHELD_LAWS") == "long" else 120
+HISTORIES: Final = 20_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 120
 
 REGISTER: Final = (
     *[Call("read")] * 4,
@@ -107,7 +107,7 @@ def test_what_some_start_or_somebody_outside_explains_is_upheld(
             found = "upheld" if is_vacuous(verdict) else word(verdict)
             assert found == expected, f"{outside}\n{render(history)}"
             if isinstance(verdict, Upheld):
-                assert fault_in(verdict.witness, history, model) is None, f"{outside}\n{render(history)}"
+                assert find_witness_error(verdict.witness, history, model) is None, f"{outside}\n{render(history)}"
             elif isinstance(verdict, Refuted):
                 assert isinstance(checker.check(verdict.anomaly.history or history), Refuted)
             seen[outside, expected] += 1

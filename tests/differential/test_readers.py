@@ -1,6 +1,6 @@
 """Damaged files are a history or are refused, the same in both engines; `readers.py` tries as many as one likes.
 
-    UPHELD_LAWS=long pytest tests/differential/test_readers.py
+    UPHELD_DIFFERENTIAL=long pytest tests/differential/test_readers.py
 
 reads 3,000 of each format.
 """
@@ -16,15 +16,15 @@ import pytest
 
 from upheld import native
 from upheld.histories.errors import MalformedHistory
-from upheld.histories.formats.codec import Draft
+from upheld.histories.formats.codec import PartialHistory
 from upheld.histories.formats.registry import CODECS
-from upheld.histories.reading import DEFAULT_OPTIONS
-from upheld.histories.sources import Limits
+from upheld.histories.io.sources import Limits
+from upheld.histories.loading.options import DEFAULT_OPTIONS
 
 readers = import_module("definitions.readers")
 damage = import_module("definitions.damage")
 
-FILES = 3_000 if os.environ.get("UPHELD_LAWS") == "long" else 40
+FILES = 3_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 40
 JSON = b'{"index":0,"process":0,"type":"%b","f":"write","value":%b}\n'
 EDN = b"{:process 0, :type :%b, :f :write, :value %b}\n"
 LOG = b"INFO  jepsen.util - 0\t:%b\t:write\t%b\n"
@@ -61,7 +61,7 @@ def test_maps_are_one_value_in_whichever_order_their_names_stand() -> None:
 @pytest.mark.parametrize("line", [JSON, EDN, LOG, EDN.replace(b"}", b', :key "k"}')])
 def test_the_core_reads_all_lines_of_a_long_file_that_are_plain(line) -> None:
     values = [b"%d" % number for number in range(10_000)]
-    with patch.object(Draft, "add", autospec=True, side_effect=Draft.add) as one_by_one:
+    with patch.object(PartialHistory, "add", autospec=True, side_effect=PartialHistory.add) as one_by_one:
         history = DEFAULT_OPTIONS.read_stream(io.BytesIO(writes(line, *values, b"1.5", *values)), "long")
     assert one_by_one.call_count < 10
     columns = history.columns

@@ -1,6 +1,6 @@
 """Every strategy agrees with the plain search, and takes the same steps in both backends.
 
-    UPHELD_LAWS=long pytest tests/differential/test_strategies.py
+    UPHELD_DIFFERENTIAL=long pytest tests/differential/test_strategies.py
 
 checks 3,000 histories of each model, and up to 75 long ones.
 """
@@ -24,20 +24,20 @@ from upheld.checkers.linearizability.prepare import prepare
 from upheld.checkers.linearizability.repair import repair_orders
 from upheld.checkers.linearizability.repair.counterexample import extend_proof
 from upheld.checkers.linearizability.search.backend import select_backend
-from upheld.checkers.linearizability.witness import Witness, fault_in
+from upheld.checkers.linearizability.witness import Witness, find_witness_error
 from upheld.checkers.verdict import Refuted, Upheld, word
 from upheld.histories.event import Kind
 from upheld.histories.notation import parse
 from upheld.specs.generation.execution import Objects
 from upheld.specs.generation.generator import generate
-from upheld.specs.generation.order import Order
+from upheld.specs.generation.options import GenerationOptions
 from upheld.specs.generation.workloads import WORKLOADS
-from upheld.specs.model import Call, started
+from upheld.specs.model import Call, with_initial_state
 from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.registry import MODELS
 from upheld.testing.execution import Execution, Use
 
-HISTORIES = 3_000 if os.environ.get("UPHELD_LAWS") == "long" else 40
+HISTORIES = 3_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 40
 STARTS = {"bounded-queue": 2, "blocking-queue": 2, "relaxed-queue": 2, "lru-cache": 2, "kv of strings": ""}
 NAMES = "register cas-register kv lossy-map multi-register counter bank set queue stack deque priority-queue owned-mutex reentrant-mutex fenced-mutex mutex semaphore"
 
@@ -71,7 +71,7 @@ def test_a_search_that_takes_the_shortcuts_at_once_says_the_same_and_proves_it(n
     monkeypatch.setattr(progress, "_short_step_limit", lambda subhistory: len(subhistory) // 2 + 1)
     for seed in range(HISTORIES):
         history = history_of(name, model, Random(seed))
-        case = prepare(history, started(model, history))
+        case = prepare(history, with_initial_state(model, history))
         plain = select_backend(case, None).search(case.subhistories)
         options = Options(outside="start")  # so that one refuted object does not end the run
         found = Run(history, case.model, options, None).execute(SEARCH_STRATEGIES).results
@@ -81,7 +81,7 @@ def test_a_search_that_takes_the_shortcuts_at_once_says_the_same_and_proves_it(n
                 (subhistory.name, subhistory.invocation[[*each.order]])
                 for subhistory, each in zip(case.subhistories, found, strict=True)
             ]
-            assert fault_in(Witness(history, orders), history, model) is None, seed
+            assert find_witness_error(Witness(history, orders), history, model) is None, seed
             met["upheld"] += 1
         elif any(each.segment for each in found):
             told = Linearizable(model).check(history).anomaly
@@ -123,7 +123,7 @@ CROWDED = [
 
 def repaired(history, model):
     """Of each shard, after it was seen that the engines agree, and that an order is one by the model."""
-    case = prepare(history, started(model, history))
+    case = prepare(history, with_initial_state(model, history))
     facts = facts_of(case.model, [*case.signatures], "nothing")
     if not all(facts.apply_to(subhistory.signature) for subhistory in case.subhistories):
         return case, facts, []
@@ -138,13 +138,13 @@ def repaired(history, model):
             (subhistory.name, subhistory.invocation[each.order])
             for subhistory, each in zip(case.subhistories, found, strict=True)
         ]
-        assert fault_in(Witness(history, orders), history, model) is None
+        assert find_witness_error(Witness(history, orders), history, model) is None
     return case, facts, found
 
 
 def generated(folder, **order):
     path = folder / "history.jsonl"
-    path.write_bytes(b"".join(generate(Order(**order))))
+    path.write_bytes(b"".join(generate(GenerationOptions(**order))))
     return read_history(path)
 
 
@@ -152,7 +152,7 @@ def generated(folder, **order):
 def test_an_order_is_one_by_the_model_and_a_proof_is_of_a_history_that_the_search_refutes(name) -> None:
     kind, met = name.split()[0], Tally()
     model = MODELS[kind](STARTS.get(name, WORKLOADS[kind].initial))
-    model = ElementSet((1, 2), tells=True) if name == "set that tells" else model
+    model = ElementSet((1, 2), reports_changes=True) if name == "set that tells" else model
     for seed in range(HISTORIES):
         case, facts, found = repaired(history_of(name, model, Random(seed)), model)
         for subhistory, each in zip(case.subhistories, found, strict=False):
@@ -232,13 +232,13 @@ needs_core = pytest.mark.skipif(native.core is None, reason="the beam search is 
 
 def beam_sums(history, model, steps_max):
     """Return whether the beam search found an order for each subhistory, and check the orders with the witness checker."""
-    case = prepare(history, started(model, history))
+    case = prepare(history, with_initial_state(model, history))
     found = find_sums_orders(native.core, case.signatures, [(each, steps_max) for each in case.subhistories])
     assert not any(each.refuted for each in found)
     for part, each in zip(case.subhistories, found, strict=True):
         if each.order is not None:
             own = history.only(one for one in history.operations if one.invocation in part.invocation)
-            assert fault_in(Witness(own, [(part.name, part.invocation[each.order])]), own, model) is None
+            assert find_witness_error(Witness(own, [(part.name, part.invocation[each.order])]), own, model) is None
     return [each.order is not None for each in found]
 
 
@@ -275,7 +275,7 @@ def test_right_sums_of_many_clients_are_upheld(name, clients, pending, tmp_path)
     history = generated(
         tmp_path, model=name, operations=3_000, keys=2 - (name == "bank"), processes=clients, pending=pending
     )
-    assert fault_in(Linearizable().check(history).witness, history, MODELS[name]()) is None
+    assert find_witness_error(Linearizable().check(history).witness, history, MODELS[name]()) is None
 
 
 def test_sums_beyond_64_bits_are_left_to_the_search(monkeypatch) -> None:
@@ -286,7 +286,7 @@ def test_sums_beyond_64_bits_are_left_to_the_search(monkeypatch) -> None:
 
 def beam_cache(history, model, steps_max):
     """Return whether the beam search found an order, and check the order with the witness checker."""
-    case = prepare(history, started(model, history))
+    case = prepare(history, with_initial_state(model, history))
     facts, (subhistory,) = facts_of(case.model, [*case.signatures], "nothing"), case.subhistories
     (relaxed,) = repair_orders(native.core, facts.without_evictions(), [(subhistory, 100_000)])
     if relaxed.order is None:
@@ -295,7 +295,7 @@ def beam_cache(history, model, steps_max):
     assert not result.refuted
     if result.order is not None:
         order = subhistory.invocation[result.order]
-        assert fault_in(Witness(history, [(subhistory.name, order)]), history, model) is None
+        assert find_witness_error(Witness(history, [(subhistory.name, order)]), history, model) is None
     return result.order is not None
 
 

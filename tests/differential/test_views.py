@@ -18,7 +18,7 @@ pytestmark = pytest.mark.skipif(native.core is None, reason="the native core is 
 
 enumerated, small = import_module("definitions.enumerate"), import_module("definitions.small")
 
-HISTORIES: Final = 20_000 if os.environ.get("UPHELD_LAWS") == "long" else 1_500
+HISTORIES: Final = 20_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 1_500
 
 
 def pasts(*, is_causal: bool) -> list[Any]:

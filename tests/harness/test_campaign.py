@@ -9,21 +9,23 @@ import pytest
 
 from upheld.checkers.verdict import Upheld
 from upheld.harness.campaigns.campaign import Campaign
-from upheld.harness.campaigns.engines import Done
+from upheld.harness.campaigns.executors import SeedResult
 from upheld.harness.campaigns.run_group import Property, RunGroup, RunResult, VerdictSummary
 
 toys = import_module("toys")
 
 
-def run(seed: int, word: str = "upheld", *, kind: str = "", at_risk: int = 1, lacking: str = "") -> Done:
+def run(seed: int, word: str = "upheld", *, kind: str = "", at_risk: int = 1, lacking: str = "") -> SeedResult:
     judged = VerdictSummary(word, kind=kind, reason="out of steps" if word == "undecided" else "", at_risk=at_risk)
-    return Done("key", seed, RunResult(operations=5, judged={"a": judged}, fired={"crash": seed}, lacking=lacking))
+    return SeedResult(
+        "key", seed, RunResult(operations=5, judged={"a": judged}, fired={"crash": seed}, lacking=lacking)
+    )
 
 
 def campaign(needed: int = 2, seeds: int = 6, *, profile: str = "calm", until: str = "decided") -> Campaign:
     group = RunGroup(
         system=toys.COUNTERS,
-        properties=(Property(claim="a", judge=lambda _: Upheld()),),
+        properties=(Property(claim="a", checker=lambda _: Upheld()),),
         variant="reference",
         workload="adding",
         profile=profile,
@@ -73,11 +75,11 @@ def test_it_is_over_when_a_claim_is_at_risk_so_rarely_that_all_seeds_would_not_d
         (run(0, at_risk=0), (0, 0, 1)),
         (run(0, lacking="no read completed while faults acted"), (0, 0, 1)),
         (run(0, "refuted", kind="x", lacking="no read completed while faults acted"), (1, 0, 0)),
-        (Done("key", 0, None, lost="seed 0 killed its worker"), (0, 1, 0)),
+        (SeedResult("key", 0, None, lost="seed 0 killed its worker"), (0, 1, 0)),
     ],
     ids=["judged", "undecided", "never at risk", "too little done", "refuted although little was done", "lost"],
 )
-def test_runs_that_prove_nothing_are_counted_apart(run: Done, counted: tuple[int, int, int]) -> None:
+def test_runs_that_prove_nothing_are_counted_apart(run: SeedResult, counted: tuple[int, int, int]) -> None:
     group = campaign()
     list(group.take(run))
     tally = group.tallies["a"]
@@ -87,7 +89,7 @@ def test_runs_that_prove_nothing_are_counted_apart(run: Done, counted: tuple[int
 def test_it_goes_on_until_every_kind_of_fault_has_fired() -> None:
     group = campaign(needed=1, profile="crash")
     list(group.take(run(0)))
-    assert group.quiet_kinds == ("crash",)
+    assert group.unfired_kinds == ("crash",)
     assert not group.is_over
     list(group.take(run(1)))
     assert group.is_over
@@ -98,7 +100,7 @@ FAILING = [
     run(1, lacking="no read completed while faults acted"),
     run(2, "refuted", kind="y"),
     run(3, "refuted", kind="x"),
-    Done("key", 4, None, lost="seed 4 hung for more than 1 s"),
+    SeedResult("key", 4, None, lost="seed 4 hung for more than 1 s"),
 ]
 
 

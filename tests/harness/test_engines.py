@@ -18,8 +18,8 @@ from typing import Any
 
 import pytest
 
-from upheld.harness.campaigns import engines
-from upheld.harness.campaigns.engines import Done, Engine, Inline, Job, Local
+from upheld.harness.campaigns import executors as engines
+from upheld.harness.campaigns.executors import Executor, Inline, Job, Local, SeedResult
 from upheld.histories.errors import NondeterministicRun, UsageError
 
 HERE = Path(__file__).parent
@@ -37,20 +37,20 @@ def works(monkeypatch: pytest.MonkeyPatch) -> ModuleType:
 
 
 @contextmanager
-def started(engine: Engine) -> Iterator[Engine]:
+def started(engine: Executor) -> Iterator[Executor]:
     try:
         yield engine
     finally:
         engine.cancel()
 
 
-def by_seed(done: list[Done]) -> dict[tuple[str, int], object]:
+def by_seed(done: list[SeedResult]) -> dict[tuple[str, int], object]:
     return {(one.key, one.seed): one.lost or one.result for one in done}
 
 
 @every_engine
 def test_every_seed_of_every_job_is_done_once(works: ModuleType, name: str) -> None:
-    with started(engines.engine(name, jobs=2)) as engine:
+    with started(engines.create_executor(name, jobs=2)) as engine:
         engine.submit(Job("squares", works.square, range(50)))
         engine.submit(Job("cubes", partial(works.power, 3), range(10, 20)))
         done = list(engine.completed())
@@ -60,7 +60,7 @@ def test_every_seed_of_every_job_is_done_once(works: ModuleType, name: str) -> N
 
 @every_engine
 def test_a_job_may_be_submitted_while_results_arrive(works: ModuleType, name: str) -> None:
-    with started(engines.engine(name, jobs=1)) as engine:
+    with started(engines.create_executor(name, jobs=1)) as engine:
         engine.submit(Job("first", works.square, [1, 2]))
         keys = []
         for done in engine.completed():
@@ -72,7 +72,7 @@ def test_a_job_may_be_submitted_while_results_arrive(works: ModuleType, name: st
 
 @every_engine
 def test_a_cancelled_job_ends_and_the_others_go_on(works: ModuleType, name: str) -> None:
-    with started(engines.engine(name, jobs=1)) as engine:
+    with started(engines.create_executor(name, jobs=1)) as engine:
         engine.submit(Job("long", partial(works.sleep, 0.02), range(1000)))
         engine.submit(Job("other", works.square, range(5)))
         done = []
@@ -119,7 +119,7 @@ def test_workers_that_end_between_seeds_again_and_again_are_a_fault_of_the_engin
 def test_a_seed_that_needs_more_memory_than_there_is_is_named_and_no_other_is_lost(
     works: ModuleType, name: str
 ) -> None:
-    with started(engines.engine(name, jobs=2, memory_max=512 * MB)) as engine:
+    with started(engines.create_executor(name, jobs=2, memory_max=512 * MB)) as engine:
         engine.submit(Job("greedy", partial(works.needs_memory, 4, 600 * MB), range(10)))
         results = by_seed(list(engine.completed()))
     assert results.pop(("greedy", 4)) == "seed 4 needed more than 512 MB of memory"
@@ -128,9 +128,9 @@ def test_a_seed_that_needs_more_memory_than_there_is_is_named_and_no_other_is_lo
 
 @processes
 def test_a_worker_that_is_killed_from_outside_costs_no_seed(works: ModuleType, name: str) -> None:
-    with started(engines.engine(name, jobs=2)) as engine:
+    with started(engines.create_executor(name, jobs=2)) as engine:
         engine.submit(Job("disturbed", partial(works.tells_pid, 0.02), range(60)))
-        done: list[Done] = []
+        done: list[SeedResult] = []
         for one in engine.completed():
             done.append(one)
             if len(done) == 10:
@@ -142,7 +142,7 @@ def test_a_worker_that_is_killed_from_outside_costs_no_seed(works: ModuleType, n
 
 @needs_dask
 def test_a_block_that_ends_its_workers_is_halved_down_to_the_seed_that_does_it(works: ModuleType) -> None:
-    with started(engines.engine("dask", jobs=2)) as engine:
+    with started(engines.create_executor("dask", jobs=2)) as engine:
         engine.submit(Job("deadly", partial(works.killed_by, 2), range(4)))
         results = by_seed(list(engine.completed()))
     assert "seed 2 ended every worker that it was given" in str(results.pop(("deadly", 2)))
@@ -162,7 +162,7 @@ def test_a_cluster_that_stumbles_over_an_unstarted_worker_at_its_end_costs_no_re
         raise AssertionError("can only join a started process")
 
     monkeypatch.setattr(cluster, "close", stumbling)
-    with started(engines.engine("dask", jobs=1)) as engine:
+    with started(engines.create_executor("dask", jobs=1)) as engine:
         engine.submit(Job("squares", works.square, [3]))
         results = by_seed(list(engine.completed()))
     assert results == {("squares", 3): 9}
@@ -175,7 +175,7 @@ def test_a_cluster_that_stumbles_over_anything_else_is_not_hushed_up() -> None:
             raise AssertionError("the scheduler is in no state")
 
     with pytest.raises(AssertionError, match="in no state"):
-        importlib.import_module("upheld.harness.campaigns.engines.dask")._close(Stumbling())
+        importlib.import_module("upheld.harness.campaigns.executors.dask")._close(Stumbling())
 
 
 @needs_dask
@@ -194,7 +194,7 @@ def test_an_answer_that_was_lost_with_its_worker_is_found_again(
         return done
 
     monkeypatch.setattr(distributed, "wait", killing)
-    with started(engines.engine("dask", jobs=1)) as engine:
+    with started(engines.create_executor("dask", jobs=1)) as engine:
         engine.submit(Job("squares", works.square, range(3)))
         results = by_seed(list(engine.completed()))
     assert was_lost == [True]
@@ -203,8 +203,8 @@ def test_an_answer_that_was_lost_with_its_worker_is_found_again(
 
 @needs_dask
 def test_a_scheduler_that_does_not_answer_is_a_usage_error(works: ModuleType, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(importlib.import_module("upheld.harness.campaigns.engines.dask"), "CONNECT_S", 0.2)
-    with started(engines.engine("dask", jobs=1, scheduler="tcp://127.0.0.1:1")) as engine:
+    monkeypatch.setattr(importlib.import_module("upheld.harness.campaigns.executors.dask"), "CONNECT_S", 0.2)
+    with started(engines.create_executor("dask", jobs=1, scheduler="tcp://127.0.0.1:1")) as engine:
         engine.submit(Job("squares", works.square, range(3)))
         with pytest.raises(UsageError, match=r"cannot reach a dask scheduler at tcp://127\.0\.0\.1:1"):
             list(engine.completed())
@@ -217,16 +217,16 @@ def test_a_cluster_that_runs_somewhere_does_the_work_and_stays(works: ModuleType
         n_workers=1, threads_per_worker=2, host="127.0.0.1", dashboard_address="127.0.0.1:0", silence_logs="CRITICAL"
     ) as cluster:
         for _ in range(2):
-            with started(engines.engine("dask", jobs=1, scheduler=cluster.scheduler_address)) as engine:
+            with started(engines.create_executor("dask", jobs=1, scheduler=cluster.scheduler_address)) as engine:
                 engine.submit(Job("squares", works.square, range(20)))
                 assert by_seed(list(engine.completed())) == {("squares", n): n**2 for n in range(20)}
 
 
 def test_without_its_library_the_engine_says_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "distributed", None)
-    monkeypatch.delitem(sys.modules, "upheld.harness.campaigns.engines.dask", raising=False)
+    monkeypatch.delitem(sys.modules, "upheld.harness.campaigns.executors.dask", raising=False)
     with pytest.raises(UsageError, match=r"pip install 'upheld\[dask\]'"):
-        engines.engine("dask", jobs=1)
+        engines.create_executor("dask", jobs=1)
 
 
 def test_the_seed_that_hangs_is_named_and_no_other_is_lost(works: ModuleType) -> None:
@@ -248,7 +248,7 @@ def test_work_that_takes_longer_than_a_run_is_waited_for(works: ModuleType) -> N
 def test_what_a_work_raises_is_raised_here_and_names_the_seed(
     works: ModuleType, error: type[Exception], name: str
 ) -> None:
-    with started(engines.engine(name, jobs=1)) as engine:
+    with started(engines.create_executor(name, jobs=1)) as engine:
         engine.submit(Job("bad", partial(works.raises, error.__name__), range(3)))
         with pytest.raises(Exception, match="no good") as caught:
             list(engine.completed())
@@ -259,7 +259,7 @@ def test_what_a_work_raises_is_raised_here_and_names_the_seed(
 def test_workers_have_a_pinned_hash_seed_and_may_print(
     works: ModuleType, name: str, pinned: str, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    with started(engines.engine(name, jobs=1)) as engine:
+    with started(engines.create_executor(name, jobs=1)) as engine:
         engine.submit(Job("hash", works.hash_seed, [0]))
         assert [one.result for one in engine.completed()] == [pinned]
     printed = capfd.readouterr()
@@ -269,7 +269,7 @@ def test_workers_have_a_pinned_hash_seed_and_may_print(
 
 def test_workers_go_when_their_parent_is_killed(works: ModuleType, tmp_path: object) -> None:
     program = (
-        "from upheld.harness.campaigns.engines import Job, Local; import engine_works, functools\n"
+        "from upheld.harness.campaigns.executors import Job, Local; import engine_works, functools\n"
         "engine = Local(2); engine.submit(Job('k', functools.partial(engine_works.tells_pid, 0.1), range(1000)))\n"
         "for done in engine.completed(): print(done.result, flush=True)\n"
     )
@@ -285,8 +285,8 @@ def test_workers_go_when_their_parent_is_killed(works: ModuleType, tmp_path: obj
 @processes
 def test_control_c_ends_it_and_its_workers_without_a_word(name: str) -> None:
     program = (
-        "from upheld.harness.campaigns.engines import Job, engine; import engine_works, functools\n"
-        f"engine = engine({name!r}, jobs=1); engine.submit(Job('k', functools.partial(engine_works.tells_pid, 0.1), range(1000)))\n"
+        "from upheld.harness.campaigns.executors import Job, create_executor; import engine_works, functools\n"
+        f"engine = create_executor({name!r}, jobs=1); engine.submit(Job('k', functools.partial(engine_works.tells_pid, 0.1), range(1000)))\n"
         "try:\n"
         "    for done in engine.completed(): print(done.result, flush=True)\n"
         "except KeyboardInterrupt: print('interrupted')\n"
@@ -320,7 +320,7 @@ def test_control_c_ends_it_and_its_workers_without_a_word(name: str) -> None:
 )
 def test_an_engine_that_does_not_exist_is_a_usage_error(name: str, jobs: int, scheduler: str | None, says: str) -> None:
     with pytest.raises(UsageError, match=says):
-        engines.engine(name, jobs=jobs, scheduler=scheduler)
+        engines.create_executor(name, jobs=jobs, scheduler=scheduler)
 
 
 def test_the_inline_engine_is_lazy(works: ModuleType) -> None:

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from upheld import Anomaly, Budget, Message, NondeterministicRun, Refuted, System, Upheld, Variant
 from upheld.checkers.runs.monitor import SafetyProperty
-from upheld.claims.exhaustive.scoping import scoped
+from upheld.claims.exhaustive.scoping import resolve_scope
 from upheld.claims.registry import open_registry
 from upheld.harness.exhaustive.covering import ANY_ACTOR, LINEAR_SCAN_MAX, Covering
 from upheld.harness.exhaustive.observer import Halt
@@ -139,7 +139,7 @@ def test_with_reductions_and_without_every_trace_is_seen_and_by_its_shortest_sch
 
 
 def ours(system, mutant="", **bounds):
-    return scoped(
+    return resolve_scope(
         ScheduledPlan(system=system, mutants=(mutant,) if mutant else (), schedule=()), open_registry(), None, bounds
     )
 
@@ -149,7 +149,7 @@ def ours(system, mutant="", **bounds):
 )
 def test_reductions_leave_out_states_of_the_whole_and_none_of_a_node_or_of_the_checkers(system, bounds):
     asked = ours(system, **bounds)
-    judges = {claim.id: claim.by.judge for claim in asked.claims}
+    judges = {claim.id: claim.by.checker for claim in asked.claims}
     less, whole = (
         search(asked.plan, asked.system, asked.bounds, judges, SearchOptions(reduces=it)) for it in (True, False)
     )
@@ -161,7 +161,7 @@ def test_reductions_leave_out_states_of_the_whole_and_none_of_a_node_or_of_the_c
 @pytest.mark.parametrize(("system", "mutant"), [("transactions", "aborts-while-prepared"), ("raft-kv", "votes-twice")])
 def test_an_observer_halts_at_the_step_at_which_its_checker_first_refutes(system, mutant):
     asked, luck, halts = ours(system, mutant), Random(1), 0
-    observers = {claim.id: observers_of(claim.by.judge, asked.plan)[0] for claim in asked.claims}
+    observers = {claim.id: observers_of(claim.by.checker, asked.plan)[0] for claim in asked.claims}
     for _ in range(15):
         world = UntimedCluster(asked.plan, asked.system.variant("reference", [mutant]))
         for _ in range(30):
@@ -174,7 +174,7 @@ def test_an_observer_halts_at_the_step_at_which_its_checker_first_refutes(system
                 if state != Halt() and (heeded := tuple(filter(observer.heeds, step))):
                     state = observer.after(state, heeded)
                     assert (state == Halt()) == isinstance(
-                        claim.by.judge(evidence_of(asked.plan, steps[:number])), Refuted
+                        claim.by.checker(evidence_of(asked.plan, steps[:number])), Refuted
                     )
             halts += state == Halt()
     assert halts

@@ -123,11 +123,11 @@ def test_no_fault_begins_after_the_heal(kind: str) -> None:
 def test_all_pairs_of_faults_and_of_their_inverses_are_legal_in_any_order(first: str) -> None:
     """Crash twice, restart what runs, heal what is whole, end the older fault before and after the younger one.
 
-    Each pair comes in two of the four orders; with UPHELD_LAWS=long, in all of them.
+    Each pair comes in two of the four orders; with UPHELD_DIFFERENTIAL=long, in all of them.
     """
     one = replace(EXAMPLES[first], at_ns=50 * MS, undo_after_ns=150 * MS)
     others = list(product(FAULTS, [(0, 0), (0, 200), (100, 10), (100, 200)]))
-    if os.environ.get("UPHELD_LAWS") != "long":
+    if os.environ.get("UPHELD_DIFFERENTIAL") != "long":
         others = others[list(FAULTS).index(first) % 2 :: 2]
     for second, (gap_ms, undo_after_ms) in others:
         at_ns, undo_after_ns = (50 + gap_ms) * MS, undo_after_ms * MS

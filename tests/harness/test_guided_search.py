@@ -10,11 +10,11 @@ import msgspec
 import pytest
 
 from upheld.harness.campaigns.coverage import RunCoverage, StepTaken
-from upheld.harness.campaigns.guide import GuidedSearch
+from upheld.harness.campaigns.guided_search import GuidedSearch
 from upheld.harness.campaigns.variation import Variation
 from upheld.harness.faults import FAULTS
 from upheld.harness.faults.aiming import Moment
-from upheld.harness.faults.storm import STOPPING, Bounds, Storm
+from upheld.harness.faults.generator import STOPPING, Bounds, FaultGenerator
 from upheld.harness.plan import Fault, Occurrence
 from upheld.harness.randomness import SeededRng, stream
 from upheld.impl.node import MS, SECOND
@@ -80,7 +80,7 @@ def test_of_the_runs_that_came_to_a_state_the_one_with_the_fewest_faults_is_vari
 def variations(*kept: Fault, kinds: Sequence[str] = tuple(FAULTS), most: int = 3) -> Iterator[tuple[Fault, ...]]:
     """The faults of many variations at `VOTE`, among three nodes of which so many may be down, and one lost."""
     for seed in range(80):
-        storm = Storm(
+        storm = FaultGenerator(
             SeededRng(stream(0, "faults")),
             kinds,
             Bounds(down_max=most, lost_max=1, is_operated=True),

@@ -8,10 +8,10 @@ from importlib import import_module
 import msgspec
 
 from upheld.checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from upheld.harness.campaigns.minimising import Reproduction
+from upheld.harness.campaigns.failures import Reproduction
 from upheld.harness.campaigns.run_group import Property, RunGroup
 from upheld.harness.plan import Fault, Plan, PlannedOperation
-from upheld.harness.shrinking.shrink import Shrunk, shrink
+from upheld.harness.shrinking.shrink import ShrinkResult, shrink
 from upheld.histories.evidence import Evidence
 from upheld.impl.node import MS
 
@@ -31,7 +31,7 @@ CRASH = Fault(fault="crash", at_ns=300 * MS, undo_after_ns=MS, nodes=("n1",))
 
 
 def group_of(judge: object, **about: object) -> tuple[RunGroup, Property]:
-    asked = Property(claim="counts", judge=judge, **about)
+    asked = Property(claim="counts", checker=judge, **about)
     group = RunGroup(
         system=SYSTEM,
         variant="reference",
@@ -65,7 +65,7 @@ def test_a_mutant_is_refuted_by_what_the_unbroken_system_does_not_do() -> None:
     plan = toys.plan_of(CRASH, operations=ADDS, nodes=3, mutants=("forgetful",))
     group, asked = group_of(forgets)
     assert isinstance(group.decide(asked, group.run(plan))[1], Refuted)
-    assert Reproduction(group=group, asked=asked, kind="forgot")(plan) is not None
+    assert Reproduction(group=group, prop=asked, kind="forgot")(plan) is not None
 
 
 def test_what_the_unbroken_system_does_too_is_no_failure_of_a_mutant() -> None:
@@ -74,9 +74,9 @@ def test_what_the_unbroken_system_does_too_is_no_failure_of_a_mutant() -> None:
     verdict = group.decide(asked, group.run(plan))[1]
     assert isinstance(verdict, Undecided)
     assert verdict.reason == "the same plan refutes it without forgetful, too"
-    assert Reproduction(group=group, asked=asked, kind="crashed")(plan) is None
+    assert Reproduction(group=group, prop=asked, kind="crashed")(plan) is None
     unbroken = msgspec.structs.replace(plan, mutants=())
-    assert Reproduction(group=group, asked=asked, kind="crashed")(unbroken) is not None
+    assert Reproduction(group=group, prop=asked, kind="crashed")(unbroken) is not None
 
 
 def test_a_claim_that_something_happens_sometimes_is_shown_by_whoever_does_it() -> None:
@@ -85,12 +85,12 @@ def test_a_claim_that_something_happens_sometimes_is_shown_by_whoever_does_it() 
     assert isinstance(group.decide(asked, group.run(plan))[1], Refuted)
 
 
-def smallest(plan: Plan, judge: object, kind: str, **about: object) -> Shrunk:
+def smallest(plan: Plan, judge: object, kind: str, **about: object) -> ShrinkResult:
     group, asked = group_of(judge, **about)
-    reproduce = Reproduction(group=group, asked=asked, kind=kind)
+    reproduce = Reproduction(group=group, prop=asked, kind=kind)
     failure = reproduce(plan)
     assert failure is not None
-    return shrink(*reproduce.for_smaller(failure, plan))
+    return shrink(*reproduce.prepare_shrinking(failure, plan))
 
 
 def test_a_minimal_plan_has_as_many_nodes_as_the_system_is_made_for() -> None:

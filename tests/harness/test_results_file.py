@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from upheld.harness.campaigns.engines import Done
-from upheld.harness.campaigns.journal import Line, open_journal
+from upheld.harness.campaigns.executors import SeedResult
+from upheld.harness.campaigns.results_file import Line, open_results_file
 from upheld.harness.campaigns.run_group import RunResult, VerdictSummary
 from upheld.histories.errors import UsageError
 
@@ -24,10 +24,10 @@ HEARD = RunResult(
     fired={"loss": 2, "crash": 1},
 )
 RUNS = [
-    Done("key", 10, (HEARD,)),
-    Done("key", 11, None, lost="seed 11 hung for more than 1 s"),
-    Done("key", 12, (RunResult(digest="d3", lacking="no read completed while faults acted"),)),
-    Done("key", 13, (HEARD,)),
+    SeedResult("key", 10, (HEARD,)),
+    SeedResult("key", 11, None, lost="seed 11 hung for more than 1 s"),
+    SeedResult("key", 12, (RunResult(digest="d3", lacking="no read completed while faults acted"),)),
+    SeedResult("key", 13, (HEARD,)),
 ]
 
 
@@ -36,9 +36,9 @@ def path(tmp_path: Path) -> Path:
     return tmp_path / "new folder" / "results.jsonl"
 
 
-def write(path: Path, runs: list[Done], campaign: Mapping[str, Any] = CAMPAIGN) -> list[Line]:
+def write(path: Path, runs: list[SeedResult], campaign: Mapping[str, Any] = CAMPAIGN) -> list[Line]:
     """Go on with the journal; answers what it held before."""
-    with open_journal(path, campaign, SEEDS) as journal:
+    with open_results_file(path, campaign, SEEDS) as journal:
         held = list(journal.read())
         for run in runs:
             journal.write(run)
@@ -122,7 +122,7 @@ def test_a_line_that_was_tampered_with_is_named(path: Path, line: str, says: str
 
 
 def test_two_campaigns_cannot_write_it_at_once(path: Path) -> None:
-    with open_journal(path, CAMPAIGN, SEEDS), pytest.raises(UsageError, match="another campaign is writing it"):
+    with open_results_file(path, CAMPAIGN, SEEDS), pytest.raises(UsageError, match="another campaign is writing it"):
         write(path, RUNS)
     assert write(path, RUNS) == []
 

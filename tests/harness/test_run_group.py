@@ -25,7 +25,7 @@ def patient(evidence: Evidence, until_ns: int) -> Verdict:
 
 @pytest.mark.parametrize("until_ns", [SECOND, 3 * SECOND])
 def test_the_final_phase_comes_later_and_all_before_it_stays(until_ns: int) -> None:
-    asked = Property(claim="patient", judge=partial(patient, until_ns=until_ns))
+    asked = Property(claim="patient", checker=partial(patient, until_ns=until_ns))
     group = RunGroup(
         system=toys.COUNTERS,
         variant="reference",

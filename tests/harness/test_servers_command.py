@@ -62,12 +62,14 @@ def test_what_it_prints_of_a_lost_write(upheld, golden, monkeypatch, width):
         InjectedFault(Fault(fault="crash", nodes=("n1",)), 5_000 * MS, 6_000 * MS, fired=True),
     ]
     verdict = check_linearizability(history, "kv")
-    verdict = replace(verdict, anomaly=replace(verdict.anomaly, story=explain_with_faults(verdict.anomaly, faults)))
+    verdict = replace(
+        verdict, anomaly=replace(verdict.anomaly, explanation=explain_with_faults(verdict.anomaly, faults))
+    )
     monkeypatch.setattr(
         "upheld.harness.servers.world.run_on_new_cluster",
         lambda config, *_: ServersResult(verdict, Path("runs/live/1"), config),
     )
-    monkeypatch.setattr("upheld.cli.output.UNLIMITED", width)
+    monkeypatch.setattr("upheld.cli.output.UNLIMITED_WIDTH", width)
     result = upheld(*LIVE)
     assert result.status == 1
     golden(f"live-{width}.txt", result.out)

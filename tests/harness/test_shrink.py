@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from upheld.checkers.minimal import ddmin
 from upheld.checkers.verdict import Anomaly, Refuted, Verdict
-from upheld.harness.campaigns.minimising import Reproduction
+from upheld.harness.campaigns.failures import Reproduction
 from upheld.harness.campaigns.run_group import Property, RunGroup
 from upheld.harness.plan import ClockSkew, Fault, Link, Occurrence, Phases, Plan, PlannedOperation
 from upheld.harness.shrinking.failure import Failure
@@ -220,7 +220,7 @@ def test_another_kind_of_anomaly_is_no_step() -> None:
         *(Fault(fault="crash", at_ns=at * 50 * MS, undo_after_ns=MS, nodes=("n1",)) for at in (1, 2, 3)),
         operations=[PlannedOperation(0, at * 20 * MS, "add", argument=1, node="n2") for at in range(8)],
     )
-    asked = Property(claim="stays up", judge=judge)
+    asked = Property(claim="stays up", checker=judge)
     group = RunGroup(
         system=toys.COUNTERS,
         variant="reference",
@@ -228,7 +228,7 @@ def test_another_kind_of_anomaly_is_no_step() -> None:
         profile="crashes",
         properties=(asked,),
     )
-    reproduce = Reproduction(group=group, asked=asked, kind="crashed")
+    reproduce = Reproduction(group=group, prop=asked, kind="crashed")
     failure = reproduce(plan)
     assert failure is not None
     shrunk = shrink(failure, reproduce)

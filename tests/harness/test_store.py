@@ -12,9 +12,9 @@ from upheld.harness.plan import PlannedOperation, read_plan
 from upheld.harness.simulator.run import Run, run_plan
 from upheld.histories.errors import UsageError
 from upheld.histories.files import read_history, read_trace
-from upheld.histories.folders import find_histories
-from upheld.histories.formats import jsonl
+from upheld.histories.formats.json import jsonl
 from upheld.histories.history import Header
+from upheld.histories.loading.directories import find_histories
 
 toys = import_module("toys")
 COUNTERS, plan_of = toys.COUNTERS, toys.plan_of
@@ -34,7 +34,7 @@ def run() -> Run:
 
 
 def test_a_kept_run_reads_back_as_it_was(store: Store, run: Run) -> None:
-    folder = store.keep("first", run, [REFUTED])
+    folder = store.save("first", run, [REFUTED])
     assert read_plan(folder / "plan.json") == run.plan
     assert read_history(folder / "history.jsonl") == run.evidence.history
     assert list(read_trace(folder / "trace.jsonl")) == list(run.evidence.trace)
@@ -42,14 +42,14 @@ def test_a_kept_run_reads_back_as_it_was(store: Store, run: Run) -> None:
 
 def test_the_same_run_gives_the_same_bytes(store: Store, run: Run) -> None:
     def content(name: str) -> dict[str, bytes]:
-        folder = store.keep(name, run_plan(run.plan, COUNTERS), [REFUTED])
+        folder = store.save(name, run_plan(run.plan, COUNTERS), [REFUTED])
         return {path.name: path.read_bytes() for path in folder.iterdir()}
 
     assert content("one") == content("two")
 
 
 def test_a_list_tells_verdicts_and_sizes(store: Store, run: Run) -> None:
-    store.keep("first", run, [REFUTED])
+    store.save("first", run, [REFUTED])
     (kept,) = store.runs()
     assert (kept.run, kept.verdicts, kept.anomalies) == (
         "first",
@@ -60,14 +60,14 @@ def test_a_list_tells_verdicts_and_sizes(store: Store, run: Run) -> None:
 
 
 def test_latest_is_the_last_one_that_was_kept(store: Store, run: Run) -> None:
-    store.keep("first", run, [])
-    second = store.keep("second", run, [])
+    store.save("first", run, [])
+    second = store.save("second", run, [])
     assert store.find("latest") == second.resolve()
 
 
 @pytest.mark.parametrize("name", ["third", "toy/third"])
 def test_a_run_that_is_not_there_is_asked_for_in_vain(store: Store, run: Run, name: str) -> None:
-    store.keep("first", run, [])
+    store.save("first", run, [])
     with pytest.raises(UsageError, match="holds no run"):
         store.find(name)
 
@@ -98,6 +98,6 @@ def test_until_a_run_has_its_first_line_the_history_of_the_run_before_stays(
 
 
 def test_what_was_in_progress_is_cleared_away_by_the_process_that_began_it(store: Store, run: Run) -> None:
-    folder = store.keep("first", run, [])
+    folder = store.save("first", run, [])
     clear_running(store)
     assert [kept.folder for kept in store.runs()] == [folder]

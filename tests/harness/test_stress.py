@@ -49,7 +49,7 @@ def test_what_is_wrong_is_found_made_small_and_shown_again(
     assert found.folder is not None
     again = replay(found.folder / "stress.json")
     assert isinstance(again.verdict, Refuted)
-    assert (again.verdict.anomaly.story, again.plan) == (found.verdict.anomaly.story, found.plan)
+    assert (again.verdict.anomaly.explanation, again.plan) == (found.verdict.anomaly.explanation, found.plan)
 
 
 def test_whoever_hears_of_collected_garbage_stops_no_run() -> None:

@@ -45,7 +45,7 @@ DEADLOCKS = {
 def test_a_deadlock_tells_who_waits_for_what(factory: type) -> None:
     verdict = stress(factory, "counter").verdict
     assert isinstance(verdict, Refuted)
-    first, *told = verdict.anomaly.story
+    first, *told = verdict.anomaly.explanation
     assert first == "deadlock, no thread can continue:"
     for line in DEADLOCKS[factory]:
         assert any(re.search(line, each) for each in told)

@@ -15,7 +15,7 @@ from typing import Any
 import engine_works as works
 import pytest
 
-from upheld.harness.campaigns.engines import Done, Job, Local, NoWorkers, engine
+from upheld.harness.campaigns.executors import Job, Local, NoWorkers, SeedResult, create_executor
 from upheld.harness.campaigns.options import CampaignProgress, Options
 from upheld.harness.campaigns.runner import Runner
 
@@ -44,10 +44,10 @@ def cluster(distributed: Any) -> Iterator[Any]:
 
 
 def dask(scheduler: str, **options: float) -> Any:
-    return importlib.import_module("upheld.harness.campaigns.engines.dask").Dask(1, scheduler=scheduler, **options)
+    return importlib.import_module("upheld.harness.campaigns.executors.dask").Dask(1, scheduler=scheduler, **options)
 
 
-def until_nobody_works(engine: Any, then: Any = lambda: None) -> tuple[list[Done], str]:
+def until_nobody_works(engine: Any, then: Any = lambda: None) -> tuple[list[SeedResult], str]:
     """What is done of many seeds, and what is said at the end; `then` is called after the tenth."""
     engine.submit(Job("long", partial(works.sleep, 0.05), range(10_000)))
     done, said = [], ""
@@ -76,7 +76,7 @@ def test_a_cluster_that_loses_its_workers_is_not_waited_for(cluster: Any) -> Non
 
 
 def test_a_scheduler_that_is_gone_is_not_waited_for(distributed: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(importlib.import_module("upheld.harness.campaigns.engines.dask"), "CONNECT_S", 1)
+    monkeypatch.setattr(importlib.import_module("upheld.harness.campaigns.executors.dask"), "CONNECT_S", 1)
     known = {**os.environ, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
     program = [sys.executable, "-c", SCHEDULER]
     with subprocess.Popen(program, env=known, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
@@ -91,7 +91,7 @@ def test_a_scheduler_that_is_gone_is_not_waited_for(distributed: Any, monkeypatc
 
 def test_a_cluster_of_our_own_replaces_its_workers_however_long_it_takes(distributed: Any) -> None:
     with importlib.import_module("dask").config.set({"distributed.deploy.lost-worker-timeout": "1ms"}):
-        ours = engine("dask", jobs=1)
+        ours = create_executor("dask", jobs=1)
         ours.submit(Job("disturbed", partial(works.tells_pid, 0.01), range(20)))
         seen = set[int]()
         for done in ours.completed():
@@ -103,7 +103,7 @@ def test_a_cluster_of_our_own_replaces_its_workers_however_long_it_takes(distrib
 
 
 def test_a_process_that_answers_no_more_and_does_not_end_is_ended(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("upheld.harness.campaigns.engines.worker.ENDING_S", 0.1)
+    monkeypatch.setattr("upheld.harness.campaigns.executors.worker.ENDING_S", 0.1)
     local = Local(1)
     local.submit(Job("mute", works.answers_no_more, range(3)))
     with pytest.raises(RuntimeError, match="6 workers in a row ended between two seeds"):
@@ -120,10 +120,10 @@ class Deserted:
     def submit(self, job: Job, *, first: bool = False) -> None:
         self.jobs.append(job)
 
-    def completed(self) -> Iterator[Done]:
+    def completed(self) -> Iterator[SeedResult]:
         while self.jobs:
             job = self.jobs.pop()
-            yield from (Done(job.key, seed, job.work(seed)) for seed in job.seeds)
+            yield from (SeedResult(job.key, seed, job.work(seed)) for seed in job.seeds)
         raise NoWorkers("everybody has gone home")
 
     def cancel(self, key: str | None = None) -> None: ...
@@ -133,7 +133,7 @@ def test_a_campaign_without_workers_says_so_once_and_goes_no_further() -> None:
     told: list[CampaignProgress] = []
     runner = Runner(Options(engine=Deserted(), progress=told.append))
     results: list[int] = []
-    runner.also("squares", works.square, 7, results.append)
+    runner.submit("squares", works.square, 7, results.append)
     for _ in range(2):
         runner.finish()
     assert results == [49]

@@ -7,7 +7,6 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from unittest.mock import patch
 
-from upheld.histories import sources
 from upheld.histories.columnar import external_sort as sorting
 from upheld.histories.errors import UpheldError
 from upheld.histories.formats import registry as formats
@@ -17,6 +16,7 @@ from upheld.histories.formats.tables import record_table as record_parts
 from upheld.histories.formats.third_party import etcd
 from upheld.histories.formats.third_party import otlp as spans
 from upheld.histories.io import decompression as unpacking
+from upheld.histories.io import sources
 from upheld.histories.loading import spilling as long_draft
 
 

@@ -13,16 +13,16 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.histories import sources
 from upheld.histories.errors import UpheldError, UsageError
 from upheld.histories.files import Conversion, convert_history, write_history
 from upheld.histories.formats import registry as formats
-from upheld.histories.formats.jsonl import encode_event
+from upheld.histories.formats.json.jsonl import encode_event
 from upheld.histories.formats.tables import csv_table as table
 from upheld.histories.io import decompression as unpacking
+from upheld.histories.io import sources
 from upheld.histories.loading import spilling as long_draft
+from upheld.histories.loading.options import ReadingOptions
 from upheld.histories.notation import parse
-from upheld.histories.reading import ReadingOptions
 
 FORMATS = ["jsonl", "json", "edn", "jepsen-json", "csv", "short"]
 

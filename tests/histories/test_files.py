@@ -13,11 +13,11 @@ import pytest
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import Kind
 from upheld.histories.files import read_history, read_trace, write_history
-from upheld.histories.folders import find_histories
 from upheld.histories.history import Header
 from upheld.histories.io import decompression as unpacking
+from upheld.histories.io.sources import Limits
+from upheld.histories.loading.directories import find_histories
 from upheld.histories.notation import parse, render
-from upheld.histories.sources import Limits
 
 WRITE = '{"process":0,"type":"invoke","f":"write","value":7}\n'
 WRITTEN = '{"process":0,"type":"ok","f":"write"}\n'

@@ -11,9 +11,9 @@ import pytest
 from upheld.checkers.assess import assess
 from upheld.checkers.verdict import Refuted
 from upheld.histories.files import read_history
-from upheld.histories.formats.codec import Draft
-from upheld.histories.formats.registry import CODECS, recognise
-from upheld.histories.sources import DEFAULT_LIMITS, Source
+from upheld.histories.formats.codec import PartialHistory
+from upheld.histories.formats.registry import CODECS, detect_format
+from upheld.histories.io.sources import DEFAULT_LIMITS, Source
 
 PAGE = (Path(__file__).resolve().parents[2] / "docs" / "files.md").read_text()
 EXAMPLES = {
@@ -44,5 +44,5 @@ def test_every_format_has_an_example() -> None:
     shown = set()
     for name, text in EXAMPLES.items():
         source = Source(BytesIO(text.encode()), name, DEFAULT_LIMITS)
-        shown.add(recognise(source, Draft(DEFAULT_LIMITS, columns=NAMED.get(name, {}))).NAME)
+        shown.add(detect_format(source, PartialHistory(DEFAULT_LIMITS, columns=NAMED.get(name, {}))).NAME)
     assert shown == {codec.NAME for codec in CODECS}

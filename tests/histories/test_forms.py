@@ -20,7 +20,7 @@ from upheld.checkers.assess import assess
 from upheld.checkers.verdict import Upheld
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.files import read_history, write_history
-from upheld.histories.folders import find_histories
+from upheld.histories.loading.directories import find_histories
 from upheld.histories.notation import parse
 
 EVENTS = [

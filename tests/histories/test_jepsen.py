@@ -11,10 +11,10 @@ import pytest
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.event import Kind
 from upheld.histories.files import read_history
-from upheld.histories.folders import JepsenResult, find_histories, jepsen_result
 from upheld.histories.history import History
+from upheld.histories.io.sources import PIECE_BYTES, Limits
+from upheld.histories.loading.directories import JepsenResult, find_histories, jepsen_result
 from upheld.histories.notation import parse, render
-from upheld.histories.sources import PIECE_BYTES, Limits
 
 EVENTS = (
     "{:index 0, :time 5, :type :invoke, :process 0, :f :write, :value 7}",

@@ -11,9 +11,9 @@ import pytest
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.event import MISSING, Kind
 from upheld.histories.files import read_history
-from upheld.histories.folders import find_histories
 from upheld.histories.formats.parsing.edn import parse_edn
 from upheld.histories.history import History
+from upheld.histories.loading.directories import find_histories
 from upheld.histories.notation import parse, render
 from upheld.histories.values import Map, Value
 
@@ -198,7 +198,7 @@ def test_a_key_that_was_never_written_reads_as_the_empty_string(tmp_path: Path) 
 
 
 def test_every_recorded_history_reads(data: Path) -> None:
-    paths = find_histories(data)
+    paths = [path for folder in ("etcd", "kv") for path in find_histories(data / folder)]
     assert Counter(path.parts[-3] for path in paths) == {"etcd": 32, "kv": 4}
     for path in paths:
         history = read_history(path)

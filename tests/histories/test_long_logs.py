@@ -8,9 +8,9 @@ from hypothesis import strategies as st
 from long_files import few_at_once, outcome
 
 from upheld.histories.files import convert_history, write_history
-from upheld.histories.formats.jsonl import encode_event
+from upheld.histories.formats.json.jsonl import encode_event
+from upheld.histories.loading.options import ReadingOptions
 from upheld.histories.notation import parse
-from upheld.histories.reading import ReadingOptions
 
 
 @st.composite

@@ -16,7 +16,7 @@ from long_files import few_at_once, outcome
 
 from upheld.histories.files import convert_history, write_history
 from upheld.histories.formats.tables import time_columns as table_clocks
-from upheld.histories.reading import ReadingOptions
+from upheld.histories.loading.options import ReadingOptions
 
 Row = dict[str, Any]
 

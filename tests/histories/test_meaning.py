@@ -75,10 +75,10 @@ def test_intervals_are_widened_by_the_error_of_the_clocks_on_both_sides(clock_er
 
 
 def test_several_clocks_without_a_known_error_tell_no_real_time() -> None:
-    assert not Header(order="time", clocks=2).tells_real_time
-    assert Header(order="time", clocks=2, clock_error_ns=5).tells_real_time
-    assert Header(order="time").tells_real_time
-    assert Header(order="lines", clocks=2).tells_real_time
+    assert not Header(order="time", clocks=2).has_real_time
+    assert Header(order="time", clocks=2, clock_error_ns=5).has_real_time
+    assert Header(order="time").has_real_time
+    assert Header(order="lines", clocks=2).has_real_time
     text = "0 invoke write 1 time=10\n0 ok write time=20\n1 invoke read time=30\n1 ok read null time=40"
     assert verdict(text, order="time", clocks=2) is Undecided
 

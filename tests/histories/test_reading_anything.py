@@ -14,21 +14,22 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.histories import sources
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import MISSING, Event, Kind
 from upheld.histories.files import read_history, read_trace
-from upheld.histories.formats import edn_events, jsonl, native_lines, short
-from upheld.histories.formats.codec import Codec, Draft, Writer
-from upheld.histories.formats.jepsen import jepsen_json
-from upheld.histories.formats.json import json_array
-from upheld.histories.formats.jsonl import encode_event
+from upheld.histories.formats import short
+from upheld.histories.formats.codec import Codec, PartialHistory, Writer
+from upheld.histories.formats.jepsen import edn_events, jepsen_json
+from upheld.histories.formats.json import json_array, jsonl
+from upheld.histories.formats.json.jsonl import encode_event
+from upheld.histories.formats.line_based import native_lines
 from upheld.histories.formats.line_based import reader as lines
 from upheld.histories.formats.registry import CODECS
 from upheld.histories.formats.short_fast_path import PlainLines
 from upheld.histories.history import History
+from upheld.histories.io import sources
+from upheld.histories.io.sources import DEFAULT_LIMITS, Limits, open_source
 from upheld.histories.notation import parse
-from upheld.histories.sources import DEFAULT_LIMITS, Limits, open_source
 from upheld.histories.trace import Trace
 from upheld.testing.strategies import TEXT, events
 
@@ -211,7 +212,7 @@ def test_lines_read_at_once_say_what_they_say_one_by_one(
     path.write_bytes(b"".join([*codec.write(History.of_events(plain)), *odd, *after]))
 
     def read() -> tuple[History, tuple[int, ...]]:
-        draft = Draft(limits)
+        draft = PartialHistory(limits)
         with open_source(path, limits) as source:
             codec.read(source, draft)
         history = History(draft.finish(), header=draft.header, path="", lines=draft.lines)
@@ -234,7 +235,7 @@ WORDS = r"""
 )
 def test_a_plain_line_of_the_notation_says_what_it_says_among_others(begin: str, rest: str) -> None:
     line = f"{begin} {rest}"
-    draft = Draft(DEFAULT_LIMITS)
+    draft = PartialHistory(DEFAULT_LIMITS)
     if PlainLines().add([line.encode()], 1, draft):
         assert History(draft.finish(), header=draft.header) == parse(line)
 
@@ -260,7 +261,7 @@ def test_an_array_read_many_lines_at_once_says_what_it_says_one_by_one(
     path.write_bytes(b"[\n" + b"".join(b"".join(pair) for pair in zip(objects, between, strict=False))[:-1] + b"]")
 
     def read() -> tuple[History, tuple[int, ...]]:
-        draft = Draft(DEFAULT_LIMITS)
+        draft = PartialHistory(DEFAULT_LIMITS)
         with open_source(path) as source:
             codec.read(source, draft)
         history = History(draft.finish(), header=draft.header, path="", lines=draft.lines)

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 import upheld
 from upheld.cli.convert import format_of
 from upheld.histories.errors import UsageError
-from upheld.histories.event import MISSING, NOTHING, Event, Kind, repeats
+from upheld.histories.event import MISSING, NOTHING, Event, Kind, echoes_argument
 from upheld.histories.files import read_history, read_trace, write_history, write_trace
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse, render
@@ -101,7 +101,7 @@ def meaning(history: History) -> list[object]:
     """What was asked and seen; an answer that only repeats the question says as little as none."""
     told: list[object] = []
     for operation in history.operations:
-        fields = msgspec.structs.asdict(operation) | ({"result": MISSING} if repeats(operation) else {})
+        fields = msgspec.structs.asdict(operation) | ({"result": MISSING} if echoes_argument(operation) else {})
         told.append([identity(value) for value in fields.values()])
     return told
 

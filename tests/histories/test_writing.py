@@ -15,8 +15,8 @@ from upheld.histories.errors import UsageError
 from upheld.histories.event import Event, Kind
 from upheld.histories.event_notation import render_event
 from upheld.histories.files import read_history, write_history
-from upheld.histories.formats import jsonl, short
-from upheld.histories.formats.json import json_array
+from upheld.histories.formats import short
+from upheld.histories.formats.json import json_array, jsonl
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
 from upheld.histories.values import Map

@@ -9,10 +9,10 @@ import pytest
 
 from upheld.claims.registry import open_registry
 from upheld.claims.results import ClaimResult
-from upheld.reports.answers import render_verify
 from upheld.reports.findings import TOPICS, leading_findings, short_counterexample
 from upheld.reports.page.write import report_on_claims
 from upheld.reports.partitions import partition_rows
+from upheld.reports.summaries import render_verify
 
 REGISTRY = open_registry()
 

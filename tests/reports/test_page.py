@@ -16,8 +16,8 @@ from upheld.claims.results import ClaimResult
 from upheld.histories.event import Event, Kind
 from upheld.histories.trace import Note, Trace
 from upheld.histories.values import Map
-from upheld.reports.exhibit import Exhibit
 from upheld.reports.faults import faults_in
+from upheld.reports.inputs import ReportInput
 from upheld.reports.page.drawing import drawing
 from upheld.reports.page.escaping import exact, visible
 from upheld.reports.page.write import report_on, report_on_claims
@@ -32,9 +32,9 @@ nemesis info partition [["n1"],["n2","n3"]] time=2500000
 EVIL = "</script><script>alert(1)</script><img src=x onerror=alert(2)>'\"`${alert(3)}\u2028]]>"
 
 
-def exhibit(text: str, path: str = "stale.txt") -> Exhibit:
+def exhibit(text: str, path: str = "stale.txt") -> ReportInput:
     history = parse(text)
-    return Exhibit(path=path, history=history, verdicts=[describe(assess(history).verdict)])
+    return ReportInput(path=path, history=history, verdicts=[describe(assess(history).verdict)])
 
 
 def data_of(page: str) -> list[dict[str, Any]]:
@@ -147,7 +147,9 @@ def test_of_many_verdicts_only_the_stories_are_told() -> None:
     one = exhibit(STALE)
     others = [{**one.verdicts[0], "verdict": word, "anomaly": None, "claim": word} for word in ("upheld", "undecided")]
     same = {**one.verdicts[0], "claim": "the same"}
-    page = report_on([Exhibit(path=one.path, history=one.history, verdicts=[*one.verdicts, same, *others])]).decode()
+    page = report_on(
+        [ReportInput(path=one.path, history=one.history, verdicts=[*one.verdicts, same, *others])]
+    ).decode()
     assert page.count('<section class="story">') == 1
     assert page.count('<p class="others">') == 2
 
@@ -175,7 +177,7 @@ def test_nothing_that_a_history_says_becomes_part_of_the_page() -> None:
         "claim": EVIL,
     }
     trace = Trace([Note(0, EVIL, "start"), Note(0, EVIL, "send", (1, EVIL, EVIL, Map({"type": EVIL})))], nodes=[EVIL])
-    page = report_on([Exhibit(path=EVIL, history=history, verdicts=[refuted], trace=trace)]).decode()
+    page = report_on([ReportInput(path=EVIL, history=history, verdicts=[refuted], trace=trace)]).decode()
     harmless = report_on([exhibit(STALE)]).decode()
     assert tags(page) - tags(harmless) <= {"figure", "figcaption", "ol", "li", "b"}
     assert page.count("<script") == page.count("</script>") == harmless.count("<script")
@@ -204,7 +206,7 @@ def test_a_request_comes_after_its_invocation_and_an_answer_before_the_completio
         Note(7, "n1", "send", (2, "c0", "got", Map())),
         Note(9, "c0", "deliver", (2, "n1", "got")),
     ]
-    told = drawing(Exhibit(path="", history=history, verdicts=[], trace=Trace(notes, nodes=["n1"])))
+    told = drawing(ReportInput(path="", history=history, verdicts=[], trace=Trace(notes, nodes=["n1"])))
     assert told["lanes"] == ["c0", "n1"]
     assert (told["operations"]["begin"], told["operations"]["span"]) == ([1], [5])
     assert [message[:4] for message in told["messages"]] == [[0, 1, 2, 3], [1, 0, 4, 5]]
@@ -218,7 +220,7 @@ def test_a_message_that_was_lost_says_why_and_one_that_came_twice_arrives_twice(
         Note(2, "n2", "deliver", (2, "n1", "vote")),
         Note(3, "n2", "deliver", (2, "n1", "vote")),
     ]
-    told = drawing(Exhibit(path="", history=parse(""), verdicts=[], trace=Trace(notes, nodes=["n1", "n2"])))
+    told = drawing(ReportInput(path="", history=parse(""), verdicts=[], trace=Trace(notes, nodes=["n1", "n2"])))
     lost, *copies = told["messages"]
     assert (lost[3], told["texts"][lost[6]]) == (-1, "partition")
     assert sorted(copy[3] for copy in copies) == [3, 4]

@@ -13,9 +13,9 @@ from upheld.claims.results import ClaimResult, FailureResult, GroupResult
 from upheld.harness.campaigns.store import StoredRun
 from upheld.reports.overview import EXPLAINED_MAX, overview
 from upheld.reports.rows import Rows
-from upheld.reports.story import conclusion, told
 from upheld.reports.tables import claims_table, evidence, groups_table, runs_table
-from upheld.reports.words import counted, listed, plain, shortened
+from upheld.reports.text import counted, format_counts, plain, shortened
+from upheld.reports.verdicts import render_totals, render_verdict
 
 
 def row(claim: str, variant: str, verdict: str, **more: Any) -> ClaimResult:
@@ -139,20 +139,20 @@ TOLD = {
 @pytest.mark.parametrize("case", TOLD)
 def test_a_verdict_in_words(case: str, drawn: Callable[..., Any]) -> None:
     verdict, lines = TOLD[case]
-    assert drawn(told("h.jsonl", verdict)).splitlines() == lines
+    assert drawn(render_verdict("h.jsonl", verdict)).splitlines() == lines
 
 
 def test_the_conclusion_counts_everything(drawn: Callable[..., Any]) -> None:
     words = ["upheld", "refuted", "upheld"]
-    assert drawn(conclusion(words)) == "3 histories: 2 upheld, 1 refuted\n"
-    assert drawn(conclusion(words[:1], 2)) == "1 history: 1 upheld; 2 could not be checked\n"
-    assert drawn(conclusion([], 0, interrupted=True)) == "0 histories: no verdict; interrupted before the end\n"
+    assert drawn(render_totals(words)) == "3 histories: 2 upheld, 1 refuted\n"
+    assert drawn(render_totals(words[:1], 2)) == "1 history: 1 upheld; 2 could not be checked\n"
+    assert drawn(render_totals([], 0, interrupted=True)) == "0 histories: no verdict; interrupted before the end\n"
 
 
 def test_the_small_pieces() -> None:
     assert counted(1, "run") == "1 run"
     assert counted(2000, "history", "histories") == "2,000 histories"
-    assert listed({"partition": 1200, "crash": 3}) == "crash 3, partition 1,200"
+    assert format_counts({"partition": 1200, "crash": 3}) == "crash 3, partition 1,200"
     assert plain("a\tb\x1b✓é") == r"a\tb\x1b✓é"
     assert shortened("abcdef", 4) == "abc…"
     assert shortened("abcd", 4) == "abcd"

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld import Event, History, Kind, Note, parse
-from upheld.reports.timeline import WHOLE_MAX, DrawnHistory, View
+from upheld.reports.timeline import WHOLE_MAX, HistoryTimeline, View
 
 STALE = parse("""
     0 invoke write 7 time=0
@@ -45,20 +45,20 @@ LONG = parse(
 def test_an_operation_stands_in_its_column_and_a_fault_crosses_the_page(
     drawn: Callable[..., Any], golden: Callable[..., Any]
 ) -> None:
-    golden("timeline-stale.txt", drawn(DrawnHistory(STALE, marked={1})))
+    golden("timeline-stale.txt", drawn(HistoryTimeline(STALE, marked={1})))
 
 
 def test_a_process_that_ended_leaves_its_column_to_its_successor(
     drawn: Callable[..., Any], golden: Callable[..., Any]
 ) -> None:
-    golden("timeline-lives.txt", drawn(DrawnHistory(LIVES)))
+    golden("timeline-lives.txt", drawn(HistoryTimeline(LIVES)))
 
 
 def test_a_retry_stands_within_its_operation(drawn: Callable[..., Any]) -> None:
     text = "0 invoke get x:\n1 invoke get x:\nretries info get x: 0 node=n2\n1 ok get x: null\n0 ok get x: null\n"
-    lines = drawn(DrawnHistory(parse(text))).splitlines()
+    lines = drawn(HistoryTimeline(parse(text))).splitlines()
     assert lines[3].split() == ["2", "│", "retry", "to", "n2", "│"]
-    assert len(drawn(DrawnHistory(parse(text), view=View(processes=("1",)))).splitlines()) == 3
+    assert len(drawn(HistoryTimeline(parse(text), view=View(processes=("1",)))).splitlines()) == 3
 
 
 def test_of_many_retries_in_a_row_the_first_and_the_last_are_drawn(drawn: Callable[..., Any]) -> None:
@@ -67,24 +67,24 @@ def test_of_many_retries_in_a_row_the_first_and_the_last_are_drawn(drawn: Callab
         + "".join(f"retries info get x: 0 node=n{node}\n" for node in range(9))
         + "0 ok get x: null\n"
     )
-    lines = drawn(DrawnHistory(parse(text))).splitlines()
+    lines = drawn(HistoryTimeline(parse(text))).splitlines()
     assert [line.split()[0] for line in lines[1:6]] == ["0", "1", "⋮", "9", "10"]
-    assert len(drawn(DrawnHistory(parse(text), view=View(whole=True))).splitlines()) == 12
+    assert len(drawn(HistoryTimeline(parse(text), view=View(whole=True))).splitlines()) == 12
 
 
 def test_what_a_trace_noted_crosses_the_page_at_its_time(drawn: Callable[..., Any], golden: Callable[..., Any]) -> None:
     facts = [Note(3_500_000, "n2", "leads", (4,)), Note(2_200_000, "n1", "leads", (4,))]
-    golden("timeline-facts.txt", drawn(DrawnHistory(STALE, facts=facts)))
+    golden("timeline-facts.txt", drawn(HistoryTimeline(STALE, facts=facts)))
 
 
 def test_of_a_long_history_only_what_is_near_the_anomaly_is_drawn(
     drawn: Callable[..., Any], golden: Callable[..., Any]
 ) -> None:
-    golden("timeline-long.txt", drawn(DrawnHistory(LONG, marked={0, 603})))
+    golden("timeline-long.txt", drawn(HistoryTimeline(LONG, marked={0, 603})))
 
 
 def test_of_a_long_history_without_an_anomaly_the_beginning_is_drawn(drawn: Callable[..., Any]) -> None:
-    lines = drawn(DrawnHistory(LONG)).splitlines()
+    lines = drawn(HistoryTimeline(LONG)).splitlines()
     assert lines[WHOLE_MAX + 1 :] == [
         "⋮ 406 events omitted",
         "200 of 606 events shown; select with --around N, --time, --process, --key, --node or --all",
@@ -92,7 +92,7 @@ def test_of_a_long_history_without_an_anomaly_the_beginning_is_drawn(drawn: Call
 
 
 def test_whoever_wants_everything_gets_it(drawn: Callable[..., Any]) -> None:
-    assert drawn(DrawnHistory(LONG, view=View(whole=True))).count("\n") == len(LONG) + 1
+    assert drawn(HistoryTimeline(LONG, view=View(whole=True))).count("\n") == len(LONG) + 1
 
 
 CROWD = parse("\n".join(f"{process} {kind} put x: {process}" for kind in ("invoke", "ok") for process in range(12)))
@@ -100,21 +100,21 @@ CROWD = parse("\n".join(f"{process} {kind} put x: {process}" for kind in ("invok
 
 @pytest.mark.parametrize("width", [40, 64, 100])
 def test_on_a_narrow_terminal_the_columns_of_the_anomaly_come_first(width: int, drawn: Callable[..., Any]) -> None:
-    lines = drawn(DrawnHistory(CROWD, marked={10}), width=width).splitlines()
+    lines = drawn(HistoryTimeline(CROWD, marked={10}), width=width).splitlines()
     assert "10" in lines[0].split()
     assert max(map(len, lines)) <= width
     assert "columns hidden" in " ".join(lines)
 
 
 def test_columns_get_narrower_before_any_is_left_out(drawn: Callable[..., Any], golden: Callable[..., Any]) -> None:
-    golden("timeline-narrow.txt", drawn(DrawnHistory(LIVES), width=40))
-    assert "hidden" not in drawn(DrawnHistory(CROWD), width=210)
+    golden("timeline-narrow.txt", drawn(HistoryTimeline(LIVES), width=40))
+    assert "hidden" not in drawn(HistoryTimeline(CROWD), width=210)
 
 
 def test_the_band_is_darker_where_more_faults_are_in_force(drawn: Callable[..., Any]) -> None:
     told = ["crash n1", "partition n1", "undo-crash n1", "undo-partition n1"]
     text = "\n".join(f'nemesis info {action} ["{node}"]' for action, node in map(str.split, told))
-    assert [line[7:9] for line in drawn(DrawnHistory(parse(text))).splitlines()[1:]] == ["░░", "▒▒", "░░", "  "]
+    assert [line[7:9] for line in drawn(HistoryTimeline(parse(text))).splitlines()[1:]] == ["░░", "▒▒", "░░", "  "]
 
 
 VIEWS = {
@@ -131,26 +131,26 @@ VIEWS = {
 @pytest.mark.parametrize("case", VIEWS)
 def test_a_view_leaves_out_what_was_not_asked_for_but_never_a_fault(case: str, drawn: Callable[..., Any]) -> None:
     view, expected = VIEWS[case]
-    lines = drawn(DrawnHistory(LIVES, view=view)).splitlines()[1:]
+    lines = drawn(HistoryTimeline(LIVES, view=view)).splitlines()[1:]
     assert [int(line.split()[0]) for line in lines if "pending" not in line] == expected
 
 
 def test_only_what_lies_between_two_times_is_drawn(drawn: Callable[..., Any]) -> None:
     view = View(since_ns=1_200_000, until_ns=2_500_000)
-    lines = drawn(DrawnHistory(STALE, view=view)).splitlines()
+    lines = drawn(HistoryTimeline(STALE, view=view)).splitlines()
     assert [line.split()[0] for line in lines[2:5]] == ["1", "2", "3"]
     assert lines[1] == lines[5] == "⋮ 1 event omitted"
 
 
 def test_around_an_event_shows_twenty_on_each_side(drawn: Callable[..., Any]) -> None:
-    lines = drawn(DrawnHistory(LONG, view=View(around=300))).splitlines()
+    lines = drawn(HistoryTimeline(LONG, view=View(around=300))).splitlines()
     assert [line.split()[0] for line in lines[2:-2]] == [str(index) for index in range(280, 321)]
     assert lines[1] == "⋮ 280 events omitted"
 
 
 def test_what_cannot_be_printed_is_spelt_out(drawn: Callable[..., Any]) -> None:
     event = Event(process=0, kind=Kind.INVOKE, action="\x1b[2Jwipe", value="a\nb")
-    text = drawn(DrawnHistory(History.of_events([event])))
+    text = drawn(HistoryTimeline(History.of_events([event])))
     assert "\x1b" not in text
     assert r'\x1b[2Jwipe("a\nb")' in text
 
@@ -170,7 +170,7 @@ def test_every_event_has_a_line_and_no_two_open_operations_share_a_column(
         is_open[client] = not is_open[client]
         if kind is Kind.INFO:
             process[client] = 10 * (number + 1) + client
-    lines = drawn(DrawnHistory(History.of_events(events))).splitlines()[1:]
+    lines = drawn(HistoryTimeline(History.of_events(events))).splitlines()[1:]
     open_now = 0
     for event, line in zip(events, lines, strict=False):
         assert line.count("│") == open_now - (event.kind is not Kind.INVOKE)

@@ -8,7 +8,7 @@ import networkx as nx
 import pytest
 
 from upheld.histories.errors import UsageError
-from upheld.specs.consistency.lattice import Contradiction, consistency, frontier, refuting, spread, stronger, weaker
+from upheld.specs.consistency.lattice import Contradiction, consistency, frontier, propagate, refuting, stronger, weaker
 from upheld.specs.consistency.models import MODELS
 from upheld.specs.consistency.vocabulary import ANOMALIES, AXIOMS
 
@@ -77,7 +77,7 @@ def test_a_model_is_refuted_by_the_anomalies_of_all_weaker_ones() -> None:
 
 
 def test_refuted_spreads_up_and_upheld_spreads_down() -> None:
-    told = spread({"causal.memory": "upheld", "causal.convergence": "refuted"})
+    told = propagate({"causal.memory": "upheld", "causal.convergence": "refuted"})
     assert told["causal.weak"].word == "upheld"
     assert told["causal.weak"].because == "causal.memory"
     assert told["linearizable"].word == "refuted"
@@ -87,11 +87,11 @@ def test_refuted_spreads_up_and_upheld_spreads_down() -> None:
 
 def test_a_model_that_is_upheld_and_refuted_is_an_error_of_ours() -> None:
     with pytest.raises(Contradiction, match=r"causal\.memory is upheld, .* causal\.weak"):
-        spread({"causal.weak": "refuted", "causal.memory": "upheld"})
+        propagate({"causal.weak": "refuted", "causal.memory": "upheld"})
 
 
 def test_the_frontier_is_the_weakest_refuted_and_the_strongest_upheld() -> None:
-    told = frontier(spread({"causal.memory": "upheld", "causal.convergence": "refuted"}))
+    told = frontier(propagate({"causal.memory": "upheld", "causal.convergence": "refuted"}))
     assert told.refuted == ("causal.convergence",)
     assert told.upheld == ("causal.memory",)
 

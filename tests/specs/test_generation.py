@@ -16,10 +16,10 @@ from upheld.histories.event import Kind, Missing
 from upheld.histories.files import read_history
 from upheld.histories.history import History
 from upheld.histories.values import Map
-from upheld.specs.generation import SCENES, WORKLOADS, Order, generate
+from upheld.specs.generation import SCENES, WORKLOADS, GenerationOptions, generate
 from upheld.specs.objects.registry import MODELS
 
-Make: TypeAlias = Callable[[Order], History]
+Make: TypeAlias = Callable[[GenerationOptions], History]
 PAIRS = [(model, anomaly) for model, scenes in SCENES.items() for anomaly in scenes]
 
 
@@ -27,7 +27,7 @@ PAIRS = [(model, anomaly) for model, scenes in SCENES.items() for anomaly in sce
 def made(tmp_path: Path) -> Make:
     """Reads the history that was ordered."""
 
-    def make(order: Order) -> History:
+    def make(order: GenerationOptions) -> History:
         path = tmp_path / "generated.jsonl"
         path.write_bytes(b"".join(generate(order)))
         return read_history(path)
@@ -42,12 +42,12 @@ def test_every_model_can_be_generated() -> None:
 @pytest.mark.parametrize("model", MODELS)
 def test_a_history_in_which_nothing_was_planted_is_upheld(made: Make, model: str) -> None:
     for seed in range(5):
-        order = Order(model=model, operations=40, keys=1 + seed % 2, pending=0.05, failing=0.1, seed=seed)
+        order = GenerationOptions(model=model, operations=40, keys=1 + seed % 2, pending=0.05, failing=0.1, seed=seed)
         assert isinstance(Linearizable().check(made(order)), Upheld), order
 
 
 def test_the_story_is_short_though_many_operations_are_pending(made: Make) -> None:
-    order = Order(model="kv", anomaly="stale-read", operations=1000, pending=0.01, seed=3)
+    order = GenerationOptions(model="kv", anomaly="stale-read", operations=1000, pending=0.01, seed=3)
     verdict = Linearizable().check(made(order))
     assert isinstance(verdict, Refuted)
     assert [str(operation).partition(": ")[2] for operation in verdict.anomaly.operations] == [
@@ -60,7 +60,9 @@ def test_the_story_is_short_though_many_operations_are_pending(made: Make) -> No
 @pytest.mark.parametrize(("model", "anomaly"), PAIRS)
 def test_what_was_planted_is_found_where_it_was_planted(made: Make, model: str, anomaly: str) -> None:
     for seed in range(3):
-        order = Order(model=model, anomaly=anomaly, operations=16, values=3, pending=0.1, failing=0.1, seed=seed)
+        order = GenerationOptions(
+            model=model, anomaly=anomaly, operations=16, values=3, pending=0.1, failing=0.1, seed=seed
+        )
         history = made(order)
         verdict = Linearizable().check(history)
         assert isinstance(verdict, Refuted), order
@@ -76,7 +78,7 @@ def test_what_was_planted_is_found_where_it_was_planted(made: Make, model: str, 
 
 @pytest.mark.parametrize("model", MODELS)
 def test_histories_are_as_large_as_ordered_and_every_call_is_possible(made: Make, model: str) -> None:
-    history = made(Order(model=model, operations=2000, processes=7, keys=3, pending=0.1, failing=0.2))
+    history = made(GenerationOptions(model=model, operations=2000, processes=7, keys=3, pending=0.1, failing=0.2))
     outcomes = Counter(operation.outcome for operation in history.operations)
     assert outcomes.total() == 2000
     assert 150 < outcomes[Kind.INFO] < 250
@@ -89,7 +91,7 @@ def test_histories_are_as_large_as_ordered_and_every_call_is_possible(made: Make
 
 
 def test_processes_really_overlap_and_time_goes_on(made: Make) -> None:
-    history = made(Order(model="register", operations=500, processes=4))
+    history = made(GenerationOptions(model="register", operations=500, processes=4))
     at_once = [
         sum(other.began < operation.began < (other.ended or 0) for other in history.operations)
         for operation in history.operations
@@ -102,18 +104,18 @@ def test_processes_really_overlap_and_time_goes_on(made: Make) -> None:
 
 def test_few_values_are_written_often_and_all_others_once(made: Make) -> None:
     for values in (3, None):
-        history = made(Order(model="register", operations=1000, values=values))
+        history = made(GenerationOptions(model="register", operations=1000, values=values))
         written = [operation.argument for operation in history.operations if operation.action == "write"]
         assert len(set(written)) == (values or len(written))
 
 
 def test_the_same_order_gives_the_same_bytes_and_another_seed_others() -> None:
-    first, again, other = (b"".join(generate(Order(model="kv", seed=seed))) for seed in (1, 1, 2))
+    first, again, other = (b"".join(generate(GenerationOptions(model="kv", seed=seed))) for seed in (1, 1, 2))
     assert first == again != other
 
 
 def test_however_many_operations_there_are_they_come_in_small_pieces() -> None:
-    assert max(map(len, generate(Order(model="register", operations=30_000)))) < 2**21
+    assert max(map(len, generate(GenerationOptions(model="register", operations=30_000)))) < 2**21
 
 
 @pytest.mark.parametrize(
@@ -132,5 +134,5 @@ def test_however_many_operations_there_are_they_come_in_small_pieces() -> None:
 )
 def test_an_order_that_makes_no_sense_is_refused(options: dict[str, Any], complaint: str) -> None:
     with pytest.raises(UsageError) as caught:
-        Order(**{"model": "register", **options})
+        GenerationOptions(**{"model": "register", **options})
     assert complaint in str(caught.value)

@@ -10,13 +10,13 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.linearizability import Linearizable, fault_in
+from upheld.checkers.linearizability import Linearizable, find_witness_error
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import Event, Kind, Operation
 from upheld.histories.history import History
 from upheld.histories.notation import parse
-from upheld.specs.model import Call, shard_of, started
+from upheld.specs.model import Call, shard_of, with_initial_state
 from upheld.specs.objects import MultiRegister, guess_model
 
 READ_X, READ_Y, WRITE_X, WRITE_Y = ("r", "x", None), ("r", "y", None), ("w", "x", 1), ("w", "y", 2)
@@ -72,7 +72,7 @@ def test_registers_that_no_transaction_binds_together_are_judged_apart() -> None
         '2 invoke txn [["r","d",null]]\n'
         '2 ok txn [["r","d",null]]'
     )  # nobody knows what the second one read, so it does not bind b to c
-    model = started(MultiRegister(), history)
+    model = with_initial_state(MultiRegister(), history)
     shards = [shard_of(model, Call("txn", argument=operation.argument)) for operation in history.operations]
     assert shards == ["a", "a", "c", "c"]
 
@@ -175,6 +175,6 @@ def test_the_verdict_is_that_of_the_definition() -> None:
         assert isinstance(verdict, Refuted) != expected, list(map(str, history.operations))
         assert not isinstance(verdict, Undecided) or verdict.is_vacuous
         if isinstance(verdict, Upheld):
-            assert fault_in(verdict.witness, history, MultiRegister()) is None
+            assert find_witness_error(verdict.witness, history, MultiRegister()) is None
         seen[expected] += 1
     assert min(seen.values()) > 90

@@ -4,13 +4,13 @@ import pytest
 
 from upheld import Refuted, Upheld, parse
 from upheld.checkers.linearizability import Linearizable
-from upheld.specs.objects.spoken_counter import SpokenCounter, Word
+from upheld.specs.objects.configurable_counter import ConfigurableCounter, CounterAction
 
 WORDS = {
-    "get_and_increment": Word(1, "before"),
-    "decrement_and_get": Word(-1, "after"),
-    "deposit": Word(1, "nothing"),
-    "value": Word(0, "after"),
+    "get_and_increment": CounterAction(1, "before"),
+    "decrement_and_get": CounterAction(-1, "after"),
+    "deposit": CounterAction(1, "nothing"),
+    "value": CounterAction(0, "after"),
 }
 
 
@@ -21,11 +21,11 @@ WORDS = {
 def test_an_action_answers_with_the_sum_before_or_after_it(action: str, right: int, wrong: int) -> None:
     for answer, verdict in ((right, Upheld), (wrong, Refuted)):
         text = f"0 invoke deposit 5\n0 ok deposit\n0 invoke {action}\n0 ok {action} {answer}"
-        assert isinstance(Linearizable(SpokenCounter(WORDS)).check(parse(text)), verdict)
+        assert isinstance(Linearizable(ConfigurableCounter(WORDS)).check(parse(text)), verdict)
 
 
 def test_where_it_began_is_told_by_the_first_answer() -> None:
     text = "0 invoke get_and_increment\n0 ok get_and_increment 7\n1 invoke value\n1 ok value "
-    checker = Linearizable(SpokenCounter(WORDS), outside="start")
+    checker = Linearizable(ConfigurableCounter(WORDS), outside="start")
     assert isinstance(checker.check(parse(f"{text}8")), Upheld)
     assert not isinstance(checker.check(parse(f"{text}7")), Upheld)

@@ -22,7 +22,7 @@ from upheld.impl.convergence.crdts.sets import GSet, OrSet, TwoPhaseSet
 from upheld.impl.node import MS, Context, Message, Node, NodeId, Outbox
 from upheld.specs.model import Call
 from upheld.specs.objects import MODELS, AppendList, Bank, CasRegister, GrowOnlyMap, OneValue, Register
-from upheld.testing.contracts import check_contract, check_crdt, check_executor, check_model, check_node
+from upheld.testing.contracts import check_against_reference, check_contract, check_crdt, check_model, check_node
 from upheld.testing.strategies import built
 
 VALUES = st.integers(1, 3)
@@ -266,7 +266,7 @@ def test_an_update_that_takes_something_back_is_caught() -> None:
 
 
 def test_the_engine_that_serves_keeps_the_law() -> None:
-    check_executor(Linearizable(CasRegister()), CasRegister())
+    check_against_reference(Linearizable(CasRegister()), CasRegister())
 
 
 class Credulous:
@@ -287,7 +287,7 @@ class Elsewhere:
 @pytest.mark.parametrize(("engine", "complaint"), [(Credulous(), "refuted"), (Elsewhere(), "invalid witness")])
 def test_an_engine_that_is_wrong_is_caught(engine: Any, complaint: str) -> None:
     with pytest.raises(AssertionError, match=complaint):
-        check_executor(engine, Register())
+        check_against_reference(engine, Register())
 
 
 # --- nodes

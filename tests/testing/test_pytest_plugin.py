@@ -32,7 +32,7 @@ def never_starts_again(evidence):
 
 
 (true,) = CLAIMS
-false = replace(true, id="cell.never-restarts", by=replace(true.by, judge=never_starts_again))
+false = replace(true, id="cell.never-restarts", by=replace(true.by, checker=never_starts_again))
 idle = replace(true, id="cell.idle", antecedent=lambda evidence: 0)
 CLAIMS = (true, false, idle)
 

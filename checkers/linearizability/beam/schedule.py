@@ -9,7 +9,7 @@ from typing import Final, TypeAlias
 import numpy as np
 import numpy.typing as npt
 
-from ....histories.columns import numbered
+from ....histories.columnar.columns import renumber_codes
 from ..facts import LEAVES, MISSES, Facts
 from ..subhistory import Integers, Subhistory
 
@@ -30,7 +30,7 @@ def build_schedule(subhistory: Subhistory, facts: Facts, relaxed_order: Integers
     `relaxed_order` is a linearization for a cache that never evicts. It determines which put each hit read from.
     """
     kind, cell, value = facts.table[subhistory.signature].T
-    key, is_put = numbered(cell)[1], kind == LEAVES
+    key, is_put = renumber_codes(cell)[1], kind == LEAVES
     role = np.select((is_put, kind == MISSES, value == facts.start), (PUT, PENDING_GET, MISS), HIT)
     by_key = relaxed_order[np.argsort(key[relaxed_order], kind="stable")]
     last_put = by_key[np.maximum.accumulate(np.where(is_put[by_key], np.arange(len(by_key)), 0))]

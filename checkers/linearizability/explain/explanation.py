@@ -9,11 +9,11 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from ....histories.columns import ABSENT, CODES
+from ....histories.columnar.columns import ABSENT, CODES
+from ....histories.columnar.matching import READS
+from ....histories.columnar.pairing import operations as operations_of
 from ....histories.event import Kind, Missing, Operation
 from ....histories.history import History
-from ....histories.pairing import operations as operations_of
-from ....histories.turns import READS
 from ....histories.values import identity, same
 from ....specs.model import Model, get_puts, put_by, shard_of, shown_by
 from ...verdict import Anomaly
@@ -64,7 +64,7 @@ class Whole(NamedTuple):
         unseen = [part.operation for part in example.parts if example.prefix.holds(part) and not example.is_anchored]
         ends = [each.ended or -1 for each in unseen if each.invocation not in searched and each.action not in READS]
         if self.on_object is not None:
-            changes = ~self.history.columns.does(READS)[self.history.pairing.invocation]
+            changes = ~self.history.columns.has_action(READS)[self.history.pairing.invocation]
             pairing = self.history.pairing.take(
                 self.on_object & changes & (self.history.pairing.began <= example.prefix.place)
             )

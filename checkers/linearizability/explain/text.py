@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import takewhile
-from typing import Any, Final
+from typing import Any, Final, cast
 
 from ....histories.event import MISSING, Kind, Missing, Operation
 from ....histories.history import History
@@ -147,10 +147,11 @@ class _Text:
 
     def determines_state(self, operation: Operation | None, since: int) -> bool:
         """Return whether `operation` was invoked after position `since` and determines the state by itself."""
-        leaves = get_state_after(self.model)
-        if operation is None or leaves is None or operation.began < since:
+        state_after = get_state_after(self.model)
+        if operation is None or state_after is None or operation.began < since:
             return False
-        return bool([*leaves(call_of(self.model, operation), result_of(self.history, self.model, operation))])
+        result = cast("Value", result_of(self.history, self.model, operation))
+        return bool([*state_after(call_of(self.model, operation), result)])
 
     def impossible(self) -> str:
         """Return the sentence that says the result is impossible, for cases in which the allowed results are unknown."""

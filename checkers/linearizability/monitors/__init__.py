@@ -14,6 +14,6 @@ against brute force.
 """
 
 from .algorithms import ALGORITHMS
-from .settled import MonitorRun, settled
+from .run import MonitorRun, run_monitor
 
-__all__ = ["ALGORITHMS", "MonitorRun", "settled"]
+__all__ = ["ALGORITHMS", "MonitorRun", "run_monitor"]

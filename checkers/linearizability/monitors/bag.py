@@ -14,7 +14,7 @@ from .containers import Contents, Discipline, EarliestEnd, EmptyTakes
 from .operations import Core, Linearization, Operations
 from .queue import OP_KINDS
 
-__all__ = ["OP_KINDS", "METHOD", "decide"]
+__all__ = ["METHOD", "OP_KINDS", "decide"]
 
 METHOD = "the lifetimes of elements"
 

@@ -7,25 +7,25 @@ from collections.abc import Iterable
 import numpy as np
 
 from .containers import TAKE
+from .encoding import EncodedHistory
 from .lists import Integers
 from .operations import NULL, Encoding, OpKind
-from .telling import ToldColumns
 
 
-def with_origins(columns: ToldColumns, kinds: Iterable[OpKind], rows: Integers, core: Iterable[int]) -> list[int]:
+def with_origins(columns: EncodedHistory, kinds: Iterable[OpKind], rows: Integers, core: Iterable[int]) -> list[int]:
     """Return the core plus, transitively, one writer from `rows` for each value that it observed."""
     by_number = {kind.number: kind for kind in kinds}
     pairs = [number for number, kind in by_number.items() if kind.argument is Encoding.PAIR]
-    is_pair = np.isin(columns.deed[rows], pairs)
+    is_pair = np.isin(columns.kind[rows], pairs)
     is_failed_cas = is_pair & (columns.result[rows] == -1)
     written = np.where(is_pair, columns.second[rows], columns.first[rows])
-    writes = ~is_failed_cas & ((written > 0) | is_pair | np.isin(columns.deed[rows], _write_only(by_number.values())))
+    writes = ~is_failed_cas & ((written > 0) | is_pair | np.isin(columns.kind[rows], _write_only(by_number.values())))
     order = np.argsort(written[writes], kind="stable")
     writers, values = rows[writes][order], written[writes][order]
     included = dict.fromkeys(core)
     waiting = list(included)
     for each in waiting:
-        for value in _observed_values(columns, by_number[int(columns.deed[each])], each):
+        for value in _observed_values(columns, by_number[int(columns.kind[each])], each):
             some = writers[slice(*np.searchsorted(values, (value, value + 1)))]
             if len(some) and (writer := _nearest(columns, some, each)) not in included:
                 included[writer] = None
@@ -33,10 +33,10 @@ def with_origins(columns: ToldColumns, kinds: Iterable[OpKind], rows: Integers, 
     return list(included)
 
 
-def with_elements(columns: ToldColumns, rows: Integers, core: list[int]) -> list[int]:
+def with_elements(columns: EncodedHistory, rows: Integers, core: list[int]) -> list[int]:
     """Return a container's core plus all other operations on its elements and all pending takes."""
     elements = np.setdiff1d(np.concatenate((columns.first[core], columns.result[core])), [NULL])
-    is_pending_take = (columns.ended[rows] < 0) & (columns.deed[rows] == TAKE)
+    is_pending_take = (columns.ended[rows] < 0) & (columns.kind[rows] == TAKE)
     return [
         *core,
         *rows[is_pending_take | np.isin(columns.first[rows], elements) | np.isin(columns.result[rows], elements)],
@@ -48,16 +48,16 @@ def _write_only(kinds: Iterable[OpKind]) -> list[int]:
     return [kind.number for kind in kinds if kind.result is Encoding.NOTHING]
 
 
-def _observed_values(columns: ToldColumns, kind: OpKind, each: int) -> Iterable[int]:
+def _observed_values(columns: EncodedHistory, kind: OpKind, each: int) -> Iterable[int]:
     result = int(columns.result[each])
     if kind.argument is Encoding.PAIR:
         return [] if result == -1 else [int(columns.first[each])]
-    if not columns.tells[each] or result < 0:
+    if not columns.is_informative[each] or result < 0:
         return []
     return [result] if result < columns.values else columns.lists.of(result - columns.values)
 
 
-def _nearest(columns: ToldColumns, writers: Integers, reader: int) -> int:
+def _nearest(columns: EncodedHistory, writers: Integers, reader: int) -> int:
     """Return the last writer invoked in time for `reader`, preferring one that did not fail; else the first writer."""
     if len(writers) == 1:
         return int(writers[0])

@@ -21,12 +21,12 @@ def split_texts(values: Sequence[Value], parts: Integers, texts: Integers) -> Li
         try:
             found = native.core.split_texts(tuple(values), parts, texts)
         except UnicodeEncodeError:  # a lone surrogate, which Rust strings cannot hold
-            return split_texts_twin(values, parts, texts)
+            return split_texts_python(values, parts, texts)
         return None if found is None else Lists(*found)
-    return split_texts_twin(values, parts, texts)
+    return split_texts_python(values, parts, texts)
 
 
-def split_texts_twin(values: Sequence[Value], parts: Integers, texts: Integers) -> Lists | None:
+def split_texts_python(values: Sequence[Value], parts: Integers, texts: Integers) -> Lists | None:
     """Split texts in Python. This is the fallback and reference implementation of `split_texts`."""
     if not all(isinstance(values[code], str) for code in (*parts.tolist(), *texts.tolist())):
         return None

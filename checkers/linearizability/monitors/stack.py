@@ -16,9 +16,9 @@ from collections.abc import Iterator, Sequence
 from . import containers
 from .containers import Contents, Discipline, Element, FreeMoments, NestedOrder, Pile, empty_moments
 from .operations import Core, Linearization, Operations
-from .queue import OP_KINDS, METHOD
+from .queue import METHOD, OP_KINDS
 
-__all__ = ["OP_KINDS", "METHOD", "decide"]
+__all__ = ["METHOD", "OP_KINDS", "decide"]
 
 
 def decide(operations: Operations) -> Linearization | Core | None:

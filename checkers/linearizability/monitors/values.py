@@ -11,7 +11,7 @@ import numpy as np
 import numpy.typing as npt
 
 from .... import native
-from ....histories.columns import ABSENT, Codes, Table
+from ....histories.columnar.columns import ABSENT, Codes, Table
 from ....histories.values import Value, same
 from ....specs.objects.bag import priority
 from .lists import Integers, Lists, Narrow, joined
@@ -31,7 +31,7 @@ NOWHERE: Final = -2
 """The code of a value that does not occur in the history."""
 
 
-class Unfit(Exception):  # not an error: the search takes over
+class NotEncodable(Exception):  # not an error: the search takes over
     """Raised if a history contains something that the monitor does not support."""
 
 
@@ -44,8 +44,8 @@ class ValueCodes:
 
     def __init__(self, values: Sequence[Value], start: Value) -> None:
         self._values, self._start = values, start
-        self._null = place_of(None, values)
-        self._first = self._null if start is None else place_of(start, values)
+        self._null = index_of(None, values)
+        self._first = self._null if start is None else index_of(start, values)
         self._table: Table | None = None
         self._given: list[Narrow] = []
         self._lists: list[Lists] = []
@@ -76,7 +76,7 @@ class ValueCodes:
             case Encoding.LIST | Encoding.TEXT:
                 convert = self._elements if encoding is Encoding.LIST else self._split
                 return self._map_distinct(codes, lambda distinct: self._add_lists(convert(distinct)))
-        raise Unfit
+        raise NotEncodable
 
     def pairs(self, codes: Narrow) -> tuple[Narrow, Narrow]:
         """Encode the first and second item of each pair.
@@ -87,7 +87,7 @@ class ValueCodes:
         distinct, place = np.unique(codes, return_inverse=True)
         pairs: Any = self._of(distinct)
         if not all(isinstance(pair, tuple) and len(pair) == 2 for pair in pairs):
-            raise Unfit
+            raise NotEncodable
         first, second = (self._coded(self._codes([pair[at] for pair in pairs])) for at in range(2))
         return first[place], second[place]
 
@@ -132,7 +132,7 @@ class ValueCodes:
         is_start = self._is_null(codes) if self._start is None else codes == self._first
         found = split_texts(self._values, self._added(), codes[~is_start])
         if found is None:
-            raise Unfit
+            raise NotEncodable
         sizes = np.zeros(len(codes), dtype=np.int64)
         sizes[~is_start] = np.diff(found.starts)
         return Lists(np.add(found.elements, 1, out=found.elements), np.append(0, sizes.cumsum()))
@@ -192,24 +192,24 @@ class ValueCodes:
 
 def reject() -> Any:
     """Raise `NotEncodable` from inside an expression."""
-    raise Unfit
+    raise NotEncodable
 
 
 def _numbers(values: Sequence[Value]) -> Integers:
     if set(map(type, values)) - {int}:
-        raise Unfit
+        raise NotEncodable
     try:
         found: Integers = np.array(values, dtype=np.int64)
     except OverflowError:
-        raise Unfit from None
+        raise NotEncodable from None
     if np.any((found < 0) | (found >= NUMBER_MAX)):
-        raise Unfit
+        raise NotEncodable
     return -1 - found
 
 
 def _ones(values: Sequence[Value]) -> Integers:
     if not all(each is None or same(each, 1) for each in values):
-        raise Unfit
+        raise NotEncodable
     return np.zeros(len(values), dtype=np.int64)
 
 
@@ -219,18 +219,18 @@ def _ranks(values: Sequence[Value]) -> Integers:
             return -1 - np.unique(np.array(values, dtype=np.int64), return_inverse=True)[1].astype(np.int64)
     priorities = [found for found in map(priority, values) if found is not None]
     if len(priorities) < len(values):
-        raise Unfit
+        raise NotEncodable
     rank = {each: place for place, each in enumerate(sorted(set(priorities)))}
     return np.array([-1 - rank[each] for each in priorities], dtype=np.int64)
 
 
 def _booleans(values: Sequence[Value]) -> Integers:
     if set(map(type, values)) - {bool}:
-        raise Unfit
+        raise NotEncodable
     return np.array([-2 if value else -1 for value in values], dtype=np.int64)
 
 
-def place_of(wanted: Value, values: Sequence[object]) -> int:
+def index_of(wanted: Value, values: Sequence[object]) -> int:
     """Return the index of `wanted` in `values`, or NOWHERE. Unlike `list.index`, this distinguishes 1 from True."""
     at = -1
     while True:

@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from typing import Any, Final, Literal, TypeAlias
 
 from ....checkers.assess import check_linearizability
-from ....checkers.runs.answered import Answered, NodeRequest, answered
 from ....checkers.runs.notes import milliseconds
-from ....checkers.runs.timeline import FOR_EVER, Partition
+from ....checkers.runs.requests import NodeRequest, RequestTable, classify_requests
+from ....checkers.runs.timeline import FOREVER, Partition
 from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
 from ....histories.event import Kind
 from ....histories.evidence import Evidence
@@ -52,13 +52,13 @@ class Availability:
                 "to partitions; set clock_error_ns in the header"
             )
             return undecided_on(history, reason, checker="availability")
-        return self.verdict(answered(history, bound_ns=self.bound_ns, nodes=self.nodes))
+        return self.verdict(classify_requests(history, bound_ns=self.bound_ns, nodes=self.nodes))
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return the verdict on the history of a run."""
         return self.check(evidence.history)
 
-    def verdict(self, table: Answered) -> Verdict:
+    def verdict(self, table: RequestTable) -> Verdict:
         """Return the verdict on classified requests. A missing response is reported before an error or a late one."""
         counted = [each for each in table.requests if each.cut is not None or not self.partitioned]
         details: dict[str, Any] = {
@@ -69,26 +69,26 @@ class Availability:
             "notes": (f"{table.unplaced} operations have no node or no time",) if table.unplaced else (),
         }
         for fate in ("unanswered", "refused", "late"):
-            denied = next((request for request in counted if request.fate == fate), None)
+            denied = next((request for request in counted if request.outcome == fate), None)
             if denied is not None:
                 return Refuted(self._explain(denied, table), **details)
-        open_ended = [request for request in counted if request.fate in {"given-up", "not-due"}]
+        open_ended = [request for request in counted if request.outcome in {"given-up", "not-due"}]
         if open_ended:
             first = open_ended[0]
-            why = "the client timed out" if first.fate == "given-up" else "the history ended"
+            why = "the client timed out" if first.outcome == "given-up" else "the history ended"
             many = f"{len(open_ended)} requests" if len(open_ended) > 1 else "1 request"
             reason = (
                 f"{many} got no response but waited less than the bound of {milliseconds(self.bound_ns)}: "
                 f"{why} {milliseconds(first.waited_ns)} after {first.operation} was sent to {first.node}"
             )
             return Undecided(reason, **details)
-        if not any(request.fate == "answered" for request in counted):
+        if not any(request.outcome == "answered" for request in counted):
             when = " during a partition" if self.partitioned else ""
             reason = f"nothing to check: no live node owed a response{when}"
             return Undecided(reason, is_vacuous=True, **details)
         return Upheld(**details)
 
-    def _explain(self, request: NodeRequest, table: Answered) -> Anomaly:
+    def _explain(self, request: NodeRequest, table: RequestTable) -> Anomaly:
         operation, bound = request.operation, milliseconds(self.bound_ns)
         took_ns = (operation.completed_ns or 0) - (operation.invoked_ns or 0)
         outcome = {
@@ -98,15 +98,15 @@ class Availability:
         }
         during = "A" if request.cut is None else "During a partition, a"
         explanation = (
-            f"{during} request for live node {request.node} {outcome[request.fate]}:",
+            f"{during} request for live node {request.node} {outcome[request.outcome]}:",
             f"  {operation}",
             f"It was invoked at {milliseconds(operation.invoked_ns or 0)}{self._where(request, table)}.",
             RULE,
         )
-        return Anomaly(request.fate, explanation, operations=(operation,))
+        return Anomaly(request.outcome, explanation, operations=(operation,))
 
     @staticmethod
-    def _where(request: NodeRequest, table: Answered) -> str:
+    def _where(request: NodeRequest, table: RequestTable) -> str:
         if request.cut is None:
             return ", when there was no partition"
         return f". {_isolation(request, table.cuts[request.cut])}"
@@ -132,7 +132,7 @@ class CapResult:
     reason: str
     consistency: Verdict
     availability: Verdict
-    answered: Answered
+    answered: RequestTable
 
     @property
     def name(self) -> str:
@@ -156,7 +156,7 @@ def cap(
         bound_ns: The maximum response time.
         nodes: All nodes; by default those that the history names.
     """
-    table = answered(history, bound_ns=bound_ns, nodes=nodes)
+    table = classify_requests(history, bound_ns=bound_ns, nodes=nodes)
     consistency = check_linearizability(history, model)
     availability = Availability(bound_ns=bound_ns, partitioned=bool(table.cuts)).verdict(table)
     is_cut = any(event.action == "partition" for event in history.of("nemesis"))
@@ -208,7 +208,7 @@ class SilentWithoutQuorum:
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return Refuted for the first operation that completed without a quorum."""
         nodes = evidence.trace.nodes
-        table = answered(evidence.history, bound_ns=FOR_EVER, nodes=nodes)
+        table = classify_requests(evidence.history, bound_ns=FOREVER, nodes=nodes)
         without = [
             each
             for each in table.requests

@@ -6,7 +6,7 @@ from collections.abc import Callable, Hashable
 from dataclasses import dataclass
 from typing import Any, Final
 
-from ....checkers.runs.notes import milliseconds, tell
+from ....checkers.runs.notes import anomaly_from_notes, milliseconds
 from ....checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from ....histories.evidence import Evidence
 from ....histories.trace import Note
@@ -38,13 +38,15 @@ class CopiesExpire:
                 continue
             if at not in copied:
                 return Refuted(
-                    tell("no-copy", f"{note.node} serves a cached value that it never stored:", note, because=RULE),
+                    anomaly_from_notes(
+                        "no-copy", f"{note.node} serves a cached value that it never stored:", note, because=RULE
+                    ),
                     **details,
                 )
             ages.append(note.time - copied[at].time)
             if ages[-1] > bound_ns:
                 headline = f"{note.node} serves a cached value that is {milliseconds(ages[-1])} old; the limit is {milliseconds(bound_ns)}:"
-                return Refuted(tell("expired-copy", headline, copied[at], note, because=RULE), **details)
+                return Refuted(anomaly_from_notes("expired-copy", headline, copied[at], note, because=RULE), **details)
         if not ages:
             return Undecided("no read was served from a cache", is_vacuous=True, **details)
         return Upheld(**details, evidence={"recalled": len(ages), "oldest_ns": max(ages)})

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import ClassVar, Final
 
 from ....checkers.runs.monitor import SafetyProperty
-from ....checkers.runs.notes import milliseconds, number, tell
+from ....checkers.runs.notes import anomaly_from_notes, milliseconds, number
 from ....checkers.verdict import Anomaly
 from ....histories.trace import Note
 from ....histories.values import Map
@@ -21,8 +21,8 @@ class Simultaneous(SafetyProperty):
     """
 
     name = "simultaneous"
-    looks_at = ("applied",)
-    heeds = frozenset(looks_at)
+    required_notes = ("applied",)
+    observed_notes = frozenset(required_notes)
 
     def _begin(self) -> None:
         self._first: dict[int, Note] = {}
@@ -38,7 +38,7 @@ class Simultaneous(SafetyProperty):
             return None
         late = milliseconds(note.time - first.time)
         headline = f"{first.node} applied index {index}, and {note.node} applied it {late} later:"
-        return tell("different-data", headline, first, note, because=RULE)
+        return anomaly_from_notes("different-data", headline, first, note, because=RULE)
 
 
 TOTAL_RULE: Final = "A transfer must be atomic: every visible state has the same total."
@@ -48,8 +48,8 @@ class Conserved(SafetyProperty):
     """Checks that the integer fields of every `state` note, at any node, add up to the total of the first. O(notes)."""
 
     name = "conserved"
-    looks_at = ("state",)
-    heeds: ClassVar = frozenset({"state"})
+    required_notes = ("state",)
+    observed_notes: ClassVar = frozenset({"state"})
 
     def _begin(self) -> None:
         self._first: Note | None = None
@@ -68,7 +68,7 @@ class Conserved(SafetyProperty):
         if shown == expected:
             return None
         headline = f"{note.node} has a total of {shown} instead of {expected}:"
-        return tell("wrong-total", headline, before, note, because=TOTAL_RULE)
+        return anomaly_from_notes("wrong-total", headline, before, note, because=TOTAL_RULE)
 
 
 def _total(note: Note) -> int:

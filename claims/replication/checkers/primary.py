@@ -11,9 +11,9 @@ from collections.abc import Collection, Hashable, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar, NamedTuple
 
-from ....checkers.runs.deadline import Timely
+from ....checkers.runs.deadline import BoundedLiveness
 from ....checkers.runs.monitor import SafetyProperty
-from ....checkers.runs.notes import number, tell
+from ....checkers.runs.notes import anomaly_from_notes, number
 from ....checkers.runs.timeline import Timeline
 from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from ....histories.event import Kind, Operation
@@ -92,9 +92,9 @@ class ConsistentPrefix(SafetyProperty):
         before = [self._before[note.node]] if note.node in self._before else []
         if places:
             headline = f"{note.node} returns to an earlier state of the primary:"
-            return tell("goes-back", headline, self._past[places[-1]], *before, note, because=RULE)
+            return anomaly_from_notes("goes-back", headline, self._past[places[-1]], *before, note, because=RULE)
         headline = f"{note.node} is in a state that no primary has been in:"
-        return tell("no-past-state", headline, *self._past[-1:], *before, note, because=RULE)
+        return anomaly_from_notes("no-past-state", headline, *self._past[-1:], *before, note, because=RULE)
 
 
 class _State(NamedTuple):
@@ -104,7 +104,7 @@ class _State(NamedTuple):
     since_ns: int
 
 
-class ConvergesToPrimary(Timely):
+class ConvergesToPrimary(BoundedLiveness):
     """Convergence: after the heal, every node reaches the primary's state and stays in it.
 
     The bound counts from the heal or the primary's last change, whichever is later. Nodes that are down at the end are
@@ -151,7 +151,7 @@ def last_states(trace: Trace, until_ns: int | None = None) -> tuple[str | None, 
 
 
 @dataclass(frozen=True, kw_only=True)
-class TakenWhereAsked:
+class HandledLocally:
     """Checks that a node handles the operations sent to it, without rejecting or forwarding them. Takes O(n) time.
 
     Pending operations are ignored, because the node may have been down.
@@ -189,5 +189,7 @@ class TakenWhereAsked:
 
 def _elsewhere(kind: str, operation: Operation, node: str, outcome: str) -> Anomaly:
     return Anomaly(
-        kind=kind, story=(f"This operation was sent to {node}:", f"  {operation}", outcome), operations=(operation,)
+        kind=kind,
+        explanation=(f"This operation was sent to {node}:", f"  {operation}", outcome),
+        operations=(operation,),
     )

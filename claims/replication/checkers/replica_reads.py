@@ -10,8 +10,8 @@ from typing import Any, ClassVar
 from ....checkers.grouping import by_session
 from ....checkers.runs.deadline import Bound, nanoseconds
 from ....checkers.runs.monitor import SafetyProperty
-from ....checkers.runs.notes import milliseconds, quote, tell
-from ....checkers.runs.timeline import FOR_EVER, Timeline
+from ....checkers.runs.notes import anomaly_from_notes, milliseconds, quote
+from ....checkers.runs.timeline import FOREVER, Timeline
 from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
@@ -85,7 +85,7 @@ def _outages(trace: Trace) -> Iterator[tuple[Note, int]]:
         elif note.node == primary and crash is None:
             crash = note
     if crash is not None:
-        yield crash, FOR_EVER
+        yield crash, FOREVER
 
 
 class SearchMatchesGet:
@@ -171,6 +171,6 @@ class ClientsSurvive(SafetyProperty):
         self.judged += note.kind == "crash"
         if note.kind != "crash" or note.node in self.nodes:
             return None
-        return tell(
+        return anomaly_from_notes(
             "client-crashed", f"Client {note.node} crashes:", note, because="A response must not crash the client."
         )

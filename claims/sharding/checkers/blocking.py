@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import ClassVar, NamedTuple
 
-from ....checkers.runs.deadline import METHOD, Bound, Timely, nanoseconds
+from ....checkers.runs.deadline import METHOD, Bound, BoundedLiveness, nanoseconds
 from ....checkers.runs.notes import milliseconds, quote
-from ....checkers.runs.timeline import FOR_EVER, Timeline
+from ....checkers.runs.timeline import FOREVER, Timeline
 from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from ....histories.evidence import Evidence
 from ....histories.trace import Note, Trace
@@ -23,7 +23,7 @@ class InDoubt(NamedTuple):
     @property
     def known_ns(self) -> int:
         """The time at which the participant learns the decision, or `FOREVER` if it never does."""
-        return self.conclusion.time if self.conclusion else FOR_EVER
+        return self.conclusion.time if self.conclusion else FOREVER
 
 
 def in_doubt(trace: Trace) -> list[InDoubt]:
@@ -40,7 +40,7 @@ def in_doubt(trace: Trace) -> list[InDoubt]:
     return sorted(found, key=lambda wait: wait.vote.time)
 
 
-class CommitTermination(Timely):
+class CommitTermination(BoundedLiveness):
     """AC5: once all failures are repaired, every participant that voted yes learns the decision.
 
     Attributes:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from ....checkers.runs.monitor import SafetyProperty
-from ....checkers.runs.notes import milliseconds, tell
+from ....checkers.runs.notes import anomaly_from_notes, milliseconds
 from ....checkers.runs.timeline import Timeline
 from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
 from ....histories.event import Kind, Operation
@@ -154,7 +154,7 @@ class EvictsLeastRecentlyUsed(CacheProperty):
         if evicted == first or evicted not in held:
             return None
         headline = f"{note.node} evicts {_key(note)}, but {_key(oldest)} was used less recently:"
-        return tell(
+        return anomaly_from_notes(
             "evicts-another",
             headline,
             oldest,
@@ -178,7 +178,7 @@ class EvictsOnlyForNewKeys(CacheProperty):
         if known is None:
             return None
         headline = f"{note.node} evicts {_key(note)} to store {to_json(note.fact('for_key'))}, which it already holds:"
-        return tell(
+        return anomaly_from_notes(
             "evicts-on-update", headline, known, note, because="Overwriting a key needs no additional capacity."
         )
 
@@ -202,7 +202,9 @@ class WithinCapacity(CacheProperty):
         if size <= self._capacity:
             return None
         headline = f"{note.node} holds {size} entries, but its capacity is {self._capacity}:"
-        return tell("too-many", headline, *held.values(), note, because="A full shard must evict before it inserts.")
+        return anomaly_from_notes(
+            "too-many", headline, *held.values(), note, because="A full shard must evict before it inserts."
+        )
 
 
 def _key(note: Note) -> str:

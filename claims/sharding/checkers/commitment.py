@@ -7,7 +7,7 @@ These are AC1 to AC4 of Bernstein, Hadzilacos and Goodman, "Concurrency Control 
 from __future__ import annotations
 
 from ....checkers.runs.monitor import SafetyProperty
-from ....checkers.runs.notes import milliseconds, tell
+from ....checkers.runs.notes import anomaly_from_notes, milliseconds
 from ....checkers.verdict import Anomaly
 from ....histories.trace import Note
 from ....histories.values import Value
@@ -33,7 +33,7 @@ class CommitAgreement(SafetyProperty):
         if first.node == note.node or first.fact("decision") == decision:
             return None
         headline = f"{first.node} and {note.node} decide differently on {transaction}:"
-        return tell(
+        return anomaly_from_notes(
             "split-decision", headline, first, note, because="A transaction must commit at all participants or at none."
         )
 
@@ -58,7 +58,7 @@ class IrrevocableDecision(SafetyProperty):
         if first.fact("decision") == decision:
             return None
         headline = f"{note.node} reverses its decision on {transaction}:"
-        return tell("reversed-decision", headline, first, note, because="A decision must be irrevocable.")
+        return anomaly_from_notes("reversed-decision", headline, first, note, because="A decision must be irrevocable.")
 
 
 class CommitsUnanimously(SafetyProperty):
@@ -93,7 +93,7 @@ class CommitsUnanimously(SafetyProperty):
         if vote is None or commit is None:
             return None
         headline = f"{commit.node} commits {transaction} without a prior yes vote from {vote.node}:"
-        return tell(
+        return anomaly_from_notes(
             "commits-without-vote",
             headline,
             vote,
@@ -149,4 +149,4 @@ class CommitsIfAllAgree(SafetyProperty):
             return None
         headline = f"All participants of {transaction} vote yes, but {note.node} aborts it:"
         rule = f"No node crashed, and the vote timeout of {milliseconds(self._timeout_ns)} had not expired."
-        return tell("aborts-anyway", headline, request, *votes.values(), note, because=rule)
+        return anomaly_from_notes("aborts-anyway", headline, request, *votes.values(), note, because=rule)

@@ -8,7 +8,7 @@ from typing import Any, ClassVar, Final, NamedTuple, TypeAlias
 
 from ....checkers.runs.deadline import Bound, nanoseconds
 from ....checkers.runs.monitor import SafetyProperty
-from ....checkers.runs.notes import milliseconds, number, quote, tell
+from ....checkers.runs.notes import anomaly_from_notes, milliseconds, number, quote
 from ....checkers.runs.timeline import Timeline, is_during
 from ....checkers.verdict import Anomaly, Refuted, Upheld, Verdict, conclude
 from ....histories.event import Operation
@@ -31,7 +31,7 @@ class LocalScans(SafetyProperty):
         if begin <= last and first <= end:
             return None
         headline = f"{note.node} was queried for keys {first} to {last}, but owns keys {begin} to {end}:"
-        return tell(
+        return anomaly_from_notes(
             "needless-scan", headline, note, because="A range query must visit only the shards that it overlaps."
         )
 

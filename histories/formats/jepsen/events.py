@@ -12,10 +12,10 @@ from typing import Any, Final
 
 import msgspec
 
-from ...turns import READS
-from ..codec import Draft
+from ...columnar.matching import READS
+from ..codec import PartialHistory
 from ..json.fast_path import RESULT_FIELD
-from ..jsonl import add_header
+from ..json.jsonl import add_header
 from ..line_based.fields import add_fields
 from ..parsing.key_value_pairs import TRANSACTION
 
@@ -25,7 +25,7 @@ _COMPLETION_TYPES: Final = ("ok", "fail", "info")
 """The completion types. This is a tuple because the type of a malformed event may be unhashable."""
 
 
-def add_jepsen(fields: Mapping[str, Any], line: int, draft: Draft) -> None:
+def add_jepsen(fields: Mapping[str, Any], line: int, draft: PartialHistory) -> None:
     """Add the Jepsen event described by `fields` to `draft`.
 
     Raises:
@@ -39,7 +39,7 @@ def add_jepsen(fields: Mapping[str, Any], line: int, draft: Draft) -> None:
         add_fields(fields, line, draft)
 
 
-def _add_anonymous(fields: Mapping[str, Any], line: int, draft: Draft) -> None:
+def _add_anonymous(fields: Mapping[str, Any], line: int, draft: PartialHistory) -> None:
     """Add an operation recorded only as a completion without a process. It may have been invoked at any earlier time."""
     if not len(draft):
         draft.anonymous = True
@@ -53,7 +53,7 @@ def _add_anonymous(fields: Mapping[str, Any], line: int, draft: Draft) -> None:
     add_fields({**completion, "time": len(draft)}, line, draft)
 
 
-def _apply_extensions(fields: dict[str, Any], draft: Draft) -> dict[str, Any]:
+def _apply_extensions(fields: dict[str, Any], draft: PartialHistory) -> dict[str, Any]:
     if isinstance(header := fields.pop(HEADER, None), Mapping):
         about = dict(header)
         draft.pairs = bool(about.pop(PAIRS, False))

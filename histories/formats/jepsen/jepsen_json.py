@@ -13,16 +13,16 @@ from collections.abc import Iterator
 from typing import Final
 
 from ...columnar.pages import Paged
-from ...sources import Source
+from ...io.sources import Source
 from ...values import to_json
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..json.fast_path import add_jepsen_lines
 from ..json.json_array import LIST, array_of, read_array
+from ..json.jsonl import decode_object
 from ..json.objects import first_object
-from ..jsonl import decode_object
 from ..line_based.fields import as_integer
+from ..line_based.native_lines import NativeLines
 from ..line_based.reader import read_lines
-from ..native_lines import NativeLines
 from .events import add_jepsen
 from .writer import Notation, jepsen_lines
 
@@ -48,7 +48,7 @@ def recognize(head: bytes) -> bool:
     return index is not None and LIST.search(head, 0, index.start()) is None
 
 
-def read(source: Source, draft: Draft) -> None:
+def read(source: Source, draft: PartialHistory) -> None:
     draft.pairs = None
     if source.head().lstrip().startswith(b"["):
         read_array(source, draft, add_jepsen, add_jepsen_lines, has_result_field=True)
@@ -65,5 +65,5 @@ def write(history: Paged) -> Iterator[bytes]:
     return array_of(jepsen_lines(history, _NOTATION))
 
 
-def _line(line: bytes, number: int, draft: Draft) -> None:
+def _line(line: bytes, number: int, draft: PartialHistory) -> None:
     add_jepsen(decode_object(line), number, draft)

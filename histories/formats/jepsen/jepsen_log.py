@@ -18,12 +18,12 @@ from typing import Any, Final
 
 from ...errors import MalformedHistory
 from ...event import MISSING, Kind, Process
-from ...sources import Source
+from ...io.sources import Source
 from ...values import Value
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..line_based.fields import decode, fault_name, kind_of
+from ..line_based.native_lines import NativeLines
 from ..line_based.reader import read_lines
-from ..native_lines import NativeLines
 from ..parsing.edn import parse_edn, split_edn
 
 NAME = "jepsen-log"
@@ -43,12 +43,12 @@ def recognize(head: bytes) -> bool:
     return any(_event(line.decode(errors="replace")) for line in head.split(b"\n"))
 
 
-def read(source: Source, draft: Draft) -> None:
+def read(source: Source, draft: PartialHistory) -> None:
     """Add the events to `draft`. Lines from other loggers are ignored, and counted in a note."""
     draft.pairs = None
     others = 0
 
-    def line(text: bytes, number: int, draft: Draft) -> None:
+    def line(text: bytes, number: int, draft: PartialHistory) -> None:
         nonlocal others
         others += not _line(text, number, draft, may_be_torn=number == source.number and not source.complete)
 
@@ -61,7 +61,7 @@ def read(source: Source, draft: Draft) -> None:
         draft.notes.append(f"ignored {others} log lines that are not events")
 
 
-def _line(raw: bytes, number: int, draft: Draft, *, may_be_torn: bool) -> bool:
+def _line(raw: bytes, number: int, draft: PartialHistory, *, may_be_torn: bool) -> bool:
     """Add the event on this line, and return whether there was one."""
     match = _event(raw.decode(errors="replace"))
     if match is None:

@@ -12,12 +12,12 @@ from typing import Final
 import msgspec
 
 from ...errors import MalformedHistory
-from ...sources import Source
+from ...io.sources import Source
 from ...values import Map
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..line_based.fields import add_fields, decode
+from ..line_based.native_lines import NativeLines
 from ..line_based.reader import read_lines
-from ..native_lines import NativeLines
 from ..parsing.edn import parse_edn
 
 NAME = "kv-log"
@@ -32,13 +32,13 @@ def recognize(head: bytes) -> bool:
     return _FIRST.match(head) is not None
 
 
-def read(source: Source, draft: Draft) -> None:
+def read(source: Source, draft: PartialHistory) -> None:
     """Add the events to `draft`, with the empty string as the initial value of every key."""
     draft.header = msgspec.structs.replace(draft.header, initial="")
     read_lines(source, draft, _line, natively=NativeLines("edn"))
 
 
-def _line(line: bytes, number: int, draft: Draft) -> None:
+def _line(line: bytes, number: int, draft: PartialHistory) -> None:
     fields = parse_edn(decode(line), depth_max=draft.limits.depth_max + 1)
     if not isinstance(fields, Map):
         raise MalformedHistory("not a map", hint="Write one map per line, such as {:process 0, :type :invoke, ...}")

@@ -13,14 +13,14 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
+from ...columnar.columns import ABSENT, CODES, KINDS, Columns, stable_argsort
+from ...columnar.matching import READS, Rows
 from ...columnar.pages import Page, Paged
-from ...columns import ABSENT, CODES, KINDS, Columns, sorted_by
 from ...errors import UsageError
 from ...event import NOTHING, Kind
-from ...turns import READS, Rows
 from ...values import Value
 from ..json.fast_path import RESULT_FIELD
-from ..jsonl import header_fields
+from ..json.jsonl import header_fields
 from ..line_based.fields import FIELDS
 from ..line_based.writer import format_lines, optional_field, time_field
 from ..parsing.key_value_pairs import TRANSACTION
@@ -103,7 +103,7 @@ def _lines(page: Page, header: Mapping[str, Any], notation: Notation) -> Iterato
             np.where(clients & pairs, columns.key[invocation], _OMITTED),
             lambda key: "" if key == _OMITTED else f"{name('value')}[{format_code(key)}{notation.between}",
         ),
-        (4 * value + 2 * columns.does({TRANSACTION}) + clients, format_value),
+        (4 * value + 2 * columns.has_action({TRANSACTION}) + clients, format_value),
         (np.where(clients, ABSENT, columns.key), optional_field(name("key"), table, notation.value)),
         (columns.time, time_field(name("time"))),
         (columns.session, optional_field(name("session"), columns.sessions, notation.value)),
@@ -115,7 +115,7 @@ def _lines(page: Page, header: Mapping[str, Any], notation: Notation) -> Iterato
 
 def _invocation_rows(columns: Columns) -> Rows:
     """Return for each row the row of its process's latest invocation, or the row itself if there is none."""
-    rows = sorted_by(columns.process)
+    rows = stable_argsort(columns.process)
     last = np.maximum.accumulate(np.where(columns.kind[rows] == _INVOKE, np.arange(len(rows)), 0))
     invocation = np.empty(len(rows), dtype=np.int64)
     is_found = (columns.process[rows[last]] == columns.process[rows]) & (columns.kind[rows[last]] == _INVOKE)
@@ -128,5 +128,5 @@ def _result_codes(columns: Columns, clients: npt.NDArray[np.bool_], invocation: 
     argument = columns.value[invocation].astype(np.int64)
     value = np.where(columns.value == ABSENT, np.where(clients, argument, _OMITTED), columns.value)
     plain = [ABSENT, *(code for code, each in enumerate(columns.values) if each is None or isinstance(each, bool))]
-    needs_field = clients & (columns.kind == _OK) & np.isin(value, plain) & ~columns.does(READS)
+    needs_field = clients & (columns.kind == _OK) & np.isin(value, plain) & ~columns.has_action(READS)
     return np.where(needs_field, value, _OMITTED), np.where(needs_field, argument, value)

@@ -12,10 +12,10 @@ from typing import Annotated, Final, TypeAlias, TypeVar
 
 import msgspec
 
+from ...columnar.columns import NO_TIME
 from ...columnar.native_table import PlainValue, Scalar
-from ...columns import NO_TIME
 from ...event import MISSING, Kind
-from ..codec import Draft
+from ..codec import PartialHistory
 
 E = TypeVar("E")
 
@@ -47,19 +47,19 @@ _LINES: Final = msgspec.json.Decoder(_Event)
 _JEPSEN_LINES: Final = msgspec.json.Decoder(_JepsenEvent)
 
 
-def add_json_lines(lines: Sequence[bytes], first: int, draft: Draft) -> bool:
+def add_json_lines(lines: Sequence[bytes], first: int, draft: PartialHistory) -> bool:
     """Add JSON Lines events starting at line `first`. Return False, and add nothing, unless all are plain."""
     events = _decode(_LINES, lines, draft)
     return events is not None and _add(events, lines, first, draft)
 
 
-def add_jepsen_lines(lines: Sequence[bytes], first: int, draft: Draft) -> bool:
+def add_jepsen_lines(lines: Sequence[bytes], first: int, draft: PartialHistory) -> bool:
     """Like `add_json_lines`, but for Jepsen's events."""
     events = _decode(_JEPSEN_LINES, lines, draft)
     return events is not None and _add(_apply_result_field(events), lines, first, draft)
 
 
-def _decode(decoder: msgspec.json.Decoder[E], lines: Sequence[bytes], draft: Draft) -> list[E] | None:
+def _decode(decoder: msgspec.json.Decoder[E], lines: Sequence[bytes], draft: PartialHistory) -> list[E] | None:
     """Decode the lines, or return None if any is not plain."""
     text = b"\n".join(lines)
     each_begins = text.startswith(b"{") and text.count(b"\n{") == len(lines) - 1
@@ -79,7 +79,7 @@ def _apply_result_field(events: list[_JepsenEvent]) -> list[_JepsenEvent]:
     return events
 
 
-def _add(events: Sequence[_Event], lines: Sequence[bytes], first: int, draft: Draft) -> bool:
+def _add(events: Sequence[_Event], lines: Sequence[bytes], first: int, draft: PartialHistory) -> bool:
     if len(events) != len(lines):
         return False
     draft.add_all(

@@ -18,14 +18,14 @@ from typing import Any, Final, TypeAlias
 
 from ...columnar.pages import Paged
 from ...errors import MalformedHistory
-from ...sources import PIECE_BYTES, Source
-from .. import jsonl
-from ..codec import Draft
-from ..jsonl import add_object, decode_object
+from ...io.sources import PIECE_BYTES, Source
+from ..codec import PartialHistory
 from ..line_based.fields import abbreviate, decode_lines
+from ..line_based.native_lines import NativeLines
 from ..line_based.reader import BulkParser, read_parts
-from ..native_lines import NativeLines
+from . import jsonl
 from .fast_path import add_json_lines
+from .jsonl import add_object, decode_object
 
 NAME = "json"
 
@@ -36,7 +36,7 @@ _BETWEEN: Final = re.compile(r"[\s,]*")
 _NEXT: Final = b",\n"
 _JSON: Final = json.JSONDecoder()
 
-Add: TypeAlias = Callable[[dict[str, Any], int, Draft], None]
+Add: TypeAlias = Callable[[dict[str, Any], int, PartialHistory], None]
 
 
 def recognize(head: bytes) -> bool:
@@ -57,7 +57,7 @@ def find_event_list(head: bytes) -> int:
     return 0
 
 
-def read(source: Source, draft: Draft) -> None:
+def read(source: Source, draft: PartialHistory) -> None:
     read_array(source, draft, add_object, add_json_lines)
 
 
@@ -75,7 +75,9 @@ def array_of(lines: Iterable[bytes]) -> Iterator[bytes]:
     yield b"\n]\n"
 
 
-def read_array(source: Source, draft: Draft, add: Add, at_once: BulkParser, *, has_result_field: bool = False) -> None:
+def read_array(
+    source: Source, draft: PartialHistory, add: Add, at_once: BulkParser, *, has_result_field: bool = False
+) -> None:
     """Add each object of one array, with any line layout. Objects that have a line each are added in bulk.
 
     Raises:
@@ -83,7 +85,7 @@ def read_array(source: Source, draft: Draft, add: Add, at_once: BulkParser, *, h
     """
     array = _ArrayReader(draft, add, at_once, line=source.number + 1, is_enclosed=source.is_enclosed)
 
-    def one_by_one(lines: Sequence[bytes], first: int, _: Draft) -> None:
+    def one_by_one(lines: Sequence[bytes], first: int, _: PartialHistory) -> None:
         text = list[str]()
         try:
             text.extend(decode_lines([line], number) for number, line in enumerate(lines, first))
@@ -105,14 +107,14 @@ class _ArrayReader:
     An incomplete object is buffered, and parsed again when the buffer has doubled in size.
     """
 
-    def __init__(self, draft: Draft, add: Add, at_once: BulkParser, *, line: int, is_enclosed: bool) -> None:
+    def __init__(self, draft: PartialHistory, add: Add, at_once: BulkParser, *, line: int, is_enclosed: bool) -> None:
         self._draft, self._add, self._at_once, self._is_enclosed = draft, add, at_once, is_enclosed
         self._text, self._line, self._event = "", line, 0
         self._more: list[str] = []
         self._size, self._wanted = 0, 0
         self._is_open, self._is_closed = False, False
 
-    def take_lines(self, lines: Sequence[bytes], first: int, draft: Draft) -> bool:
+    def take_lines(self, lines: Sequence[bytes], first: int, draft: PartialHistory) -> bool:
         """Try to add these lines in bulk, which requires one plain event per line. Return whether they were added."""
         *objects, rest = b"".join(lines).split(_NEXT)
         if not self.is_between() or rest or len(objects) != len(lines) or not self._at_once(objects, first, draft):

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from ...errors import MalformedHistory
-from ...sources import HEAD_BYTES, Source
-from ..codec import Draft
-from ..jsonl import decode_object
+from ...io.sources import HEAD_BYTES, Source
+from ..codec import PartialHistory
 from ..line_based.fields import abbreviate, decode_lines
+from .jsonl import decode_object
 
 _JSON: Final = json.JSONDecoder()
 _BETWEEN: Final = re.compile(r"[\s,]*")
@@ -30,7 +30,7 @@ def first_object(head: bytes) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}
 
 
-def read_objects(source: Source, draft: Draft) -> Iterator[tuple[int, dict[str, Any]]]:
+def read_objects(source: Source, draft: PartialHistory) -> Iterator[tuple[int, dict[str, Any]]]:
     """Yield each object with its first line number. A malformed one raises, or is skipped if reading is lenient."""
     if _is_object(_first_line(source)):
         for first, lines in source.batches():
@@ -56,7 +56,9 @@ def _is_object(line: bytes) -> bool:
     return True
 
 
-def _one_per_line(source: Source, draft: Draft, first: int, lines: list[bytes]) -> Iterator[tuple[int, dict[str, Any]]]:
+def _one_per_line(
+    source: Source, draft: PartialHistory, first: int, lines: list[bytes]
+) -> Iterator[tuple[int, dict[str, Any]]]:
     for number, line in enumerate(lines, first):
         if not line or line.isspace():
             continue
@@ -70,7 +72,7 @@ def _one_per_line(source: Source, draft: Draft, first: int, lines: list[bytes]) 
 class _ObjectStream:
     """An iterator over JSON objects with any line layout, optionally inside an array."""
 
-    def __init__(self, source: Source, draft: Draft) -> None:
+    def __init__(self, source: Source, draft: PartialHistory) -> None:
         self._source, self._draft, self._pieces = source, draft, source.pieces()
         self._text, self._at, self._line = "", 0, source.number + 1
 

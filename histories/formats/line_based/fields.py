@@ -6,12 +6,12 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
-from ...columns import NO_TIME
+from ...columnar.columns import NO_TIME
 from ...errors import MalformedHistory
 from ...event import MISSING, NOTHING, Kind, Process
 from ...io.encodings import CODE_PAGE, ENCODING_HINT
 from ...values import Map, Value, freeze, to_json
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..parsing.timestamps import TimestampParser
 
 FIELDS: Final = frozenset({"index", "process", "type", "f", "key", "value", "time", "session", "node", "error"})
@@ -25,7 +25,7 @@ _NUMBER: Final = re.compile(r"-?\d{1,20}", re.ASCII)
 _KINDS: Final = {str(kind): kind for kind in Kind}
 
 
-def add_fields(fields: Mapping[str, Any], line: int, draft: Draft) -> None:
+def add_fields(fields: Mapping[str, Any], line: int, draft: PartialHistory) -> None:
     """Add the event described by `fields` to `draft`. Unknown fields go into its `extra`.
 
     Raises:

@@ -7,14 +7,14 @@ from collections.abc import Callable, Sequence
 from typing import Final, TypeAlias
 
 from ...errors import MalformedHistory
-from ...sources import Source, lines_of
-from ..codec import Draft
-from ..native_lines import NativeLines
+from ...io.sources import Source, lines_of
+from ..codec import PartialHistory
+from .native_lines import NativeLines
 from .truncation import TRUNCATION_HINT, TruncatedWord, find_truncated_word
 
-Parse: TypeAlias = Callable[[bytes, int, Draft], None]
-BulkParser: TypeAlias = Callable[[Sequence[bytes], int, Draft], bool]
-LineParser: TypeAlias = Callable[[Sequence[bytes], int, Draft], None]
+Parse: TypeAlias = Callable[[bytes, int, PartialHistory], None]
+BulkParser: TypeAlias = Callable[[Sequence[bytes], int, PartialHistory], bool]
+LineParser: TypeAlias = Callable[[Sequence[bytes], int, PartialHistory], None]
 
 _SLOW_PATH_LINES_MAX: Final = 64
 """A batch of at most this many lines is parsed line by line if the fast path rejects it; a larger one is split."""
@@ -23,7 +23,7 @@ _CLOSED: Final = re.compile(rb"[\])}]\s*$")
 
 def read_lines(
     source: Source,
-    draft: Draft,
+    draft: PartialHistory,
     parse: Parse,
     at_once: BulkParser = lambda *_: False,
     *,
@@ -45,7 +45,7 @@ def read_lines(
         MalformedHistory: A line is malformed and reading is not lenient.
     """
 
-    def one_by_one(lines: Sequence[bytes], first: int, draft: Draft) -> None:
+    def one_by_one(lines: Sequence[bytes], first: int, draft: PartialHistory) -> None:
         for number, line in enumerate(lines, first):
             if line and not line.isspace():
                 _read_line(line, number, draft, parse)
@@ -59,7 +59,9 @@ def read_lines(
             _read_last(last, source.number, draft, parse, closed=closed)
 
 
-def read_parts(lines: Sequence[bytes], first: int, draft: Draft, at_once: BulkParser, one_by_one: LineParser) -> None:
+def read_parts(
+    lines: Sequence[bytes], first: int, draft: PartialHistory, at_once: BulkParser, one_by_one: LineParser
+) -> None:
     """Parse `lines` in bulk, bisecting so that only the neighborhood of an unusual line takes the slow path."""
     if not lines or at_once(lines, first, draft):
         return
@@ -71,14 +73,14 @@ def read_parts(lines: Sequence[bytes], first: int, draft: Draft, at_once: BulkPa
     read_parts(lines[half:], first + half, draft, at_once, one_by_one)
 
 
-def _read_line(line: bytes, number: int, draft: Draft, parse: Parse) -> None:
+def _read_line(line: bytes, number: int, draft: PartialHistory, parse: Parse) -> None:
     try:
         parse(line, number, draft)
     except MalformedHistory as problem:
         draft.skip_or_raise(problem.located(line=number))
 
 
-def _read_last(line: bytes, number: int, draft: Draft, parse: Parse, *, closed: bool) -> None:
+def _read_last(line: bytes, number: int, draft: PartialHistory, parse: Parse, *, closed: bool) -> None:
     """Parse a last line that has no newline and may be truncated."""
     try:
         cut = None if closed else _find_truncation(line, number, draft, parse)
@@ -97,9 +99,9 @@ def _read_last(line: bytes, number: int, draft: Draft, parse: Parse, *, closed: 
     draft.skip_or_raise(MalformedHistory(message, line=number, hint=TRUNCATION_HINT))
 
 
-def _find_truncation(line: bytes, number: int, draft: Draft, parse: Parse) -> TruncatedWord | None:
+def _find_truncation(line: bytes, number: int, draft: PartialHistory, parse: Parse) -> TruncatedWord | None:
     """Return the last word of `line` if it may be truncated."""
-    alone = Draft(draft.limits)
+    alone = PartialHistory(draft.limits)
     parse(line, number, alone)
     if not len(alone):
         return None

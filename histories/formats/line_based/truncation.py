@@ -19,10 +19,10 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from ...columns import ABSENT, NO_TIME, Columns
+from ...columnar.columns import ABSENT, NO_TIME, Columns
 from ...event import Event, Kind, Missing
 from ...values import Value, same, to_json
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..parsing.cells import parse_word
 from ..parsing.headings import TIME_ROLES
 from ..parsing.outcomes import READ_ACTIONS
@@ -50,7 +50,7 @@ class TruncatedWord(NamedTuple):
         return f"the last line is truncated: {self.word} is read as {self.completion}, the only value with that prefix"
 
 
-def find_truncated_word(line: str, event: Event, draft: Draft) -> TruncatedWord | None:
+def find_truncated_word(line: str, event: Event, draft: PartialHistory) -> TruncatedWord | None:
     """Return the last word of `line` if it may be truncated, or None if it is complete or a truncation would not matter.
 
     Args:

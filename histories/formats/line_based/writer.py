@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import chain
 from typing import Any, Final, TypeAlias
 
-from ...columns import ABSENT, NO_TIME, Codes, Columns
+from ...columnar.columns import ABSENT, NO_TIME, Codes, Columns
 
 Formatter: TypeAlias = Callable[[int], str]
 """Returns the text for a code, including the separator before it."""

@@ -10,8 +10,8 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
+from ...columnar.columns import ABSENT, CODES, Columns, Table
 from ...columnar.native_table import NativeTable
-from ...columns import ABSENT, CODES, Columns, Table
 from ...event import Kind
 from ...values import Value
 

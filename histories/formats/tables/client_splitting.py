@@ -8,13 +8,13 @@ from typing import Final
 
 from ...columnar.pages import PageBuffer
 from ...event import Process
-from ..codec import Draft
+from ..codec import PartialHistory
 
 NEVER: Final = 2**63 - 1
 """The end time of an operation that has no recorded end."""
 
 
-def split_overlapping_clients(intervals: PageBuffer, draft: Draft) -> tuple[PageBuffer, PageBuffer]:
+def split_overlapping_clients(intervals: PageBuffer, draft: PartialHistory) -> tuple[PageBuffer, PageBuffer]:
     """Split each client with overlapping operations into several processes, and compute each operation's end time.
 
     Args:
@@ -52,7 +52,7 @@ def _compute_ends(intervals: PageBuffer, ended: PageBuffer) -> tuple[Collection[
 
 
 def _split_clients(
-    intervals: PageBuffer, busy: Collection[Process], clients: Collection[Process], draft: Draft
+    intervals: PageBuffer, busy: Collection[Process], clients: Collection[Process], draft: PartialHistory
 ) -> PageBuffer:
     """Assign each operation of a `busy` client to the first of that client's slots that is free."""
     result = draft.spill_buffer()

@@ -8,7 +8,7 @@ from typing import Any, Final
 from ...errors import MalformedHistory
 from ...event import MISSING, Missing
 from ...values import freeze
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..parsing.cells import is_empty, parse_cell
 from ..parsing.headings import TIME_ROLES
 from ..parsing.timestamps import TimestampParser
@@ -30,7 +30,7 @@ class ColumnParser:
         broken: The rows that have an invalid cell.
     """
 
-    def __init__(self, rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
+    def __init__(self, rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> None:
         self._rows, self._table, self._draft = rows, table, draft
         self.size = len(rows.lines)
         self.broken: set[int] = set()

@@ -19,9 +19,9 @@ from itertools import repeat
 from typing import Any, Final
 
 from ...errors import MalformedHistory
-from ...sources import HEAD_BYTES, Source
-from ..codec import Draft
-from ..jsonl import add_header, decode_object
+from ...io.sources import HEAD_BYTES, Source
+from ..codec import PartialHistory
+from ..json.jsonl import add_header, decode_object
 from ..line_based.fields import decode_lines
 from ..line_based.truncation import STORAGE_ACTIONS, TRUNCATION_HINT, find_truncated_cell
 from ..parsing.headings import TIME_ROLES, Headings
@@ -59,7 +59,7 @@ def looks_like_a_table(head: bytes) -> bool:
     )
 
 
-def read(source: Source, draft: Draft) -> None:
+def read(source: Source, draft: PartialHistory) -> None:
     """Add the table's rows to `draft`.
 
     Raises:
@@ -108,7 +108,7 @@ class _Table:
         taken: The rows before those.
     """
 
-    def __init__(self, headings: Headings, draft: Draft, *, is_below: bool) -> None:
+    def __init__(self, headings: Headings, draft: PartialHistory, *, is_below: bool) -> None:
         self.columns: dict[str, list[str]] = {role: [] for role in headings.places}
         self.lines: list[int] = []
         self._places, self._draft = headings.places, draft
@@ -184,7 +184,7 @@ class _Table:
         self._rows.clear()
 
 
-def _numbered(rows: Any, draft: Draft) -> Iterator[tuple[int, list[str]]]:
+def _numbered(rows: Any, draft: PartialHistory) -> Iterator[tuple[int, list[str]]]:
     """Yield each row with its first line number."""
     while True:
         try:

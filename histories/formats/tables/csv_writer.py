@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
+from ...columnar.columns import ABSENT, KINDS, NO_TIME, Columns
 from ...columnar.pages import Paged
-from ...columns import ABSENT, KINDS, NO_TIME, Columns
 from ...event import MISSING
 from ...header import EMPTY_HEADER
-from ..jsonl import encode_header
+from ..json.jsonl import encode_header
 from ..line_based.writer import Formatter, format_lines
 from ..parsing.cells import format_cell
 

@@ -12,8 +12,8 @@ from typing import Any, Final
 from ...errors import UsageError
 from ...event import MISSING
 from ...header import Header
-from ...sources import DEFAULT_LIMITS
-from ..codec import Draft
+from ...io.sources import DEFAULT_LIMITS
+from ..codec import PartialHistory
 from ..parsing.headings import Headings
 from .column_table import ColumnTable, RowBatch
 from .record_table import RecordTable
@@ -22,15 +22,15 @@ from .rows import add_table
 _HINT: Final = "Pass a pandas or Polars DataFrame, an Arrow table, a dict of columns or a list of dicts"
 
 
-def read_frame(table: Any, columns: Mapping[str, str], *, header: Header) -> Draft:
+def read_frame(table: Any, columns: Mapping[str, str], *, header: Header) -> PartialHistory:
     """Read an in-memory table; see `History.from_table`."""
-    draft = Draft(DEFAULT_LIMITS, columns=columns)
+    draft = PartialHistory(DEFAULT_LIMITS, columns=columns)
     draft.header = header
     add_frame(table, draft)
     return draft
 
 
-def add_frame(frame: Any, draft: Draft) -> None:
+def add_frame(frame: Any, draft: PartialHistory) -> None:
     """Add the rows of `frame` to `draft`, using 1-based row numbers as line numbers.
 
     Raises:

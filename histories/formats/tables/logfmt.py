@@ -14,8 +14,8 @@ from typing import Final
 import msgspec
 
 from ...errors import MalformedHistory
-from ...sources import Source
-from ..codec import Draft
+from ...io.sources import Source
+from ..codec import PartialHistory
 from ..line_based.fields import decode_lines
 from ..line_based.truncation import TRUNCATION_HINT, find_truncated_cell
 from ..parsing.cells import format_cell
@@ -42,7 +42,7 @@ def has_named_column(head: bytes, requested: Mapping[str, str]) -> bool:
     return any(f"{name}=".encode() in head for name in requested.values())
 
 
-def read(source: Source, draft: Draft) -> None:
+def read(source: Source, draft: PartialHistory) -> None:
     """Add the operations or events to `draft`.
 
     Raises:
@@ -64,7 +64,7 @@ def read(source: Source, draft: Draft) -> None:
     records.end()
 
 
-def _check_last_line(records: RecordTable, draft: Draft) -> None:
+def _check_last_line(records: RecordTable, draft: PartialHistory) -> None:
     """Complete, skip or reject a last line without a newline if its last value may be truncated."""
     headings = records.headings
     name = [*records.rows[-1]][-1]

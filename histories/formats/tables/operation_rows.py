@@ -9,7 +9,7 @@ from typing import Any, Final
 from ...errors import MalformedHistory
 from ...event import MISSING, Kind
 from ...values import Value
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..parsing.cells import is_empty
 from ..parsing.outcomes import is_failure_word, parse_outcome
 from .column_table import Cells, ColumnTable, RowBatch
@@ -19,7 +19,7 @@ from .row_reader import RowReader, error_or_none, is_read
 _SAME_CLOCK_HINT: Final = "Both times must use the same clock and unit"
 
 
-def add_operations(table: ColumnTable, draft: Draft) -> None:
+def add_operations(table: ColumnTable, draft: PartialHistory) -> None:
     """Add each row's invocation and completion at their times.
 
     A row with an invalid cell is skipped only if it is a read. Other clients may have observed any other operation, so
@@ -30,7 +30,7 @@ def add_operations(table: ColumnTable, draft: Draft) -> None:
     @cache
     def written() -> Collection[Value]:
         """Return the written values that look like failure words; as results they may be real values."""
-        return _failure_like_values(table, Draft(draft.limits, lenient=True))
+        return _failure_like_values(table, PartialHistory(draft.limits, lenient=True))
 
     operations = OperationSink(draft)
     lost: list[dict[str, Any]] = []
@@ -54,7 +54,7 @@ def _select_rows(fields: dict[str, Any], rows: Sequence[int]) -> dict[str, Any]:
     return {name: [column[row] for row in rows] for name, column in fields.items()}
 
 
-def _failure_like_values(table: ColumnTable, draft: Draft) -> Collection[Value]:
+def _failure_like_values(table: ColumnTable, draft: PartialHistory) -> Collection[Value]:
     found = set[Value]()
     for rows in table.parts():
         reader = RowReader(rows, table, draft)
@@ -69,7 +69,7 @@ class _OperationBatch:
         lost: The invalid rows whose operation may have taken effect, regardless of their status.
     """
 
-    def __init__(self, rows: RowBatch, table: ColumnTable, draft: Draft, before: int) -> None:
+    def __init__(self, rows: RowBatch, table: ColumnTable, draft: PartialHistory, before: int) -> None:
         self._rows, self._draft, self._before = rows, draft, before
         self._reader = RowReader(rows, table, draft)
         self._columns = self._reader.columns

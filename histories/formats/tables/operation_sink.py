@@ -21,7 +21,7 @@ from ...columnar.external_sort import (
 )
 from ...columnar.pages import PageBuffer
 from ...event import Kind
-from ..codec import Draft
+from ..codec import PartialHistory
 from .client_splitting import NEVER, split_overlapping_clients
 
 _BATCH_EVENTS: Final = 10_000
@@ -38,7 +38,7 @@ class OperationSink:
     overlapping operations is split into several.
     """
 
-    def __init__(self, draft: Draft) -> None:
+    def __init__(self, draft: PartialHistory) -> None:
         self._draft = draft
         self._sorter = Sorter(("start", "end", "row"), draft.spill_buffer())
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ...event import MISSING
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..parsing.headings import Headings
 from .column_table import Cells, ColumnTable, RowBatch
 from .rows import add_table
@@ -21,7 +21,7 @@ class RecordTable:
         lines: Their line numbers.
     """
 
-    def __init__(self, draft: Draft, *, is_text: bool = False) -> None:
+    def __init__(self, draft: PartialHistory, *, is_text: bool = False) -> None:
         self._draft, self._is_text = draft, is_text
         self._buffer, self._names = draft.spill_buffer(), dict[str, None]()
         self.rows: list[dict[str, Any]] = []

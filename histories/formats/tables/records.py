@@ -12,8 +12,8 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any, Final
 
-from ...sources import Source
-from ..codec import Draft
+from ...io.sources import Source
+from ..codec import PartialHistory
 from ..json.objects import first_object, read_objects
 from ..parsing.headings import Headings
 from ..parsing.outcomes import parse_kind
@@ -56,7 +56,7 @@ def has_operation_rows(head: bytes) -> bool:
     return Headings(list(first_object(head)), {}).has_operation_rows
 
 
-def read(source: Source, draft: Draft) -> None:
+def read(source: Source, draft: PartialHistory) -> None:
     records = RecordTable(draft)
     is_flat = not any("." in name for name in draft.columns.values())
     for line, fields in read_objects(source, draft):

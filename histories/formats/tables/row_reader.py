@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from ...event import MISSING, Missing, Process
 from ...values import Value
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..parsing.cells import parse_process, parse_word
 from ..parsing.outcomes import READ_ACTIONS
 from .column_parser import ColumnParser
@@ -25,7 +25,7 @@ class RowReader:
         columns: The parser of their columns.
     """
 
-    def __init__(self, rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
+    def __init__(self, rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> None:
         self.rows, self.columns = rows, ColumnParser(rows, table, draft)
         self._is_text = table.is_text
 

@@ -7,7 +7,7 @@ from typing import Any, Final
 from ...errors import MalformedHistory
 from ...event import MISSING, Kind
 from ...values import to_json
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..parsing.outcomes import parse_kind
 from .column_table import ColumnTable, RowBatch
 from .operation_rows import add_operations
@@ -16,7 +16,7 @@ from .row_reader import RowReader, error_or_none, is_read, unless_missing
 _NAMED_MAX: Final = 10
 
 
-def add_table(table: ColumnTable, draft: Draft) -> None:
+def add_table(table: ColumnTable, draft: PartialHistory) -> None:
     """Add the rows of `table` to `draft`, with notes on how times were read and which columns were ignored.
 
     Raises:
@@ -34,7 +34,7 @@ def add_table(table: ColumnTable, draft: Draft) -> None:
         draft.notes.append(f"ignored columns: {', '.join(unused[:_NAMED_MAX])}{more}")
 
 
-def _add_events(rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
+def _add_events(rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> None:
     reader = RowReader(rows, table, draft)
     columns = reader.columns
     kind, action = columns.read("type", _kind), reader.action()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
-from ..codec import Draft
+from ..codec import PartialHistory
 from ..parsing.cells import format_cell
 from ..parsing.headings import Headings
 from .column_table import ColumnTable, RowBatch
@@ -26,7 +26,7 @@ class TextRows:
     column.
     """
 
-    def __init__(self, headings: Headings, draft: Draft) -> None:
+    def __init__(self, headings: Headings, draft: PartialHistory) -> None:
         self._headings, self._draft = headings, draft
         self._buffer = draft.spill_buffer()
         in_ns = "time" not in headings.places or headings.units.get("time") == "ns"

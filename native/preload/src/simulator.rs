@@ -1,4 +1,4 @@
-//! The channel to the simulator. The other end is `harness/programs/preloaded.py`.
+//! The channel to the simulator. The other end is `harness/programs/preload_time.py`.
 
 use std::fs::File;
 use std::io::{Read, Write};

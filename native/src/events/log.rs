@@ -1,4 +1,4 @@
-//! Parses a plain event in a Jepsen log. `histories/formats/jepsen_log.py` describes the format.
+//! Parses a plain event in a Jepsen log. `histories/formats/jepsen/jepsen_log.py` describes the format.
 
 use super::{Event, Field, DEPTH_MAX};
 use crate::edn::take_value;

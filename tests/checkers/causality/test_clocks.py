@@ -83,7 +83,7 @@ def test_clocks_that_count_messages_need_no_comparison_of_pairs() -> None:
 def test_the_story_of_a_lost_cause_says_how_it_came_about() -> None:
     verdict = ClockCondition().check(small.trace_of("n1 posted a {n1:1}\nn2 delivered a\nn2 posted b {n2:1}"))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         'n1 posts a ("a") at 0 ms',
         "n2 delivers a at 1 ns",
         'n2 posts b ("b") at 2 ns',
@@ -96,7 +96,7 @@ def test_the_story_of_an_invented_cause_says_what_had_come_by_then() -> None:
     text = "n1 posted a {n1:1}\nn2 delivered a\nn1 posted b {n1:2}\nn2 posted c {n1:2,n2:1}"
     verdict = ClockCondition().check(small.trace_of(text))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         'n1 posts b ("b") at 2 ns',
         'n2 posts c ("c") at 3 ns',
         "The clock {n1: 2} is less than {n1: 2, n2: 1}, which implies that b happened before c",

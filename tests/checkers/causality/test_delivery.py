@@ -100,7 +100,7 @@ def test_the_story_can_be_checked_note_by_note() -> None:
     )
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "shown-before-its-cause"
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         'n1 posts q ("q") at 0 ms',
         "n2 delivers q at 2 ns",
         'n2 posts a ("a"), in reply to q at 4 ns',

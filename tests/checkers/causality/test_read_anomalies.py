@@ -7,7 +7,7 @@ import pytest
 from upheld.checkers.causality.decision import CONDITIONS, decide
 from upheld.checkers.causality.read_anomalies import KINDS, find_read_anomaly
 from upheld.checkers.reads_from.inference import reads_from
-from upheld.checkers.reads_from.traced import Outside
+from upheld.checkers.reads_from.relation import Outside
 from upheld.checkers.verdict import Anomaly, word
 from upheld.histories.notation import parse
 
@@ -41,7 +41,7 @@ def test_every_kind_of_oddity_has_a_case() -> None:
 def test_an_oddity_is_an_anomaly_with_its_story(kind: str, name: str) -> None:
     anomaly = found(CASES[kind])
     assert anomaly.kind == name
-    assert anomaly.story[-1] == ENDS[kind]
+    assert anomaly.explanation[-1] == ENDS[kind]
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -68,7 +68,7 @@ def test_every_causal_model_is_refuted_but_that_of_causes_only_where_it_says_so(
 def test_of_two_initial_values_of_a_key_the_second_is_odd() -> None:
     text = "0 invoke read x:\n0 ok read x: 1\n1 invoke read x:\n1 ok read x: 2\n"
     anomaly = found(text, outside="start")
-    assert anomaly.story[-1] == (
+    assert anomaly.explanation[-1] == (
         'The initial value must be 1, because process 0: read("x") -> 1 read it and no operation wrote it'
     )
     assert len(anomaly.operations) == 2

@@ -7,7 +7,7 @@ from importlib import import_module
 import pytest
 from hypothesis import given
 
-from upheld.checkers.sequential.total_order import OneOrder
+from upheld.checkers.sequential.total_order import TotalOrder
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 from upheld.histories.trace import Trace
 
@@ -25,13 +25,13 @@ UPHELD = {
 
 @pytest.mark.parametrize("text", UPHELD.values(), ids=UPHELD)
 def test_it_upholds(text: str) -> None:
-    assert isinstance(OneOrder().check(small.trace_of(text)), Upheld)
+    assert isinstance(TotalOrder().check(small.trace_of(text)), Upheld)
 
 
 def test_two_nodes_with_two_orders_refute_it() -> None:
-    verdict = OneOrder().check(small.trace_of(SWAPPED))
+    verdict = TotalOrder().check(small.trace_of(SWAPPED))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         'n1 posts a ("a") at 0 ms',
         'n2 posts b ("b") at 1 ns',
         "Neither a nor b happened before the other",
@@ -42,8 +42,8 @@ def test_two_nodes_with_two_orders_refute_it() -> None:
 
 @given(small.traces() | small.showings())
 def test_it_agrees_with_the_definition(trace: Trace) -> None:
-    assert isinstance(OneOrder().check(trace), Upheld) == small.is_in_one_order(trace)
+    assert isinstance(TotalOrder().check(trace), Upheld) == small.is_in_one_order(trace)
 
 
 def test_a_message_that_nobody_posted_has_no_order() -> None:
-    assert isinstance(OneOrder().check(small.trace_of("n1 shown a")), Undecided)
+    assert isinstance(TotalOrder().check(small.trace_of("n1 shown a")), Undecided)

@@ -121,7 +121,7 @@ def test_a_cycle_is_told_by_the_reads_that_imply_it() -> None:
         "Session 1 must order {} before {}, because its read {} returned the value of key {} that {} wrote, "
         "and {} comes before {}"
     )
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         '#0 is process 0: write("x", 1)',
         '#2 is process 1: write("x", 2)',
         '#4 is process 1: read("x") -> 1',
@@ -141,7 +141,7 @@ def test_a_read_of_the_initial_value_is_told_by_the_write_before_it() -> None:
     verdict = views.decide(history_of(sessions("wz1 wx1 wy1", "wx2 rz0 ry1 rx2")), [MEMORY])[MEMORY]
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "view-initial-read"
-    assert verdict.anomaly.story[-1] == ('But #8 read the initial value of key "z", so it comes before #0')
+    assert verdict.anomaly.explanation[-1] == ('But #8 read the initial value of key "z", so it comes before #0')
     assert verdict.anomaly.graph is not None
     assert not nx.is_directed_acyclic_graph(verdict.anomaly.graph)
     assert all(told["reason"] for _, _, told in verdict.anomaly.graph.edges(data=True))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.checkers.consensus.elections import CommitByQuorum, CommitStands
+from upheld.checkers.consensus.elections import CommitByQuorum, CommitIndexMonotone
 from upheld.testing.traces import cases, outcome, story, trace
 
 CLUSTER = ("n1", "n2", "n3")
@@ -104,12 +104,12 @@ def test_stories_tell_who_holds_the_entry_and_whose_term_it_is_of() -> None:
     ),
 )
 def test_a_commit_index_never_goes_back_in_one_life(text: str, expected: str) -> None:
-    assert outcome(CommitStands().check(trace(text, nodes=CLUSTER))) == expected
+    assert outcome(CommitIndexMonotone().check(trace(text, nodes=CLUSTER))) == expected
 
 
 def test_the_story_of_a_commitment_taken_back_tells_both_and_what_lies_between() -> None:
     text = "n1 committed 5 2; n2 committed 1 1; n1 committed 2 2"
-    assert story(CommitStands().check(trace(text, nodes=CLUSTER))) == (
+    assert story(CommitIndexMonotone().check(trace(text, nodes=CLUSTER))) == (
         "n1 no longer considers indices 3 to 5 committed:\n"
         "  at 1 ms: n1 committed (index 5, term 2)\n"
         "  at 3 ms: n1 committed (index 2, term 2)\n"

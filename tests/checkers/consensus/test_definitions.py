@@ -19,10 +19,10 @@ from upheld.checkers.consensus.application import AppliesInOrder, StateMachineSa
 from upheld.checkers.consensus.duplication import AtMostOnce
 from upheld.checkers.consensus.durability import Durable
 from upheld.checkers.consensus.elections import (
+    AcknowledgedByLeader,
     CommitByQuorum,
-    CommitStands,
+    CommitIndexMonotone,
     ElectionSafety,
-    EntitledAnswers,
     TermMonotone,
     VotesOnce,
 )
@@ -464,14 +464,18 @@ PROPERTIES: list[tuple[SafetyProperty, Definition, st.SearchStrategy[Trace]]] = 
     (LogMatching(), logs_differ, traces(*LOG, *SNAPSHOTS, notes_max=12)),
     (LeaderCompleteness(), leader_lacks, traces("leads", "leads", "term", "committed", *LOG, *SNAPSHOTS, notes_max=16)),
     (CommitByQuorum(), uncounted_commit, traces(*COMMITTING, "installed", "configured", notes_max=14, orderly=True)),
-    (CommitStands(), commit_goes_back, traces(*["committed"] * 3, "installed", "crash", "restart", notes_max=8)),
+    (CommitIndexMonotone(), commit_goes_back, traces(*["committed"] * 3, "installed", "crash", "restart", notes_max=8)),
     (StateMachineSafety(), two_commands, traces("applied", "crash", notes_max=5)),
     (AppliesInOrder(), out_of_order, traces(*APPLYING, notes_max=8)),
     (Agreement(), two_decisions, traces(*DECIDING, notes_max=16)),
     (Validity(), decided_unproposed, traces("proposed", "proposed", "decided", notes_max=7)),
     (Durable(), not_durable, traces(*STORING, *SNAPSHOTS, *MEMBERS, notes_max=12, orderly=True)),
     (AtMostOnce(), two_effects, traces("applied", "acknowledged", "crash", "restart", notes_max=5)),
-    (EntitledAnswers(), answered_by_others, traces(*["leads"] * 3, "acknowledged", "crash", notes_max=7, orderly=True)),
+    (
+        AcknowledgedByLeader(),
+        answered_by_others,
+        traces(*["leads"] * 3, "acknowledged", "crash", notes_max=7, orderly=True),
+    ),
 ]
 EACH = pytest.mark.parametrize(
     ("checker", "definition", "drawn"), PROPERTIES, ids=[checker.name for checker, _, _ in PROPERTIES]

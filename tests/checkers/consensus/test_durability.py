@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from upheld.checkers.consensus.durability import Durable
-from upheld.checkers.consensus.elections import EntitledAnswers
+from upheld.checkers.consensus.elections import AcknowledgedByLeader
 from upheld.checkers.verdict import Upheld
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History, HistoryBuilder
@@ -194,16 +194,16 @@ def test_a_story_tells_which_disks_can_hold_the_entry() -> None:
     ),
 )
 def test_writes_are_acknowledged_by_the_leader_of_their_term(text: str, expected: str) -> None:
-    assert outcome(EntitledAnswers().check(trace(text))) == expected
+    assert outcome(AcknowledgedByLeader().check(trace(text))) == expected
 
 
 def test_a_story_tells_who_leads() -> None:
-    assert story(EntitledAnswers().check(trace("n1 leads 1; n2 acknowledged 1 1 c1 1"))) == (
+    assert story(AcknowledgedByLeader().check(trace("n1 leads 1; n2 acknowledged 1 1 c1 1"))) == (
         "n2 acknowledges an entry of term 1, in which n1 leads:\n"
         "  at 1 ms: n1 leads (term 1)\n"
         "  at 2 ms: n2 acknowledged (index 1, term 1, client c1, msg_id 1)\n"
         "Only the leader of an entry's term may acknowledge it."
     )
-    assert story(EntitledAnswers().check(trace("n2 acknowledged 1 1 c1 1"))).startswith(
+    assert story(AcknowledgedByLeader().check(trace("n2 acknowledged 1 1 c1 1"))).startswith(
         "n2 acknowledges an entry of term 1, but has not led that term since it started:\n"
     )

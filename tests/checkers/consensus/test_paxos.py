@@ -10,9 +10,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from upheld.checkers.consensus.durability import DecreesDurable
+from upheld.checkers.consensus.durability import SlotsDurable
 from upheld.checkers.consensus.paxos import ChosenByQuorum, ChosenStays, OneValuePerBallot, PromisesKept
-from upheld.checkers.consensus.under_faults import DecidesAmongRivals
+from upheld.checkers.consensus.under_faults import DecidesWithDuelingProposers
 from upheld.checkers.runs.monitor import SafetyProperty
 from upheld.checkers.verdict import Refuted
 from upheld.histories.errors import MalformedHistory
@@ -151,7 +151,7 @@ def test_what_is_chosen_stays(text: str, expected: str) -> None:
     ),
 )  # fmt: skip
 def test_an_acknowledged_decree_stays_on_a_majority_of_disks(text: str, expected: str) -> None:
-    assert outcome(DecreesDurable().check(trace(text, nodes=NODES))) == expected
+    assert outcome(SlotsDurable().check(trace(text, nodes=NODES))) == expected
 
 
 # --- duels
@@ -163,11 +163,11 @@ def rounds(count: int, *, ends: str = "") -> Trace:
 
 
 def test_a_duel_is_two_proposers_that_begin_ballot_after_ballot_and_decide_nothing() -> None:
-    assert outcome(DecidesAmongRivals().check(rounds(10))) == "duel"
-    assert outcome(DecidesAmongRivals().check(rounds(9))) == "undecided"
-    assert outcome(DecidesAmongRivals().check(rounds(10, ends="n3 decided 1 a"))) == "upheld"
+    assert outcome(DecidesWithDuelingProposers().check(rounds(10))) == "duel"
+    assert outcome(DecidesWithDuelingProposers().check(rounds(9))) == "undecided"
+    assert outcome(DecidesWithDuelingProposers().check(rounds(10, ends="n3 decided 1 a"))) == "upheld"
     alone = ";".join(f'n1 promised [{number},"n1"]; n2 promised [{number},"n1"]' for number in range(1, 30))
-    assert outcome(DecidesAmongRivals().check(trace(alone))) == "undecided"
+    assert outcome(DecidesWithDuelingProposers().check(trace(alone))) == "undecided"
 
 
 # --- stories
@@ -194,7 +194,7 @@ def test_stories_quote_the_notes() -> None:
         "Once a value is chosen, every higher ballot must have that value."
     )
     lost = QUORUM + "n1 acknowledged 1 0 c0 1; n2 crash f; n2 restored 1 n1 0 0"
-    assert story(DecreesDurable().check(trace(lost, nodes=NODES))) == (
+    assert story(SlotsDurable().check(trace(lost, nodes=NODES))) == (
         "Slot 1 was acknowledged; of 3 disks only n1 has it:\n"
         '  at 1 ms: n1 accepted (slot 1, ballot [1,"n1"], value a)\n'
         "  at 3 ms: n1 acknowledged (index 1, term 0, client c0, msg_id 1)\n"
@@ -330,7 +330,7 @@ DEFINITIONS: dict[type[SafetyProperty], Callable[[Trace], bool]] = {
     OneValuePerBallot: has_two_values,
     ChosenByQuorum: decides_without_quorum,
     ChosenStays: overrules,
-    DecreesDurable: loses_acknowledged,
+    SlotsDurable: loses_acknowledged,
 }
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from upheld.checkers.consensus.under_faults import DecidesInStorm, LedThroughCuts
+from upheld.checkers.consensus.under_faults import DecidesUnderDelays, StableLeaderInPartitions
 from upheld.histories.event import Event, Kind, Operation
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
@@ -34,8 +34,8 @@ def led(text: str, *events: Event) -> Evidence:
     return Evidence(History.of_events(events), trace(text, nodes=CLUSTER))
 
 
-LED = LedThroughCuts(timeout=10 * MS, least=10, few=3)
-DECIDES = DecidesInStorm(bound=100 * MS, asks=is_write)
+LED = StableLeaderInPartitions(timeout=10 * MS, least=10, few=3)
+DECIDES = DecidesUnderDelays(bound=100 * MS, asks=is_write)
 CHURN = (
     "@110 n3 leads 2; @130 n1 term 3; @140 n3 term 3; @150 n3 leads 4; @170 n3 term 5; @190 n3 leads 6; @215 n3 term 7"
 )

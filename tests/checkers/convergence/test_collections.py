@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.checkers.convergence.agreement import Convergent, Lossless
-from upheld.checkers.convergence.appearance import DuplicateFree, PhantomFree
+from upheld.checkers.convergence.elements import DuplicateFree, PhantomFree
 from upheld.checkers.verdict import Checker, Refuted, Undecided, Upheld, word
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.event import Event, Kind, Operation
@@ -220,7 +220,7 @@ def test_actions_may_have_other_names() -> None:
 def test_the_story_of_a_missing_element() -> None:
     verdict = Lossless().check(final("[1,2]", "[2]"))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         "process 0: add(1) was acknowledged at event 1",
         "The read of process 11 at n11 (event 9) is final and does not contain 1",
         "The read of process 10 at n10 (event 7) is final and does",
@@ -230,7 +230,7 @@ def test_the_story_of_a_missing_element() -> None:
 def test_the_story_of_divergent_reads() -> None:
     verdict = Convergent().check(final("[1,2]", "[2]"))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         "These two final reads differ although the system was quiescent",
         "Returned more often by the read of process 10 at n10 (event 7): 1",
     )
@@ -239,7 +239,7 @@ def test_the_story_of_divergent_reads() -> None:
 def test_the_story_of_a_duplicate() -> None:
     verdict = DuplicateFree().check(final("[1,2,2]"))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         "2 was added once before the read completed: process 1: add(2)",
         "The read of process 10 at n10 (event 7) contains it twice",
     )
@@ -248,7 +248,7 @@ def test_the_story_of_a_duplicate() -> None:
 def test_the_story_of_a_phantom() -> None:
     verdict = PhantomFree().check(final("[1,2,3]"))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         "The read of process 10 at n10 (event 7) contains 3",
         "It was never added, or every add of it failed",
     )

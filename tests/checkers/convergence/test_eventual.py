@@ -134,7 +134,7 @@ def test_two_messages_of_one_text_cannot_be_told_apart() -> None:
 def test_the_story_of_a_message_that_is_stuck() -> None:
     verdict = JUDGE(evidence(*ONCE, acknowledged={"a": 15}))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         'process 0: add("a") was acknowledged at 15 ns',
         "Every node must show it from 150 ns on",
         "n2 does not show it when the run ends at 300 ns",
@@ -146,7 +146,7 @@ def test_the_story_of_a_message_that_is_stuck() -> None:
 def test_the_story_of_a_message_that_is_late() -> None:
     verdict = JUDGE(evidence(*ONCE, shown(160, "n2", "a"), acknowledged={"a": 15}))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[-1] == "n2 shows it only from 160 ns on, 10 ns late"
+    assert verdict.anomaly.explanation[-1] == "n2 shows it only from 160 ns on, 10 ns late"
 
 
 def test_upheld_says_how_long_it_took() -> None:

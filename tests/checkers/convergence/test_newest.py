@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.checkers.convergence.quiescence import Rested
+from upheld.checkers.convergence.quiescence import AfterSettling
 from upheld.checkers.convergence.registers import NewestWins
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, on_history
-from upheld.claims.replication.checkers.primary import TakenWhereAsked
+from upheld.claims.replication.checkers.primary import HandledLocally
 from upheld.histories.event import Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History, HistoryBuilder
@@ -47,13 +47,13 @@ def test_without_a_write_that_is_read_nobody_knows() -> None:
 def test_final_reads_count_only_after_the_time_that_replicas_were_promised(
     rest_ns: int, expected: type[Verdict]
 ) -> None:
-    judge = Rested(judge=on_history(NewestWins()), rest_ns=rest_ns, updates=("write",))
+    judge = AfterSettling(checker=on_history(NewestWins()), rest_ns=rest_ns, updates=("write",))
     verdict = judge(Evidence(history((1, 0, 1), final=1), Trace()))
     assert isinstance(verdict, expected)
 
 
 def test_the_time_counts_from_the_last_write_where_that_is_later() -> None:
-    judge = Rested(judge=on_history(NewestWins()), rest_ns=50, updates=("write",))
+    judge = AfterSettling(checker=on_history(NewestWins()), rest_ns=50, updates=("write",))
     assert isinstance(judge(Evidence(history((1, 40, 60), final=1), Trace())), Undecided)
 
 
@@ -78,6 +78,6 @@ def asked(*answers: tuple[str, Kind, str | None]) -> History:
     ids=["each takes its own", "another takes it", "refused", "nobody answers", "nobody ever answers"],
 )
 def test_who_is_asked_to_write_takes_the_write(answers: list[tuple[str, Kind, str | None]], expected: str) -> None:
-    verdict = TakenWhereAsked(actions=("write",)).check(asked(*answers))
+    verdict = HandledLocally(actions=("write",)).check(asked(*answers))
     found = verdict.anomaly.kind if isinstance(verdict, Refuted) else type(verdict).__name__.lower()
     assert found == expected

@@ -96,7 +96,7 @@ def test_the_history_of_an_anomaly_shows_it_by_itself(shown: tuple[str, str]) ->
 def test_the_story_of_two_replicas_that_differ() -> None:
     verdict = judged(parse(WRITTEN + QUIET + finals("1", "2")))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         "These two final reads differ although the system was quiescent",
         "Process 10: read() -> 1 at a (event 7)",
         "Process 11: read() -> 2 at b (event 9)",

@@ -74,7 +74,7 @@ def test_the_story_of_a_remove_that_does_not_arrive() -> None:
     text = update("add", 0) + update("remove", 1) + QUIET + read("[]") + read("[1]", 8, "b")
     verdict = Lossless().check(parse(text))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         "process 0: add(1) completed at event 1",
         "process 1: remove(1) was acknowledged at event 3",
         "The read of process 8 at b (event 9) is final and contains 1",

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.checkers.convergence.spread import TakenInEverywhere, WithinSomeBound
-from upheld.checkers.convergence.states import StronglyConvergent, Sums
+from upheld.checkers.convergence.propagation import MergedEverywhere, WithinSomeBound
+from upheld.checkers.convergence.states import StronglyConvergent, UpdateTracker
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, word
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.evidence import Evidence
@@ -79,8 +79,8 @@ def test_the_story_shows_the_first_field_in_which_two_states_differ() -> None:
     )
     verdict = StronglyConvergent().check(Trace(notes))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[0] == 'a and b have merged the same updates ("y", "x") but have different states'
-    assert verdict.anomaly.story[-1] == "The first field in which they differ is sum: 7 at a, 8 at b"
+    assert verdict.anomaly.explanation[0] == 'a and b have merged the same updates ("y", "x") but have different states'
+    assert verdict.anomaly.explanation[-1] == "The first field in which they differ is sum: 7 at a, 8 at b"
 
 
 def test_updates_that_are_no_array_are_malformed() -> None:
@@ -103,10 +103,10 @@ def test_it_is_the_comparison_of_each_two_states(told: list[tuple[str, str, int]
 
 def test_sums_are_the_same_in_every_process() -> None:
     program = (
-        "from upheld.checkers.convergence.states import Sums; from upheld.histories.trace import Note; "
+        "from upheld.checkers.convergence.states import UpdateTracker; from upheld.histories.trace import Note; "
         "sums = Sums(); sums.observe(Note(1, 'a', 'merged', (('x', ('y', 1)),))); print(sums.at('a').total)"
     )
-    sums = Sums()
+    sums = UpdateTracker()
     sums.observe(Note(1, "a", "merged", (("x", ("y", 1)),)))
     for seed in ("1", "2"):
         told = subprocess.run(
@@ -126,7 +126,7 @@ ADDED = '0 invoke add "x" time=0\n0 ok add time=5\n'
 
 
 def everywhere(*notes: Note, text: str = ADDED + PHASES) -> Verdict:
-    return TakenInEverywhere()(Evidence(parse(text), Trace(notes, nodes=("a", "b"))))
+    return MergedEverywhere()(Evidence(parse(text), Trace(notes, nodes=("a", "b"))))
 
 
 def test_every_replica_has_taken_in_every_update() -> None:
@@ -140,7 +140,7 @@ def test_an_update_that_a_replica_lacks_when_the_final_phase_begins_is_missing()
     verdict = everywhere(merged(1, "a", "x"), deliver, merged(95, "b", "x"))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "missing-update"
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         'process 0: add("x") was acknowledged at event 1',
         'a merged "x" at 1 ns',
         "b has not merged it when the final phase begins at 90 ns",
@@ -175,17 +175,17 @@ def test_every_update_everywhere(notes: tuple[Note, ...], expected: str) -> None
 def test_the_bound_is_over_before_anything_is_missing() -> None:
     notes = (merged(1, "a", "x"), merged(30, "a", "y"), merged(40, "b", "x"))
     evidence = Evidence(parse(ADDED + PHASES), Trace(notes, nodes=("a", "b")))
-    assert kind_of(TakenInEverywhere()(evidence)) == "missing-update"
-    assert kind_of(TakenInEverywhere(bound_ns=70)(evidence)) == "upheld"
-    assert kind_of(TakenInEverywhere(bound_ns=81)(evidence)) == "undecided"
+    assert kind_of(MergedEverywhere()(evidence)) == "missing-update"
+    assert kind_of(MergedEverywhere(bound_ns=70)(evidence)) == "upheld"
+    assert kind_of(MergedEverywhere(bound_ns=81)(evidence)) == "undecided"
 
 
 def test_an_operation_may_be_told_the_name_of_its_update() -> None:
     text = '0 invoke add 7 time=0\n0 ok add "x" time=5\n' + PHASES
     evidence = Evidence(parse(text), Trace([merged(1, "a", "y"), merged(1, "b", "y")], nodes=("a", "b")))
-    verdict = TakenInEverywhere(name_of=lambda operation: operation.result)(evidence)
+    verdict = MergedEverywhere(name_of=lambda operation: operation.result)(evidence)
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[1] == "No replica ever merged it"
+    assert verdict.anomaly.explanation[1] == "No replica ever merged it"
 
 
 def test_quiescence_is_declared_and_checked() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from upheld.checkers.convergence.agreement import Lossless
-from upheld.checkers.convergence.appearance import Retained
+from upheld.checkers.convergence.elements import Retained
 from upheld.checkers.verdict import Refuted, Upheld, word
 from upheld.histories.notation import parse
 

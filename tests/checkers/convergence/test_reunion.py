@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.checkers.convergence.reunion import Reunited
+from upheld.checkers.convergence.reconvergence import Reconverges
 from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
 from upheld.testing.traces import MS, cases, outcome, trace
 
 BOUND = 100 * MS
-JUDGE = Reunited(bound=BOUND, period=BOUND)
+JUDGE = Reconverges(bound=BOUND, period=BOUND)
 APART = "@10 n1 state x {}; n2 state y {}; "
 
 

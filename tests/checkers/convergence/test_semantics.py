@@ -11,8 +11,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.checkers.convergence.agreement import Convergent, Lossless
-from upheld.checkers.convergence.appearance import DuplicateFree, PhantomFree
 from upheld.checkers.convergence.decision import decide
+from upheld.checkers.convergence.elements import DuplicateFree, PhantomFree
 from upheld.checkers.verdict import Refuted, Upheld, word
 from upheld.histories.event import Event, Kind
 from upheld.histories.history import History

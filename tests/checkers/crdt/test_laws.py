@@ -58,7 +58,7 @@ def test_a_law_that_is_broken(states: list[Any], merge: Callable[[Any, Any], Any
 def test_the_story_shows_the_smallest_states_that_break_the_law() -> None:
     verdict = merge_is_a_join(["xxxx", "yyy", "x", "y"], first_of)
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         "commutative: merge(a, b) = merge(b, a)",
         "a = 'x'",
         "b = 'y'",

@@ -331,4 +331,4 @@ def test_two_insertions_that_contradict_each_other_are_found_among_many_others()
     ]
     verdict = StrongList().check(CrdtExecution((*text, *steps)))
     assert isinstance(verdict, Refuted)
-    assert len(verdict.anomaly.story) < 7
+    assert len(verdict.anomaly.explanation) < 7

@@ -176,7 +176,7 @@ def test_an_observed_remove_set_removes_what_is_there_and_an_add_wins_set_anythi
 def test_the_story_of_a_remove_that_came_too_early() -> None:
     verdict = TwoPhaseSet().check(CrdtExecution((ADD, update("x", "remove", 1), read((), "ax"))))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         "x: remove(1)",
         "It had seen no add of the element",
         "So 1 was not in the set and could not be removed",
@@ -186,7 +186,7 @@ def test_the_story_of_a_remove_that_came_too_early() -> None:
 def test_the_story_of_an_element_that_comes_back() -> None:
     verdict = AddWins().check(CrdtExecution((ADD, update("x", "remove", 1, saw="a"), read((1,), "ax"))))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         "r: read() -> [1] saw 2 updates",
         "It returns 1",
         "a: add(1) had been seen by x: remove(1), which the read saw",
@@ -227,7 +227,7 @@ def test_the_story_of_a_write_that_loses_to_what_it_replaces() -> None:
     lagging = update("a", "write", "A", saw="b", at=(1, "n1"))
     verdict = LastWriterWins().check(CrdtExecution((B, lagging, read("B", "ab"))))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         'a: write("A") has the timestamp [1,"n1"]',
         'Its replica had seen b: write("B"), with the timestamp [1,"n2"]',
         "A new timestamp must exceed all visible ones, or the write loses to a value that it should replace",
@@ -405,13 +405,13 @@ def test_the_story_of_an_insertion_is_told_with_the_list_after_it_or_else_with_w
     seen = StrongList().check(CrdtExecution((first, second, text("yx", "xy"))))
     unseen = StrongList().check(CrdtExecution((first, second, insert("z", 2), text("zyx", "xyz"))))
     assert isinstance(seen, Refuted)
-    assert seen.anomaly.story == (
+    assert seen.anomaly.explanation == (
         'y: insert(1, "y")',
         'r: read() -> ["y","x"] saw exactly this insertion and the updates visible to it',
         'So "y" must be at 1, but it is at 0',
     )
     assert isinstance(unseen, Refuted)
-    assert unseen.anomaly.story == (
+    assert unseen.anomaly.explanation == (
         '"y" precedes "x" in r: read() -> ["z","y","x"]',
         'y: insert(1, "y") inserted into a list of "x": all of them must precede "y"',
         "No order of the elements puts every insertion at its index",
@@ -427,7 +427,7 @@ def test_an_order_that_takes_too_long_to_find_leaves_it_open(monkeypatch: pytest
 def test_the_story_and_the_graph_of_two_orders() -> None:
     verdict = StrongList().check(CrdtExecution((X, Y, read(("x", "y"), "xy"), read(("y", "x"), "xy", "s"))))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         '"x" precedes "y" in r: read() -> ["x","y"]',
         '"y" precedes "x" in s: read() -> ["y","x"]',
         "No total order of the elements is consistent with these reads",

@@ -199,7 +199,7 @@ def test_a_story_says_what_each_step_changed() -> None:
     verdict = invariant_verdict(rules, explore(rules))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "some"
-    assert verdict.anomaly.story == (
+    assert verdict.anomaly.explanation == (
         "After 5 steps an invariant is violated: some.",
         *(line for step in range(5) for line in (f"   {step + 1}  take()", f"          {1 - step} → {-step}")),
     )

@@ -102,6 +102,6 @@ def test_two_phase_commit_decides_as_long_as_managers_listen() -> None:
         verdict = liveness_verdict(goal, find_lasso(rules, graph, goal), len(graph.states))
         assert isinstance(verdict, expected)
         if isinstance(verdict, Refuted):
-            assert verdict.anomaly.story[0] == (
+            assert verdict.anomaly.explanation[0] == (
                 "A fair run violates the liveness property: Every manager eventually commits or aborts. After 4 steps the run stutters forever."
             )

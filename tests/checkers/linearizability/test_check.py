@@ -10,7 +10,7 @@ import pytest
 
 from upheld import native
 from upheld.checkers.assess import check_linearizability
-from upheld.checkers.linearizability import Linearizable, fault_in
+from upheld.checkers.linearizability import Linearizable, find_witness_error
 from upheld.checkers.linearizability.witness import Witness
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, word
 from upheld.histories.errors import MalformedHistory, UsageError
@@ -118,7 +118,7 @@ def test_an_order_explains_every_answer_but_the_last(text: str, impossible: str,
     assert str(last) == impossible
     possible = parse(text).only(others)
     order = np.array([operation.invocation for operation in others], dtype=np.int64)
-    assert fault_in(Witness(possible, [(None, order)]), possible, Register()) is None
+    assert find_witness_error(Witness(possible, [(None, order)]), possible, Register()) is None
 
 
 @pytest.mark.parametrize(
@@ -194,7 +194,7 @@ def test_a_write_that_changes_nothing_now_may_be_needed_later(engine: Engine) ->
     )
     verdict = Linearizable(CasRegister(), engine=engine).check(history)
     assert isinstance(verdict, Upheld)
-    assert fault_in(verdict.witness, history, CasRegister()) is None
+    assert find_witness_error(verdict.witness, history, CasRegister()) is None
 
 
 @pytest.mark.parametrize(
@@ -339,7 +339,7 @@ def test_a_long_history_of_a_lock_is_refuted_where_two_have_it() -> None:
     verdict = Linearizable("mutex").check(history)
     assert isinstance(verdict, Refuted)
     assert verdict.evidence["first_impossible_event"] == len(honest) + 3
-    assert verdict.anomaly.story[0] == (
+    assert verdict.anomaly.explanation[0] == (
         "After acquire() returned true, acquire() must return false, since the lock is held; it returned true."
     )
 

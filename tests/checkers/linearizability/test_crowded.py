@@ -9,7 +9,7 @@ import pytest
 from upheld import check_linearizability, native, read_history
 from upheld.checkers.verdict import word
 from upheld.histories.notation import parse
-from upheld.specs.generation import Order, generate
+from upheld.specs.generation import GenerationOptions, generate
 
 pytestmark = pytest.mark.skipif(native.core is None, reason="the laws compare the engines, on smaller histories")
 
@@ -18,7 +18,9 @@ pytestmark = pytest.mark.skipif(native.core is None, reason="the laws compare th
 def made(tmp_path):
     def make(model, **order):
         path = tmp_path / "history.jsonl"
-        path.write_bytes(b"".join(generate(Order(model=model, operations=400, processes=24, pending=0.05, **order))))
+        path.write_bytes(
+            b"".join(generate(GenerationOptions(model=model, operations=400, processes=24, pending=0.05, **order)))
+        )
         return read_history(path)
 
     return make
@@ -58,14 +60,14 @@ def test_where_the_memory_runs_out_it_says_how_far_the_history_is_verified(made,
 def test_of_a_long_answer_the_story_tells_what_it_lacks() -> None:
     adds = "".join(f"0 invoke add {each}\n0 ok add\n" for each in range(30))
     shown = ",".join(str(each) for each in range(30) if each != 7)
-    story = check_linearizability(parse(f"{adds}1 invoke read\n1 ok read [{shown}]"), "set").anomaly.story
+    story = check_linearizability(parse(f"{adds}1 invoke read\n1 ok read [{shown}]"), "set").anomaly.explanation
     assert story[0] == "After add(7) returned, read() must show 7; it returned 29 elements without it."
     assert len(story) < 10
 
 
 def test_who_added_the_other_elements_is_not_told_where_one_is_missing() -> None:
     adds = "".join(f"0 invoke add {each}\n0 ok add\n" for each in range(6))
-    story = check_linearizability(parse(f"{adds}1 invoke read\n1 ok read [0,1,2,3,4]"), "set").anomaly.story
+    story = check_linearizability(parse(f"{adds}1 invoke read\n1 ok read [0,1,2,3,4]"), "set").anomaly.explanation
     assert story[1:4] == (
         "  5 operations that wrote what was read, and",
         "  process 0: add(5) -> ok",
@@ -75,7 +77,7 @@ def test_who_added_the_other_elements_is_not_told_where_one_is_missing() -> None
 
 @pytest.mark.parametrize("model", ["mutex", "semaphore"])
 def test_more_who_were_let_in_than_lost_releases_explain_are_counted(made, model) -> None:
-    story = check_linearizability(made(model, anomaly="double-acquire")).anomaly.story
+    story = check_linearizability(made(model, anomaly="double-acquire")).anomaly.explanation
     assert story[0].startswith("The number of holders was 0")
     counted = re.findall(r"(\d+) times: (\w+)", "\n".join(story))
     acquires, releases = (sum(int(often) for often, told in counted if told == name) for name in ("acquire", "release"))

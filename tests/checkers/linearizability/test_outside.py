@@ -7,7 +7,7 @@ from typing import Any, Literal
 import pytest
 
 from upheld import native
-from upheld.checkers.linearizability import Linearizable, fault_in
+from upheld.checkers.linearizability import Linearizable, find_witness_error
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from upheld.histories.notation import parse
 from upheld.specs.objects import model_named
@@ -81,7 +81,7 @@ def test_an_object_that_is_no_cell_begins_with_what_its_answers_suggest(model: s
     for outside in OUTSIDE:
         verdict = judged(text, outside, model)
         assert isinstance(verdict, Upheld)
-        assert fault_in(verdict.witness, parse(text), model_named(model)) is None
+        assert find_witness_error(verdict.witness, parse(text), model_named(model)) is None
         assert not start or verdict.notes == (f"it is taken to have begun with {start}",)
 
 

@@ -7,13 +7,15 @@ from random import Random
 import numpy as np
 import pytest
 
-from upheld.checkers.linearizability.monitors.parts import split_texts, split_texts_twin
+from upheld.checkers.linearizability.monitors.parts import split_texts, split_texts_python
 
 
 def split(parts: list[str], texts: list[str]) -> list[list[str]] | None:
     values = (*parts, *texts)
     numbers = np.arange(len(values), dtype=np.int64)
-    found, twin = (how(values, numbers[: len(parts)], numbers[len(parts) :]) for how in (split_texts, split_texts_twin))
+    found, twin = (
+        how(values, numbers[: len(parts)], numbers[len(parts) :]) for how in (split_texts, split_texts_python)
+    )
     assert (found is None) == (twin is None)
     if found is None or twin is None:
         return None

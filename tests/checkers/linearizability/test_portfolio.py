@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from upheld import Undecided, Upheld, check_linearizability, checkers, native, read_history
-from upheld.specs.generation import Order, generate
+from upheld.specs.generation import GenerationOptions, generate
 
 PACKAGE = "upheld.checkers.linearizability"
 STRATEGIES = {"monitors", "bounds", "counting", "search", "restart", "repair", "beam"}
@@ -34,7 +34,7 @@ def test_only_the_portfolio_uses_more_than_one_strategy() -> None:
 
 def crowded_history(tmp_path, **order):
     path = tmp_path / "history.jsonl"
-    path.write_bytes(b"".join(generate(Order(**order, operations=300, processes=32, pending=0.05))))
+    path.write_bytes(b"".join(generate(GenerationOptions(**order, operations=300, processes=32, pending=0.05))))
     return read_history(path)
 
 

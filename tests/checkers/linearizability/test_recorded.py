@@ -8,11 +8,11 @@ from typing import Literal
 import pytest
 
 from upheld import native
-from upheld.checkers.linearizability import Linearizable, fault_in
+from upheld.checkers.linearizability import Linearizable, find_witness_error
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 from upheld.histories.files import read_history
-from upheld.histories.folders import find_histories
-from upheld.specs.model import started
+from upheld.histories.loading.directories import find_histories
+from upheld.specs.model import with_initial_state
 from upheld.specs.objects import guess_model
 
 Engine = Literal["native", "pure"]
@@ -34,10 +34,10 @@ def test_every_recorded_history_gets_its_verdict(data: Path, folder: str, count:
 def test_every_witness_replays_and_every_counter_example_is_refuted_by_itself(data: Path, engine: Engine) -> None:
     for path in find_histories(data / "etcd"):
         history = read_history(path)
-        model = started(guess_model(history).model, history)
+        model = with_initial_state(guess_model(history).model, history)
         match Linearizable(engine=engine).check(history):
             case Upheld(witness):
-                assert fault_in(witness, history, model) is None
+                assert find_witness_error(witness, history, model) is None
             case Refuted(anomaly):
                 assert anomaly.history is not None
                 assert isinstance(Linearizable(model, engine="pure").check(anomaly.history), Refuted)

@@ -13,7 +13,7 @@ import pytest
 
 from upheld import native, read_history
 from upheld.checkers.assess import check_linearizability
-from upheld.checkers.linearizability import Linearizable, fault_in
+from upheld.checkers.linearizability import Linearizable, find_witness_error
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, describe
 from upheld.histories.errors import UsageError
 from upheld.histories.event import MISSING, Event, Kind, Missing
@@ -141,7 +141,7 @@ def test_what_is_linearizable_is_upheld_with_an_order(name: str, engine: Engine)
     history = parse(LINEARIZABLE[name])
     verdict = Linearizable("cas-register", engine=engine).check(history)
     assert isinstance(verdict, Upheld)
-    assert fault_in(verdict.witness, history, CasRegister()) is None
+    assert find_witness_error(verdict.witness, history, CasRegister()) is None
 
 
 @pytest.mark.parametrize("engine", ENGINES)
@@ -167,7 +167,7 @@ def test_any_number_of_operations_may_be_open_at_once(width: int, engine: Engine
     history = concurrent(width // 2, width - width // 2)
     verdict = Linearizable("register", engine=engine).check(history)
     assert isinstance(verdict, Upheld)
-    assert fault_in(verdict.witness, history, CasRegister()) is None
+    assert find_witness_error(verdict.witness, history, CasRegister()) is None
 
 
 @pytest.mark.parametrize("engine", ENGINES)
@@ -287,6 +287,6 @@ def test_a_register_of_few_values_is_found_right_although_many_never_heard_what_
     tmp_path: Path,
 ) -> None:
     path = tmp_path / "history.jsonl"
-    order = generation.Order(model="cas-register", operations=2_000, processes=5, values=5, pending=0.2)
+    order = generation.GenerationOptions(model="cas-register", operations=2_000, processes=5, values=5, pending=0.2)
     path.write_bytes(b"".join(generation.generate(order)))
     assert isinstance(Linearizable(steps_max=200_000).check(read_history(path)), Upheld)

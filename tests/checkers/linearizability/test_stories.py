@@ -18,7 +18,7 @@ def story(model: str, *steps: str, initial=None, **asked) -> list[str]:
         end = f"info {action}" if told == "?" else f"ok {action} {told}"
         lines += [call] if action in {"invoke", "ok"} else [call.replace(" ", " invoke ", 1), f"{process} {end}"]
     header = Header() if initial is None else Header(initial=initial)
-    return [*check_linearizability(parse("\n".join(lines), header=header), model, **asked).anomaly.story]
+    return [*check_linearizability(parse("\n".join(lines), header=header), model, **asked).anomaly.explanation]
 
 
 def test_it_says_who_overlapped_whom() -> None:

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from upheld import read_history
-from upheld.checkers.linearizability import Linearizable, fault_in
+from upheld.checkers.linearizability import Linearizable, find_witness_error
 from upheld.checkers.linearizability.monitors import ALGORITHMS, register
 from upheld.checkers.linearizability.monitors.operations import Core, Linearization
 from upheld.checkers.verdict import Refuted, Upheld
@@ -26,7 +26,7 @@ RIGHT = "0 invoke write 1\n0 ok write\n1 invoke write 2\n1 ok write\n0 invoke re
 def ordered(tmp_path: Path) -> Any:
     def history(**wanted: Any) -> History:
         path = tmp_path / "history.jsonl"
-        path.write_bytes(b"".join(generation.generate(generation.Order(**{"model": "register", **wanted}))))
+        path.write_bytes(b"".join(generation.generate(generation.GenerationOptions(**{"model": "register", **wanted}))))
         return read_history(path)
 
     return history
@@ -37,7 +37,7 @@ def test_a_busy_register_needs_no_search(ordered: Any) -> None:
     verdict = Linearizable(Register()).check(history)
     assert isinstance(verdict, Upheld)
     assert verdict.evidence["steps"] == 0
-    assert fault_in(verdict.witness, history, Register()) is None
+    assert find_witness_error(verdict.witness, history, Register()) is None
 
 
 def test_nor_do_refusals_that_writes_explain_which_nobody_answered_or_saw(ordered: Any) -> None:
@@ -45,7 +45,7 @@ def test_nor_do_refusals_that_writes_explain_which_nobody_answered_or_saw(ordere
     verdict = Linearizable(CasRegister()).check(history)
     assert isinstance(verdict, Upheld)
     assert verdict.evidence["steps"] == 0
-    assert fault_in(verdict.witness, history, CasRegister()) is None
+    assert find_witness_error(verdict.witness, history, CasRegister()) is None
 
 
 @pytest.mark.parametrize("model", ["bag", "log", "priority-queue", "queue", "stack"])
@@ -133,7 +133,7 @@ def test_every_algorithm_says_how_it_decides() -> None:
 def test_whoever_seemed_to_write_what_was_read_and_failed_later_is_in_the_story() -> None:
     verdict = Linearizable(Register()).check(parse("1 invoke write 2\n0 invoke read\n0 ok read 2\n1 fail write"))
     assert isinstance(verdict, Refuted)
-    assert "write(2) had failed" in verdict.anomaly.story[0]
+    assert "write(2) had failed" in verdict.anomaly.explanation[0]
 
 
 @pytest.mark.parametrize("engine", [None, "pure"])

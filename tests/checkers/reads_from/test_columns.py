@@ -10,9 +10,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.checkers.reads_from.columns import infer_from_columns
+from upheld.checkers.reads_from.explain import Subhistories
 from upheld.checkers.reads_from.inference import infer_from_operations, reads_from
-from upheld.checkers.reads_from.reading import Subhistories
-from upheld.checkers.reads_from.traced import OUTSIDE, NotApplicable, Outside, ReadsFrom, restrict
+from upheld.checkers.reads_from.relation import OUTSIDE, NotApplicable, Outside, ReadsFrom, restrict
 from upheld.checkers.reads_from.transactions import infer_from_transactions
 from upheld.histories.event import MISSING, Event, Kind, Missing
 from upheld.histories.history import Header, History, NilRead

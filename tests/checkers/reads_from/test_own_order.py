@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from upheld.checkers.linearizability import Linearizable
-from upheld.checkers.reads_from.own_order import has_common_order
+from upheld.checkers.reads_from.session_order import has_common_order
 from upheld.checkers.staleness.decision import decide
 from upheld.checkers.verdict import word
 from upheld.histories.history import Header, History

@@ -7,9 +7,9 @@ from itertools import combinations
 
 import pytest
 
+from upheld.checkers.reads_from.explain import Subhistories, minimal_anomaly, operations_of, verdict_metadata
 from upheld.checkers.reads_from.inference import reads_from
-from upheld.checkers.reads_from.reading import Subhistories, minimal_anomaly, operations_of, verdict_metadata
-from upheld.checkers.reads_from.traced import ReadsFrom
+from upheld.checkers.reads_from.relation import ReadsFrom
 from upheld.checkers.verdict import Anomaly
 from upheld.histories.notation import parse
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from upheld.checkers.reads_from.inference import reads_from
-from upheld.checkers.reads_from.traced import INITIAL, NEVER, NotApplicable, Outside, ReadsFrom
+from upheld.checkers.reads_from.relation import INITIAL, NEVER, NotApplicable, Outside, ReadsFrom
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.checkers.runs.timeline import FOR_EVER, Partition, Period, Timeline
+from upheld.checkers.runs.timeline import FOREVER, Partition, Period, Timeline
 from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
@@ -88,8 +88,8 @@ def test_a_node_is_halted_until_its_last_pause_and_its_first_restart() -> None:
 
 def test_the_heal_ends_all_faults_but_a_farewell() -> None:
     timeline = of(nemesis(10, "crash", ("n1",)), nemesis(20, "forsake", ("n2",)), event(30, "phases", "heal"))
-    assert timeline.halted == {"n1": [Period(10 * MS, 30 * MS)], "n2": [Period(20 * MS, FOR_EVER)]}
-    assert timeline.forsaken == {"n2"}
+    assert timeline.halted == {"n1": [Period(10 * MS, 30 * MS)], "n2": [Period(20 * MS, FOREVER)]}
+    assert timeline.permanently_crashed == {"n2"}
 
 
 def test_who_crashed_before_the_heal_and_never_started_is_dead() -> None:
@@ -110,4 +110,4 @@ def test_nodes_are_down_between_a_crash_and_the_next_start(steps: list[tuple[int
     timeline = of(notes="; ".join(lines))
     for node in CLUSTER:
         assert all(any(time.overlaps(at * MS, at * MS) for time in timeline.down[node]) for at in down_at.get(node, ()))
-        assert sum(time.end_ns == FOR_EVER for time in timeline.down[node]) == (node not in up)
+        assert sum(time.end_ns == FOREVER for time in timeline.down[node]) == (node not in up)

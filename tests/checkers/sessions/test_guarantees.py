@@ -13,7 +13,7 @@ import pytest
 from upheld.checkers.causality import order
 from upheld.checkers.causality.witness import CausalWitness
 from upheld.checkers.reads_from.inference import reads_from
-from upheld.checkers.reads_from.traced import Outside
+from upheld.checkers.reads_from.relation import Outside
 from upheld.checkers.sessions.decision import _make_checker, _verdict, decide
 from upheld.checkers.sessions.execution import WRITE_PAIRS_MAX, AbstractExecution, find_execution
 from upheld.checkers.sessions.graph import SessionGraph
@@ -157,12 +157,12 @@ def test_a_cycle_is_told_in_sentences_that_one_can_check() -> None:
     assert isinstance(found, Refuted)
     assert found.evidence["refuted"] == ["monotonic-reads", "monotonic-writes"]
     assert found.anomaly.kind == "session-guarantee-cycle"
-    assert found.anomaly.story[-1] == (
+    assert found.anomaly.explanation[-1] == (
         'So #6 saw the write of #0 but read the initial value of key "x": '
         "monotonic reads and monotonic writes cannot hold"
     )
-    assert '#4 read the value of key "y" that #2 wrote' in found.anomaly.story
-    assert "in session 1 #6 follows #4: it sees every write that #4 saw (monotonic reads)" in found.anomaly.story
+    assert '#4 read the value of key "y" that #2 wrote' in found.anomaly.explanation
+    assert "in session 1 #6 follows #4: it sees every write that #4 saw (monotonic reads)" in found.anomaly.explanation
 
 
 @pytest.mark.parametrize("of", [STALE, FLIP, OPPOSITE, LATE, BEHIND, HEARSAY, CIRCLE])

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from itertools import product
 
-from upheld.checkers.reads_from.traced import INITIAL, ReadsFrom
+from upheld.checkers.reads_from.relation import INITIAL, ReadsFrom
 from upheld.checkers.sessions.guarantees import Guarantees, Scope
 from upheld.histories.history import History
 from upheld.histories.notation import parse

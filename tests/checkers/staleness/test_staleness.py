@@ -7,7 +7,7 @@ from collections.abc import Callable
 import numpy as np
 import pytest
 
-from upheld.checkers.reads_from.traced import Outside
+from upheld.checkers.reads_from.relation import Outside
 from upheld.checkers.staleness.decision import NoStalerThan, decide
 from upheld.checkers.staleness.witness import InvalidStalenessWitness, Orders
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
@@ -89,7 +89,7 @@ def test_a_cas_that_nobody_completed_has_read_where_somebody_read_from_it() -> N
     found = verdict("register.regular", unseen + read(2, 4, 5))
     assert kind(found) == "stale-read"
     assert isinstance(found, Refuted)
-    assert any("took effect, because" in sentence for sentence in found.anomaly.story)
+    assert any("took effect, because" in sentence for sentence in found.anomaly.explanation)
     assert found.anomaly.history is not None
     assert len(found.anomaly.history.operations) == 3
 
@@ -266,4 +266,4 @@ def test_a_story_can_be_checked_by_hand(name: str, golden: Callable[[str, str], 
         f"{tail} -> {head}: {told['kind']}, {told['reason']}"
         for tail, head, told in found.anomaly.graph.edges(data=True)
     ]
-    golden(f"{name}.txt", "\n".join([found.anomaly.kind, *found.anomaly.story, *edges]) + "\n")
+    golden(f"{name}.txt", "\n".join([found.anomaly.kind, *found.anomaly.explanation, *edges]) + "\n")

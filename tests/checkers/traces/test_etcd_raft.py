@@ -112,8 +112,8 @@ def test_a_trace_of_etcd_is_a_run_of_raft_whose_members_change() -> None:
 def test_a_wrong_value_is_told_at_its_line(number: int, instead: dict[str, Any], reason: str) -> None:
     verdict = followed([*LOG[: number - 1], instead, *LOG[number:]])
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[0].startswith(f"Event {number} ")
-    assert reason in verdict.anomaly.story[-1]
+    assert verdict.anomaly.explanation[0].startswith(f"Event {number} ")
+    assert reason in verdict.anomaly.explanation[-1]
 
 
 def test_most_changes_of_a_trace_are_noticed() -> None:

@@ -53,7 +53,7 @@ def test_the_logs_of_the_nodes_may_be_apart() -> None:
 def test_traces_of_a_mutant_are_not(mutant: str) -> None:
     (verdict,) = verdicts([MUTANTS[mutant]], mutant)
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[0].startswith("In run n")
+    assert verdict.anomaly.explanation[0].startswith("In run n")
 
 
 @pytest.mark.long

@@ -183,8 +183,8 @@ class Letters:
 def test_a_rejected_event_is_told_with_what_stands_against_it(event: dict[str, Any], problem: str) -> None:
     verdict = trace_verdict(validate(Letters(), [{"letter": 1, "there": 1}, event]))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[0] == "Event 2 matches no enabled step of the protocol:"
-    assert verdict.anomaly.story[-1].strip() == problem
+    assert verdict.anomaly.explanation[0] == "Event 2 matches no enabled step of the protocol:"
+    assert verdict.anomaly.explanation[-1].strip() == problem
 
 
 def test_a_change_in_a_log_is_noticed_where_it_makes_a_difference() -> None:

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.checkers.runs.answered import answered
+from upheld.checkers.runs.requests import classify_requests
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, describe
 from upheld.claims.cap.checkers.availability import Availability, cap
 from upheld.histories.event import Event, Kind
@@ -115,7 +115,7 @@ def test_what_names_no_node_or_no_time_is_left_aside_and_counted() -> None:
     )
     assert isinstance(verdict, Undecided)
     assert verdict.is_vacuous
-    assert verdict.notes == ("2 operations name no node or no time",)
+    assert verdict.notes == ("2 operations have no node or no time",)
 
 
 def test_times_of_clocks_that_may_be_apart_tell_of_no_partition() -> None:
@@ -134,23 +134,22 @@ def test_only_requests_in_partitions_may_be_asked_for() -> None:
     before = "0 n1 write 1 10 ok;" + CUT + END
     vacuous = Availability(bound_ns=BOUND, partitioned=True).check(history(before))
     assert isinstance(vacuous, Undecided)
-    assert "while a partition acted" in vacuous.reason
+    assert "during a partition" in vacuous.reason
 
 
 def test_the_story_names_the_request_its_node_the_partition_and_how_long_it_waited() -> None:
     text = CUT + "150 n1 write 1 300 info; 160 n2 write 2 170 ok;" + END
     assert story(Availability(bound_ns=BOUND).check(history(text))) == (
-        "This request was sent to n1 at 150 ms, and n1 was up:\n"
+        "During a partition, a request for live node n1 got no response in 100 ms:\n"
         "  process 3: write(1) -> ?\n"
-        "It waited for 100 ms, as long as an answer may take, and got none.\n"
-        "A partition acted from 100 ms to 500 ms, and n1 could reach none of the others.\n"
-        "Every request to a node that is up is answered within the bound, whatever the network does."
+        "It was invoked at 150 ms. From 100 ms to 500 ms, n1 could reach no other node.\n"
+        "Availability requires every request for a live node to succeed within the bound."
     )
 
 
 def test_a_table_tells_who_was_answered_side_by_side() -> None:
     text = CUT + "10 n1 write 1 20 ok; 150 n1 write 1 300 info; 160 n2 write 2 170 ok; 200 n3 read null 230 ok 2;" + END
-    table = answered(history(text), bound_ns=BOUND)
+    table = classify_requests(history(text), bound_ns=BOUND)
     assert [
         (row.cut, row.side, row.asked, row.answered, row.share, row.median_ns, row.longest_ns) for row in table.rows
     ] == [
@@ -163,7 +162,7 @@ def test_a_table_tells_who_was_answered_side_by_side() -> None:
 
 def test_sides_are_the_nodes_that_can_reach_each_other() -> None:
     one_way = '100 nemesis partition ["n1>n2","n3>n1"]; 500 phases heal; 200 n1 write 1 210 ok; 200 n2 write 1 210 ok; 1 n3 read null 2 ok null'
-    assert [row.side for row in answered(history(one_way), bound_ns=BOUND).rows] == [
+    assert [row.side for row in classify_requests(history(one_way), bound_ns=BOUND).rows] == [
         ("n1", "n2", "n3"),
         ("n1",),
         ("n2", "n3"),
@@ -171,7 +170,7 @@ def test_sides_are_the_nodes_that_can_reach_each_other() -> None:
 
 
 def test_a_partition_that_nothing_heals_acts_until_the_record_ends() -> None:
-    table = answered(history('100 nemesis partition [["n1"],["n2"]]; 150 n1 write 1 160 ok'), bound_ns=BOUND)
+    table = classify_requests(history('100 nemesis partition [["n1"],["n2"]]; 150 n1 write 1 160 ok'), bound_ns=BOUND)
     assert [row.cut for row in table.rows] == [0]
 
 
@@ -187,8 +186,8 @@ def test_a_client_that_gave_up_leaves_a_doubt_and_no_empty_record() -> None:
     assert isinstance(verdict, Undecided)
     assert not verdict.is_vacuous
     assert verdict.reason == (
-        "1 request was not answered, and nobody waited for 100 ms: "
-        "its client gave up 60 ms after process 0: write(1) -> ? was sent to n1"
+        "1 request got no response but waited less than the bound of 100 ms: "
+        "the client timed out 60 ms after process 0: write(1) -> ? was sent to n1"
     )
 
 
@@ -245,7 +244,7 @@ def test_a_partition_between_nodes_that_nobody_names_is_no_absence_of_partitions
     made = history('100 nemesis partition [["n1"]]; 150 n1 write 1 160 ok; 300 n1 read null 310 ok 1;' + END)
     found = cap(made, "register", bound_ns=BOUND)
     assert (found.kept, found.name) == ("undecided", "undecided")
-    assert found.reason.endswith("say which nodes there are")
+    assert found.reason.endswith("pass the list of nodes")
     told = cap(made, "register", bound_ns=BOUND, nodes=("n1", "n2"))
     assert "the experiment was defective" in told.reason
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.checkers.verdict import Judge, Refuted, Verdict
+from upheld.checkers.verdict import Refuted, RunChecker, Verdict
 from upheld.claims.sharding.checkers.blocking import CommitTermination, NonBlocking
 from upheld.claims.sharding.checkers.commitment import (
     CommitAgreement,
@@ -84,5 +84,5 @@ def word(verdict: Verdict) -> str:
         (NonBlocking(bound=2), "1? 1+ 1# . . . 1^ 1c", "undecided"),
     ],
 )
-def test_a_transaction_is_held_against_the_rules_of_commitment(judge: Judge, told: str, expected: str) -> None:
+def test_a_transaction_is_held_against_the_rules_of_commitment(judge: RunChecker, told: str, expected: str) -> None:
     assert word(judge(evidence(told))) == expected

@@ -26,8 +26,8 @@ def test_the_fields_of_all_states_add_up_to_the_same(text: str, expected: str) -
 def test_the_story_tells_what_the_replica_showed_before() -> None:
     notes = trace('n1 state x {"a":5,"b":0}; n2 state x {"a":5,"b":0}; n2 state y {"a":3,"b":0}')
     assert story(Conserved().check(notes)) == (
-        "n2 shows 3 in all, and there are 5:\n"
+        "n2 has a total of 3 instead of 5:\n"
         '  at 2 ms: n2 state (digest x, fields {"a":5,"b":0})\n'
         '  at 3 ms: n2 state (digest y, fields {"a":3,"b":0})\n'
-        "Whatever moves from one place to another is shown in one of them, whenever somebody looks."
+        "A transfer must be atomic: every visible state has the same total."
     )

@@ -50,8 +50,8 @@ def test_only_the_actions_that_are_named_count() -> None:
 
 def test_the_story_says_who_could_talk_with_whom() -> None:
     assert story(SilentWithoutQuorum()(asked("n1", at=110, until=120))) == (
-        "This was answered at 120 ms, and the partition went on until 200 ms:\n"
+        "During a partition, n1 served a request without a quorum (its side had 1 of 3 nodes):\n"
         "  process 0: write(1) -> null\n"
-        "There are 3 nodes, and n1 could reach none of the others.\n"
-        "Without a majority of the nodes within reach nobody knows what the others have answered meanwhile."
+        "It completed at 120 ms. From 100 ms to 200 ms, n1 could reach no other node.\n"
+        "A node without a quorum must reject or block requests, because it cannot see what the other side commits."
     )

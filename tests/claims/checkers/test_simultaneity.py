@@ -30,4 +30,4 @@ def test_an_entry_reaches_all_nodes_at_once_or_not(trace: Trace, expected: str) 
 def test_the_story_says_for_how_long_data_differed() -> None:
     verdict = Simultaneous().check(applied((5_000_000, "n1", 1), (7_500_000, "n2", 1)))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[0] == "n1 has applied index 1, and for 2.5 ms n2 has not:"
+    assert verdict.anomaly.explanation[0] == "n1 applied index 1, and n2 applied it 2.5 ms later:"

@@ -1,0 +1,250 @@
+"""Shared helpers of the reads-from checkers: verdict metadata, counterexample shrinking and explanations."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
+from typing import Any, NamedTuple, TypeAlias
+
+import numpy as np
+
+from ...histories.columnar.columns import ABSENT
+from ...histories.event import Kind, Operation
+from ...histories.history import History
+from ...histories.values import Value, to_json
+from ..graphs import Edge
+from ..verdict import Anomaly, Undecided, Upheld, Verdict, finding_fields, undecided_on
+from .relation import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, operations_at, restrict
+
+AnomalyFinder: TypeAlias = Callable[[ReadsFrom], Anomaly | None]
+"""A deterministic function that returns an anomaly of a history, or None."""
+
+
+def verdict_metadata(traced: ReadsFrom, *, checker: str, consistency: str, method: str) -> dict[str, Any]:
+    """Return the keyword arguments common to all verdicts on a history.
+
+    `operations` counts the operations known to have taken effect, and `evidence` counts what was checked.
+    """
+    inside = traced.numbers >= 0
+    promoted = int(np.count_nonzero(inside & ~traced.is_definite))
+    evidence = {
+        "sessions": int(np.count_nonzero(np.bincount(traced.session[inside]))),
+        "keys": len(traced.keys),
+        "reads": len(traced.reads) + len(traced.read_anomalies),
+        "writes": int(np.count_nonzero(inside[traced.writes[:, 0]])),
+    }
+    return {
+        "checker": checker,
+        "consistency": consistency,
+        "method": method,
+        "operations": int(np.count_nonzero(inside)),
+        "evidence": evidence | ({"promoted": promoted} if promoted else {}),
+        "notes": (*traced.history.remarks, *assumption_notes(traced)),
+    }
+
+
+def assumption_notes(traced: ReadsFrom) -> tuple[str, ...]:
+    """Return notes on the assumptions about values that no operation wrote."""
+    return format_assumptions(traced.initial_values, int(np.count_nonzero(traced.numbers < 0)))
+
+
+def format_assumptions(started_as: Sequence[tuple[Value, Value]], outside: int) -> tuple[str, ...]:
+    """Return notes on the assumed initial values and on the number of externally written values."""
+    phrases = [
+        f"the initial value{'' if key is None else f' of key {to_json(key)}'} is assumed to be {to_json(value)}"
+        for key, value in started_as[:3]
+    ]
+    more = len(started_as) - len(phrases)
+    started = ("; ".join([*phrases, *([f"likewise for {more} more keys"] if more else [])]),) if phrases else ()
+    external = (f"{outside} of the values read are assumed to come from external writes",) if outside else ()
+    return (*started, *external)
+
+
+def not_applicable(problem: NotApplicable, history: History, **about: str) -> Undecided:
+    """Return the verdict for a history without a reads-from relation, naming the operations responsible."""
+    named = "".join(f"\n  {operation}" for operation in problem.operations)
+    return undecided_on(history, f"not applicable: {problem}{named}", **about)
+
+
+def minimal_anomaly(traced: ReadsFrom, involved: Iterable[int], find: AnomalyFinder) -> Anomaly:
+    """Shrink an anomaly until removing any one operation loses an anomaly of that kind.
+
+    Every candidate subhistory is closed under reads-from, so shrinking creates no thin-air reads. The result is the
+    anomaly of the final subhistory, with that subhistory as its `history`.
+
+    Args:
+        traced: A history that has the anomaly.
+        involved: Transactions that suffice to exhibit it. External writes are ignored.
+        find: Finds the anomaly in a history.
+    """
+    parts = Subhistories(traced)
+    chosen = frozenset(parts.invocations[each] for each in involved) - {OUTSIDE}
+    found = parts.find_in(parts.closed(chosen), find)
+    if found is None:
+        found = find(traced)
+        chosen = frozenset(parts.invocations) - {OUTSIDE}
+    if found is None:
+        raise ValueError("cannot shrink a history that has no anomaly")
+    shown, smaller = found, parts.smaller(chosen)
+    while (part := next(smaller, None)) is not None:
+        again = parts.find_in(parts.closed(part), find)
+        if again is not None and again.kind == shown.kind:
+            chosen, shown, smaller = part, again, parts.smaller(part)
+    return replace(shown, history=parts.history(parts.closed(chosen)))
+
+
+def attach_history(traced: ReadsFrom, anomaly: Anomaly) -> Anomaly:
+    """Attach a history of the anomaly's operations, closed under reads-from."""
+    parts = Subhistories(traced)
+    return replace(anomaly, history=parts.history(parts.closed([each.invocation for each in anomaly.operations])))
+
+
+class Subhistories:
+    """Subhistories that are closed under reads-from. Operations are identified by invocation index."""
+
+    def __init__(self, traced: ReadsFrom) -> None:
+        self._traced = traced
+        self.invocations: list[int] = traced.invocations.tolist()
+        self._rows = {invocation: row for row, invocation in enumerate(self.invocations)}
+        self._sources: dict[int, set[int]] = {}
+        for reader, _, source in traced.reads.tolist():
+            if source != INITIAL and self.invocations[source] != OUTSIDE:
+                self._sources.setdefault(self.invocations[reader], set()).add(self.invocations[source])
+        for read in traced.read_anomalies:
+            if read.writer is not None:
+                self._sources.setdefault(self.invocations[read.reader], set()).add(read.writer.invocation)
+
+    def closed(self, chosen: Collection[int]) -> frozenset[int]:
+        """Return the closure of `chosen` under reads-from."""
+        todo, found = list(chosen), set(chosen)
+        while todo:
+            new = self._sources.get(todo.pop(), set()) - found
+            found |= new
+            todo += new
+        return frozenset(found)
+
+    def smaller(self, chosen: Collection[int]) -> Iterator[frozenset[int]]:
+        """Yield smaller candidates: each drops one operation, first with and then without the writes only it read."""
+        whole = self.closed(chosen)
+        for each in sorted(chosen):
+            rest = frozenset(chosen) - {each}
+            for part in (rest, rest | self._sources.get(each, set())):
+                if self.closed(part) < whole:
+                    yield part
+
+    def history(self, chosen: Collection[int]) -> History:
+        history = self._traced.history
+        pairing = history.pairing
+        inside = np.isin(history.columns.index[pairing.invocation], list(chosen))
+        rows = np.concatenate((pairing.invocation[inside], pairing.completion[inside]))
+        return history.at_rows(rows[rows != ABSENT].tolist())
+
+    def find_in(self, chosen: Collection[int], find: AnomalyFinder) -> Anomaly | None:
+        """Return the anomaly of a subhistory, or None if it has none or lacks a write that it reads from."""
+        rows = [self._rows[each] for each in chosen if each in self._rows]  # failed operations have no row
+        part = restrict(self._traced, np.array(rows, dtype=np.int64))
+        return None if part is None else find(part)
+
+
+def operations_of(traced: ReadsFrom, transactions: Iterable[int]) -> tuple[Operation, ...]:
+    """Return the operations of these transactions in invocation order, omitting external writes."""
+    numbers = traced.numbers[sorted({*transactions})]
+    return operations_at(traced.history, numbers[numbers >= 0])
+
+
+class Hop(NamedTuple):
+    """An ordering edge between two transactions. Consecutive session or real-time edges are merged.
+
+    Attributes:
+        kind: The kind of edge: so, wr, rw, rb, conflict (ordered before the write that a read returned), or a session
+            guarantee.
+        read: The index in `ReadsFrom.reads` of the read that induces the edge, or -1.
+        support: For a conflict, the causal path from the conflicting write to the reader.
+    """
+
+    before: int
+    after: int
+    kind: str
+    read: int = -1
+    support: tuple[Hop, ...] = ()
+
+
+def rows_of(traced: ReadsFrom, hops: Sequence[Hop], read: int = -1) -> list[int]:
+    """Return the transactions that the edges, their reads and the additional `read` involve."""
+    reads = [each for each in (read, *(hop.read for hop in hops)) if each >= 0]
+    ends = {row for hop in hops for row in (hop.before, hop.after)}
+    return sorted(ends.union(*traced.reads[reads][:, (0, 2)].tolist()) - {INITIAL})
+
+
+class Explainer:
+    """Formats transactions, keys and sessions for explanations. Operations are named by invocation index."""
+
+    def __init__(self, traced: ReadsFrom) -> None:
+        self.traced = traced
+
+    def node(self, row: int) -> Any:
+        """Return the graph vertex of a transaction: its invocation index, or a label for an external write."""
+        if self.traced.numbers[row] < 0:
+            return f"outside {row - int((self.traced.numbers >= 0).sum()) + 1}"
+        return int(self.traced.invocations[row])
+
+    def name(self, row: int) -> str:
+        node = self.node(row)
+        return f"an external write ({node})" if isinstance(node, str) else f"#{node}"
+
+    def key(self, read: int) -> str:
+        """Return ` of key "x"` for a read, or an empty string if the history has no keys."""
+        key = self.traced.keys[int(self.traced.reads[read, 1])]
+        return "" if key is None else f" of key {to_json(key)}"
+
+    def session(self, row: int) -> str:
+        return to_json(self.traced.sessions[int(self.traced.session[row])])
+
+    def follows(self, before: int, after: int) -> str:
+        """Describe a session-order edge."""
+        return f"{self.name(after)} comes after {self.name(before)} in session {self.session(after)}"
+
+    def returned(self, before: int, after: int, read: int) -> str:
+        """Describe a reads-from edge."""
+        return f"{self.name(after)} read the value{self.key(read)} that {self.name(before)} wrote"
+
+    def introduction(self, rows: Sequence[int]) -> list[str]:
+        """Return the opening lines, which list the transactions and say why the indeterminate ones count."""
+        pending = (row for row in rows if self.traced.numbers[row] >= 0 and not self.traced.is_definite[row])
+        return [
+            *(f"#{each.invocation} is {each}" for each in operations_of(self.traced, rows)),
+            *(f"{self.name(row)} is indeterminate, but it took effect because its value was read" for row in pending),
+        ]
+
+    def anomaly(self, kind: str, rows: Sequence[int], lines: Iterable[str], hops: Iterable[tuple[Hop, str]]) -> Anomaly:
+        """Build an anomaly from its transactions, its explanation lines, and its edges with their reasons."""
+        edges = tuple(Edge(self.node(hop.before), self.node(hop.after), hop.kind, why) for hop, why in hops)
+        return Anomaly(kind, (*self.introduction(rows), *lines), operations_of(self.traced, rows), edges=edges)
+
+
+def unless_vacuous(traced: ReadsFrom, upheld: Upheld) -> Verdict:
+    """Return `upheld`, or a vacuous verdict if no completed operation read a value."""
+    if np.any(traced.is_definite[traced.reads[:, 0]]):
+        return upheld
+    return vacuous(upheld, vacuity_reason(traced.history.operations))
+
+
+def vacuity_reason(operations: Sequence[Operation]) -> str:
+    """Return the reason why a check of these operations is vacuous."""
+    outcomes_of = Counter(operation.outcome for operation in operations)
+    number = "the only operation" if len(operations) == 1 else f"none of the {len(operations)} operations"
+    if outcomes_of[Kind.OK]:
+        missing = "no operation read a value, so no result could have been wrong"
+    elif not operations:
+        missing = "there is no operation"
+    elif outcomes_of[Kind.FAIL]:
+        missing = f"{number} {'failed' if len(operations) == 1 else 'succeeded'}"
+    else:
+        missing = f"{number} got {'no' if len(operations) == 1 else 'a'} response"
+    return f"nothing was proven: {missing}"
+
+
+def vacuous(upheld: Upheld, reason: str) -> Undecided:
+    """Convert an upheld verdict that could not have failed into a vacuous Undecided."""
+    return Undecided(reason, is_vacuous=True, **finding_fields(upheld))

@@ -1,0 +1,146 @@
+"""Generation of the regression corpus: finds failures, shrinks them and writes them to files.
+
+The corpus has the first failure of each mutant of a reference, one failure per claim for every other variant, and a
+witness of each *sometimes* claim for every variant. An entry is two files: the plan and the history of its run.
+"""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from ..harness.campaigns.executors import Executor, Job
+from ..harness.campaigns.options import Options
+from ..harness.campaigns.store import Store, write_atomically
+from ..harness.plan import Plan, read_plan, write_plan
+from ..harness.simulator.run import Run, run_plan
+from ..histories.formats.json import jsonl
+from ..histories.history import History
+from .groups import run_groups
+from .mutant_search import (
+    SEEDS_MAX,
+    STARTS,
+    MutantSearch,
+    OnJobDone,
+    groups_of,
+    mutations_to_run,
+    refutable_claims,
+    run_jobs,
+    witnessable_claims,
+)
+from .registry import Registry
+
+VARIANT_SEEDS_MAX: Final = 200
+"""Seed limit for claims about other variants, which are not known to fail."""
+
+
+class CorpusEntry(msgspec.Struct, frozen=True):
+    """The contents of the two files of a corpus entry."""
+
+    plan: bytes
+    history: bytes
+
+
+@dataclass(frozen=True)
+class CorpusJob:
+    """A job that finds a failure and shrinks it."""
+
+    search: MutantSearch
+
+    def __call__(self, begin: int) -> CorpusEntry | None:
+        """Return the files of the first failure from seed `begin` on, or None if there is none."""
+        found = self.search(begin)
+        if found.seed is None:
+            return None
+        group = self.search.groups[found.group]
+        with tempfile.TemporaryDirectory() as folder:
+            shrunk = self.search.shrink_job(found, Store(Path(folder)))(found.seed)
+            assert shrunk.folder is not None, "the run was saved to a store"
+            plan = read_plan(shrunk.folder / "plan.json")
+        # The entry outlives the code that it failed with, so drop the references to that code.
+        plan = replace(plan, module="", expect=replace(plan.expect, source=""))
+        return CorpusEntry(write_plan(plan), with_origin(run_plan(plan, group.system), found.seed))
+
+
+def with_origin(run: Run, seed: int) -> bytes:
+    """Return the history of a shrunk failure as JSON Lines, with its origin in the header."""
+    history = run.evidence.history
+    header = replace(history.header, note=_origin(run.plan, seed))
+    return b"".join(jsonl.write(History(history.columns, header=header)))
+
+
+def _origin(plan: Plan, seed: int) -> str:
+    built = "+".join((plan.variant, *plan.mutants))
+    ((claim, kind),) = plan.expect.anomaly.items()
+    return f"the minimal failure of {claim} in {plan.system} {built} ({kind}), first shown by the plan of seed {seed}"
+
+
+def expected_entries(registry: Registry, system: str, seeds_max: int = SEEDS_MAX) -> Iterator[tuple[str, MutantSearch]]:
+    """Yield the relative path of each expected corpus entry of a system, and the search that finds it."""
+    for variant in registry.system(system).variants:
+        if variant == "reference":
+            for mutation in mutations_to_run(registry, system):
+                name = "+".join(mutation.names)
+                yield f"refuted/{name}", MutantSearch(groups_of(registry, system, mutation.names), seeds_max)
+        failing = () if variant == "reference" else refutable_claims(registry, system, variant)
+        for verdict, claims in (("refuted", failing), ("upheld", witnessable_claims(registry, system, variant))):
+            for claim in claims:
+                groups = tuple(run_groups([claim], registry, Options(variant=variant)))
+                yield f"{verdict}/{variant}-{claim.id}", MutantSearch(groups, min(seeds_max, VARIANT_SEEDS_MAX))
+
+
+def write_corpus(
+    registry: Registry,
+    systems: Sequence[str],
+    corpus: Path,
+    *,
+    engine: Executor,
+    seeds_max: int = SEEDS_MAX,
+    report: OnJobDone = lambda _: None,
+) -> tuple[list[Path], list[Path]]:
+    """Find the failures of these systems and overwrite their corpus entries. The output is deterministic.
+
+    Args:
+        registry: The registry of systems and claims.
+        systems: The names of the systems.
+        corpus: The corpus folder. Failures go to `<system>/refuted/`, witnesses to `<system>/upheld/`.
+        engine: The executor.
+        seeds_max: The seed limit of each search.
+        report: Called with the name of each finished job.
+
+    Returns:
+        The plans that were written, and the existing plans that were not found again. The latter are left in place.
+
+    Raises:
+        RuntimeError: A search killed its worker or hung.
+    """
+    jobs, paths = [], {}
+    for system in systems:
+        for name, search in expected_entries(registry, system, seeds_max):
+            key = f"{system} {name}"
+            paths[key] = corpus / system / f"{name}.plan.json"
+            jobs.append(Job(key, CorpusJob(search), STARTS[:1]))
+    found = set()
+
+    def write(key: str, files: CorpusEntry | None) -> None:
+        if files is not None:
+            paths[key].parent.mkdir(parents=True, exist_ok=True)
+            write_atomically(paths[key], files.plan)
+            write_atomically(history_path_of(paths[key]), files.history)
+            found.add(key)
+
+    run_jobs(engine, jobs, report, write)
+    written = [path for key, path in paths.items() if key in found]
+    before = {path for system in systems for path in (corpus / system).rglob("*.plan.json")}
+    return written, sorted(before - set(written))
+
+
+def history_path_of(plan: Path) -> Path:
+    """Return the path of the history that belongs to a corpus plan."""
+    return plan.with_name(plan.name.removesuffix(".plan.json") + ".jsonl")

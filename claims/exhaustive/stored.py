@@ -1,0 +1,157 @@
+"""Stored results of `upheld exhaust`, each with a digest of the code that was searched. Stale results are ignored.
+
+The results for the built-in scopes ship with the package. A user's results are in the store, next to the system's runs.
+"""
+
+from __future__ import annotations
+
+import sys
+import sysconfig
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from ...harness.campaigns.source import INSTALLED, code_digest
+from ...harness.campaigns.store import Store, write_atomically
+from ...harness.exhaustive.replay import evidence_of
+from ...harness.exhaustive.search import search
+from ...harness.swarm import generate_plan
+from ..digests import file_digest, modules_digest
+from ..registry import BUILT_IN, Registry
+from ..results import ClaimResult
+from .builtin_scopes import SCOPE_MODULES
+
+SHIPPED: Final = Path(__file__).with_name("results.json")
+FILE_NAME: Final = "exhausted.json"
+
+STORED_MAX: Final = 100
+"""Maximum number of results per system in a store; the oldest are dropped."""
+
+DRIVERS: Final = (f"{__package__}.exhaust", f"{__package__}.scoping")
+"""The modules that set up a search and derive its verdicts. Their digests count; those of their imports do not."""
+
+
+class SearchedCode(msgspec.Struct, frozen=True):
+    """Digests of the code that was searched.
+
+    Attributes:
+        code: For a built-in system, the syntax digest of the modules that the search depends on. For a user's system,
+            a digest of the installed upheld.
+        files: The syntax digest of each imported file of the user, by path.
+    """
+
+    code: str
+    files: dict[str, str] = {}
+
+    def with_later_imports(self, origin: str) -> SearchedCode:
+        """Return a copy that includes the files that handlers imported during the search."""
+        return SearchedCode(self.code, _user_files(origin) | self.files)
+
+
+class StoredSearch(msgspec.Struct, frozen=True, kw_only=True):
+    """The part of an `ExhaustResult` that `upheld verify` shows.
+
+    Attributes:
+        verdicts: `upheld` or `refuted`, by claim.
+        replay: The command that replays a refutation.
+        command: The command that repeats the search, or "" if the system and the scope determine it.
+    """
+
+    system: str
+    variant: str
+    scope: str
+    bounds: dict[str, int]
+    states: int
+    verdicts: dict[str, str]
+    replay: str | None = None
+    command: str = ""
+    sources: SearchedCode
+
+
+def sources_of(system: str, registry: Registry) -> SearchedCode:
+    """Return the digests of the current code of a system."""
+    return SearchedCode(search_digest(system, registry), _user_files(registry.origin_of(system)))
+
+
+def search_digest(system: str, registry: Registry) -> str:
+    """Return the current value of `SearchedCode.code` for a system."""
+    origin = registry.origin_of(system)
+    if origin not in BUILT_IN:
+        return code_digest(())
+    claims = [registry.origin_of_claim(claim.id) for claim in registry.claims_of(system)]
+    scopes = [SCOPE_MODULES[system].__name__] if system in SCOPE_MODULES else []
+    model_checker = [function.__module__ for function in (search, evidence_of, generate_plan)]
+    return modules_digest([origin, *claims, *scopes, *model_checker], leaves=DRIVERS)
+
+
+def _user_files(origin: str) -> dict[str, str]:
+    """Return the digests of all imported files except those of Python, upheld and other installed packages."""
+    if origin in BUILT_IN:
+        return {}
+    library, files = sysconfig.get_paths()["stdlib"], []
+    for name, module in list(sys.modules.items()):
+        package, file = name.partition(".")[0], getattr(module, "__dict__", {}).get("__file__")
+        if file and package not in {"__main__", "__mp_main__", __name__.partition(".")[0]}:
+            is_installed = file.startswith(library) or INSTALLED in Path(file).parts
+            files += [file] if package == origin.partition(".")[0] or not is_installed else []
+    files += [origin] if origin.endswith(".py") else []
+    return {file: file_digest(Path(file)) for file in sorted(files)}
+
+
+def save_search(result: StoredSearch, store: Store) -> None:
+    """Add a result to the store."""
+    path = store.root / result.system / FILE_NAME
+    path.parent.mkdir(parents=True, exist_ok=True)
+    write_searches(path, [*(each for each in read_searches(path) if each != result), result][-STORED_MAX:])
+
+
+def write_searches(path: Path, searches: Sequence[StoredSearch]) -> None:
+    """Replace the results in a file."""
+    write_atomically(path, msgspec.json.format(msgspec.json.encode(searches)) + b"\n")
+
+
+def read_searches(path: Path) -> list[StoredSearch]:
+    """Return the results in a file. An unreadable file counts as empty, since results can be recomputed."""
+    try:
+        return msgspec.json.decode(path.read_bytes(), type=list[StoredSearch])
+    except (OSError, msgspec.DecodeError):
+        return []
+
+
+def with_stored_searches(rows: Sequence[ClaimResult], registry: Registry, store: Store) -> list[ClaimResult]:
+    """Return the rows, with `exhaustive` in the evidence of those that a stored search of the current code decided."""
+    systems = [name for name in dict.fromkeys(row.system for row in rows) if name in registry.systems]
+    current = [each for name in systems for each in _current_searches(name, registry, store)]
+    return [_with_search(row, current) for row in rows]
+
+
+def _current_searches(system: str, registry: Registry, store: Store) -> list[StoredSearch]:
+    paths = (SHIPPED, store.root / system / FILE_NAME)
+    stored = [each for path in paths for each in read_searches(path) if each.system == system]
+    code = search_digest(system, registry) if stored else ""
+    return [
+        each
+        for each in stored
+        if each.sources == SearchedCode(code, {file: file_digest(Path(file)) for file in each.sources.files})
+    ]
+
+
+def _with_search(row: ClaimResult, searches: Iterable[StoredSearch]) -> ClaimResult:
+    """Add the search that refutes the claim, or else the largest one."""
+    matching = [
+        each
+        for each in searches
+        if (each.system, each.variant) == (row.system, row.variant) and row.id in each.verdicts
+    ]
+    if not matching:
+        return row
+    best = max(matching, key=lambda each: (each.verdicts[row.id] == "refuted", each.states))
+    evidence = {
+        "verdict": best.verdicts[row.id],
+        **{name: getattr(best, name) for name in ("scope", "bounds", "states", "replay")},
+        "command": best.command or f"upheld exhaust {best.system} --scope {best.scope}",
+    }
+    return replace(row, evidence={**row.evidence, "exhaustive": evidence})

@@ -1,0 +1,56 @@
+"""Executors, which run an ordered list of jobs in this process, in local worker processes or on a Dask cluster.
+
+An executor has three methods: `submit`, `completed` and `cancel`. If a seed crashes or hangs its worker, the worker is
+replaced and only that seed is reported as lost. (The standard library's executors lose all work in flight, and Pebble
+loses the whole chunk.)
+"""
+
+from __future__ import annotations
+
+from ....histories.errors import UsageError, no_such
+from .contract import Executor, Job, NoWorkers, SeedResult
+from .inline import Inline
+from .local import Local
+from .work import MEMORY_MAX
+
+__all__ = [
+    "EXECUTORS",
+    "MEMORY_MAX",
+    "Executor",
+    "Inline",
+    "Job",
+    "Local",
+    "NoWorkers",
+    "SeedResult",
+    "create_executor",
+]
+
+EXECUTORS = ("inline", "local", "dask")
+
+
+def create_executor(name: str, *, jobs: int, memory_max: int = MEMORY_MAX, scheduler: str | None = None) -> Executor:
+    """Create an executor by name.
+
+    Args:
+        name: `local` (processes on this machine), `dask` (a dask.distributed cluster) or `inline` (this process).
+        jobs: The number of worker processes. Ignored for an existing cluster.
+        memory_max: The data size limit of each worker in bytes; a seed that exceeds it is lost. Ignored for `inline`.
+        scheduler: The address of a Dask scheduler, or None to start a local cluster. Only valid for `dask`.
+
+    Raises:
+        UsageError: The executor is unknown or not installed, or the arguments are invalid for it.
+    """
+    if jobs < 1:
+        raise UsageError(f"jobs must be at least 1, got {jobs}")
+    if scheduler is not None and name != "dask":
+        raise UsageError(f"a scheduler requires the dask executor, not {name}")
+    match name:
+        case "inline":
+            return Inline()
+        case "local":
+            return Local(jobs, memory_max=memory_max)
+        case "dask":
+            from .dask import Dask  # noqa: PLC0415  # optional, and slow to import
+
+            return Dask(jobs, scheduler=scheduler, memory_max=memory_max)
+    raise no_such("executor", name, EXECUTORS)

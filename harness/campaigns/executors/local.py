@@ -1,0 +1,111 @@
+"""An executor that runs seeds in a pool of long-lived worker processes on this machine."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from dataclasses import replace
+from multiprocessing.connection import wait
+from typing import Final
+
+from .backlog import Backlog
+from .contract import Job, SeedResult
+from .work import HANG_TIMEOUT_S, MEMORY_MAX
+from .worker import Worker
+
+BLOCK_S: Final = 0.5
+"""Target duration of a block."""
+BLOCK_MAX: Final = 1_000
+
+START_TIMEOUT_S: Final = 120.0
+"""Timeout for a worker's first message, long enough for a busy machine."""
+
+UNEXPLAINED_EXITS_MAX: Final = 5
+"""Number of consecutive workers that may exit between seeds before the executor raises an error."""
+
+
+class Local:
+    """A pool of worker processes, each with its own connection.
+
+    If a seed kills its worker, a new worker continues the block. A seed is lost only if it hangs or also kills the new
+    worker, so it is not blamed for state left by an earlier seed or for an external signal.
+    """
+
+    def __init__(self, jobs: int, *, hang_s: float = HANG_TIMEOUT_S, memory_max: int = MEMORY_MAX) -> None:
+        """Use up to `jobs` workers, each limited to `memory_max` bytes of data."""
+        self._jobs, self._hang_s, self._memory_max = jobs, hang_s, memory_max
+        self._backlog = Backlog(block_s=BLOCK_S, block_max=BLOCK_MAX)
+        self._workers: list[Worker] = []
+        self._suspects: set[tuple[str, int]] = set()
+        self._unexplained = 0
+
+    def submit(self, job: Job, *, first: bool = False) -> None:
+        """Queue a job, at the front if `first` is true."""
+        self._backlog.add(job, first=first)
+
+    def completed(self) -> Iterator[SeedResult]:
+        """Yield the result of each seed as it finishes."""
+        while self._dispatch():
+            wait([worker.connection for worker in self._workers if worker.seeds], timeout=1.0)
+            for worker in [worker for worker in self._workers if worker.seeds]:
+                yield from self._collect(worker)
+                limit_s = worker.block.timeout_factor * self._hang_s if worker.has_started else START_TIMEOUT_S
+                if worker.waited_s() > limit_s:
+                    worker.kill()
+                    yield from self._replace(worker, f"hung for more than {limit_s:g} s", is_certain=True)
+                elif worker.seeds and (reason := worker.exit_reason()):
+                    yield from self._replace(worker, reason)
+
+    def cancel(self, key: str | None = None) -> None:
+        """Drop the seeds of a job that are not yet assigned to a worker, or stop everything if `key` is None."""
+        self._backlog.forget(key)
+        if key is None:
+            for worker in self._workers:
+                worker.seeds.clear()
+                worker.close()
+            self._workers.clear()
+
+    def _dispatch(self) -> bool:
+        """Give each idle worker a block, and return whether any worker is busy."""
+        idle = sum(not worker.seeds for worker in self._workers)
+        while len(self._workers) < self._jobs and len(self._backlog) > idle:
+            self._workers.append(Worker.start(self._memory_max))
+            idle += 1
+        for worker in self._workers:
+            if not worker.seeds and (block := self._backlog.next_block(self._jobs)):
+                worker.assign(block)
+        return any(worker.seeds for worker in self._workers)
+
+    def _collect(self, worker: Worker) -> Iterator[SeedResult]:
+        """Yield the results that the worker has already sent."""
+        for seed, reply in worker.replies():
+            self._unexplained = 0
+            yield reply.to_result(worker.block.key, seed, self._backlog)
+
+    def _replace(self, worker: Worker, reason: str, *, is_certain: bool = False) -> Iterator[SeedResult]:
+        """Replace a dead worker and continue its block, without the seed that certainly killed it, if any."""
+        yield from self._collect(worker)  # # results sent before it died
+        culprit, rest = worker.culprit(), list(worker.seeds)
+        worker.seeds.clear()
+        worker.close()
+        self._workers.remove(worker)
+        self._check(worker, culprit, reason)
+        if culprit is not None:
+            rest.remove(culprit)
+            if is_certain or (worker.block.key, culprit) in self._suspects:
+                yield SeedResult(worker.block.key, culprit, None, lost=f"seed {culprit} {reason}")
+            else:
+                self._suspects.add((worker.block.key, culprit))
+                rest.insert(0, culprit)
+        if rest:
+            fresh = Worker.start(self._memory_max)
+            fresh.assign(replace(worker.block, seeds=rest))
+            self._workers.append(fresh)
+
+    def _check(self, worker: Worker, culprit: int | None, reason: str) -> None:
+        """Raise an error if the worker failed to start, or if too many workers exited between seeds."""
+        self._unexplained += culprit is None
+        if not worker.has_started:
+            raise RuntimeError(f"cannot start a worker process: {sys.executable}: {reason}")
+        if self._unexplained > UNEXPLAINED_EXITS_MAX:
+            raise RuntimeError(f"{self._unexplained} workers in a row ended between two seeds; the last {reason}")

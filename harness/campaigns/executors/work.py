@@ -1,0 +1,106 @@
+"""Worker-side code shared by the executors: running one seed and limiting memory."""
+
+from __future__ import annotations
+
+import gc
+import pickle
+import resource
+import time
+import traceback
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import Any, Final
+
+from .backlog import Backlog
+from .contract import SeedResult
+
+MEMORY_MAX: Final = 4 << 30
+"""Default data size limit of a worker in bytes, far more than a run should need."""
+
+HANG_TIMEOUT_S: Final = 120.0
+"""Time after which a seed is considered hung."""
+
+SINGLE_THREADED: Final = dict.fromkeys(("OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS", "RAYON_NUM_THREADS"), "1")
+"""Environment variables that limit a worker's libraries to one thread, since there is one worker per core."""
+
+
+@dataclass(frozen=True)
+class WorkerReply:
+    """A worker's reply for one seed.
+
+    Attributes:
+        result: The return value of the job's function.
+        took_s: The wall time used.
+        error: The exception that the function raised, if any.
+        traceback: The formatted traceback of `error`.
+    """
+
+    result: Any = None
+    took_s: float = 0.0
+    error: BaseException | None = None
+    traceback: str = ""
+
+    def to_result(self, key: str, seed: int, backlog: Backlog) -> SeedResult:
+        """Convert the reply to a result, and record its duration in the backlog.
+
+        Raises:
+            Exception: The exception from the job's function, with the worker's traceback as a note.
+        """
+        if self.error is not None:
+            self.error.add_note(f"while working on seed {seed} of {key}\n{self.traceback}")
+            raise self.error
+        backlog.record_duration(key, self.took_s)
+        return SeedResult(key, seed, self.result)
+
+
+class SeedRunner:
+    """Runs seeds in a worker, caching each job's unpickled function."""
+
+    def __init__(self) -> None:
+        self._functions: dict[bytes, Callable[[int], Any]] = {}
+
+    def run(self, pickled: bytes, seed: int) -> WorkerReply:
+        """Apply the pickled function to a seed.
+
+        Raises:
+            MemoryError: The seed exceeded the memory limit of this process.
+        """
+        start, is_cached = time.perf_counter(), pickled in self._functions
+        try:
+            if not is_cached:
+                self._functions[pickled] = pickle.loads(pickled)  # noqa: S301  # from our own parent
+            result = self._functions[pickled](seed)
+        except MemoryError:
+            raise
+        except Exception as error:  # noqa: BLE001  # it is raised again in the parent
+            return WorkerReply(error=_make_picklable(error), traceback=traceback.format_exc())
+        if not is_cached:
+            gc.freeze()  # # objects created by imports are never garbage
+        return WorkerReply(result, time.perf_counter() - start)
+
+
+def _make_picklable(error: Exception) -> Exception:
+    """Return the exception if it survives pickling, or else a `RuntimeError` with its type and message."""
+    try:
+        copy = pickle.loads(pickle.dumps(error))  # noqa: S301  # our own
+    except Exception:  # noqa: BLE001  # its constructor may do anything
+        return RuntimeError(f"{type(error).__name__}: {error}")
+    return error if str(copy) == str(error) else RuntimeError(f"{type(error).__name__}: {error}")
+
+
+@contextmanager
+def memory_limited(memory_max: int) -> Iterator[None]:
+    """Limit the data size of this process. Exceeding the limit raises `MemoryError`, or may abort in native code."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_DATA)
+    wanted = memory_max if hard == resource.RLIM_INFINITY else min(memory_max, hard)
+    resource.setrlimit(resource.RLIMIT_DATA, (wanted, hard))
+    try:
+        yield
+    finally:
+        resource.setrlimit(resource.RLIMIT_DATA, (soft, hard))
+
+
+def out_of_memory_reason(memory_max: int) -> str:
+    """Return the reason to report for a seed that exceeded the memory limit."""
+    return f"needed more than {memory_max >> 20:,} MB of memory"

@@ -1,0 +1,213 @@
+"""Jepsen's `history.edn`: one map per event, on one or more lines, optionally all inside a vector or list.
+
+{:index 0, :type :invoke, :process 0, :f :write, :value 7, :time 120}
+#jepsen.history.Op{:index 1, :type :ok, :process 0, :f :write, :value 7, :time 380}
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Mapping
+from io import BytesIO
+from typing import Any, Final
+
+import msgspec
+
+from .... import native
+from ...columnar.pages import Paged
+from ...errors import MalformedHistory
+from ...event import Kind
+from ...io.sources import Source
+from ...values import Value, to_json
+from ..codec import PartialHistory
+from ..line_based.fields import decode
+from ..line_based.native_lines import NativeLines
+from ..parsing.edn import PAIR_TAG, EdnReader
+from .events import add_jepsen
+from .writer import Notation, jepsen_lines
+
+NAME = "edn"
+
+edn_as_json: Final[Callable[[str], str | None]] = getattr(native.core, "edn_as_json", lambda _: None)
+"""Converts all forms of a text to one JSON array. Returns None if a form is not plain, or without the Rust core."""
+
+_PLAIN_DEPTH: Final = 32
+"""The maximum depth of the forms that `edn_as_json` converts, counting record tags."""
+_BEGINS: Final = re.compile(
+    rb"(?:[\s,]+|;[^\n]*\n|#_\s*(?:(?!\{\s*:)\S)*)*+[\[(]?(?:[\s,]+|;[^\n]*\n)*+(?:#[\w.$-]+\s*)?\{\s*:"
+)
+_LIST: Final = re.compile(rb":[\w./*+!?-]+[\s,]*(?=[\[(](?:[\s,]|;[^\n]*\n)*(?:#[\w.$-]+\s*)?\{)")
+"""A map key whose value is a list of maps."""
+_STEP: Final = re.compile(rb"(?P<opens>[\[({])|(?P<closes>[\])}])|:type[\s,]+:(?:" + "|".join(Kind).encode() + rb")\b")
+"""A bracket, or an event's `:type` entry."""
+_WORD: Final = re.compile(r"[A-Za-z_][\w-]*(?:/[A-Za-z_][\w-]*)?", re.ASCII)
+_INTEGER: Final = re.compile(r"0|-?[1-9]\d{0,17}", re.ASCII)
+
+
+def recognize(head: bytes) -> bool:
+    """Return whether `head` starts with a map that has an event type."""
+    begun = _BEGINS.match(head)
+    if begun is None:
+        return False
+    depth = 0
+    for step in _STEP.finditer(head, begun.end() - 1):
+        if step.lastgroup is None and depth == 0:
+            return True
+        depth += {"opens": 1, "closes": -1}.get(step.lastgroup or "", 0)
+        if depth < 0:
+            break
+    return False
+
+
+def find_event_list(head: bytes) -> int:
+    """Return the offset of a list of events inside the map that `head` starts, or 0 if there is none.
+
+    Raises:
+        MalformedHistory: There are several such lists.
+    """
+    lists = _LIST.finditer(head) if head.lstrip().startswith(b"{") else ()
+    found = [match.end() for match in lists if recognize(head[match.end() :])]
+    if len(found) > 1:
+        raise MalformedHistory("found a second list of events", hint="Put each list in its own file")
+    return found[0] if found else 0
+
+
+def write(history: Paged) -> Iterator[bytes]:
+    """Yield one map per event and line. The first map carries the header.
+
+    Raises:
+        UsageError: The history is empty.
+    """
+    notation = Notation(
+        begin="{:index ",
+        between=" ",
+        name=lambda name: f", {_key(name)} ",
+        value=to_edn,
+        word=lambda word: _key(word) if isinstance(word, str) and _WORD.fullmatch(word) else to_json(word),
+        transaction=_transaction,
+    )
+    return jepsen_lines(history, notation)
+
+
+def read(source: Source, draft: PartialHistory) -> None:
+    """Add the file's events to `draft`.
+
+    Raises:
+        MalformedHistory: The file is not valid EDN, or a map is not an event.
+    """
+    draft.pairs = None
+    events = _EventReader(draft, alone=source.is_enclosed)
+    natively = NativeLines("edn", has_result_field=True, is_ready=events.are_complete, count=events.count)
+    for piece in source.pieces():
+        for first, left in natively.read(piece, source.number, draft):
+            for number, line in enumerate(BytesIO(left), first):
+                events.take(line, number)
+    events.end()
+
+
+class _EventReader:
+    """An incremental reader of EDN events."""
+
+    def __init__(self, draft: PartialHistory, *, alone: bool) -> None:
+        self._draft = draft
+        self._reader = self._new_parser(enclosed=True, alone=alone)
+        self._began, self._next, self._bytes = 0, 0, 0
+
+    def _new_parser(self, *, enclosed: bool, alone: bool = False) -> EdnReader:
+        return EdnReader(depth_max=self._draft.limits.depth_max + 1, enclosed=enclosed, alone=alone)
+
+    def are_complete(self) -> bool:
+        """Return whether the parser is between two events."""
+        return self._reader.is_between
+
+    def count(self, lines: int, _events: int) -> None:
+        """Advance past the lines that the fast path has read."""
+        self._next += lines
+        self._began = self._next - 1
+
+    def take(self, piece: bytes, line: int) -> None:
+        """Add the events that end in `piece`. A malformed one is skipped if reading is lenient."""
+        self._next = line + piece.endswith(b"\n")
+        if not self._reader.is_inside:
+            self._began = line
+        elif self._draft.lenient and piece[:1] in b"{#":  # a new event starts, so the previous one is incomplete
+            self._skip_or_raise(MalformedHistory("the event is incomplete"), self._began)
+            self._began = line
+        try:
+            forms = self._forms(decode(piece))
+        except MalformedHistory as problem:
+            self._skip_or_raise(problem, line)
+            return
+        for form in forms:
+            self._add(form, line)
+        self._bytes = 0 if forms or not self._reader.is_inside else self._bytes + len(piece)
+        if self._bytes > self._draft.limits.line_bytes_max:
+            raise self._draft.limits.exceeded("line_bytes_max", "an event has more bytes", line=self._began)
+
+    def _forms(self, text: str) -> list[Any]:
+        """Return the forms that end in `text`. Plain forms take a faster path through the Rust core and a JSON decoder."""
+        if (
+            self._reader.is_between
+            and self._draft.limits.depth_max >= _PLAIN_DEPTH
+            and (plain := edn_as_json(text)) is not None
+        ):
+            forms: list[Any] = msgspec.json.decode(plain)
+            return forms
+        return self._reader.feed(text)
+
+    def _add(self, form: Any, line: int) -> None:
+        try:
+            add_jepsen(_event(form), self._began, self._draft)
+        except MalformedHistory as problem:
+            self._draft.skip_or_raise(problem.located(line=self._began))
+        self._began = line  # the next event starts on this line
+
+    def _skip_or_raise(self, problem: MalformedHistory, line: int) -> None:
+        self._draft.skip_or_raise(problem.located(line=line))
+        self._reader = self._new_parser(enclosed=False)
+
+    def end(self) -> None:
+        """Finish reading. An incomplete last event is an error, or is skipped if reading is lenient."""
+        if self._reader.is_open:
+            hint = "A bracket is missing, or the writer was interrupted; pass --lenient to skip the event"
+            self._draft.skip_or_raise(MalformedHistory("the last event is incomplete", line=self._began, hint=hint))
+        if any(tag.startswith(PAIR_TAG) for tag in self._reader.tags):
+            self._draft.pairs = True
+
+
+def _event(form: Any) -> Mapping[str, Any]:
+    if isinstance(form, Mapping):
+        return form
+    raise MalformedHistory("not a map", hint="An event is a map, such as {:process 0, :type :invoke, ...}")
+
+
+def _key(name: str) -> str:
+    """Format a map key, as a keyword or number if that parses back to the same string."""
+    if _WORD.fullmatch(name):
+        return f":{name}"
+    return name if _INTEGER.fullmatch(name) else to_json(name)
+
+
+def _transaction(value: Value) -> str:
+    """Format `value` as a transaction if it is a list, and as plain EDN otherwise."""
+    return f"[{' '.join(_step(part) for part in value)}]" if isinstance(value, tuple) else to_edn(value)
+
+
+def _step(part: Value) -> str:
+    """Format a micro-operation of a transaction, which starts with a keyword."""
+    match part:
+        case (str(word), *rest) if _WORD.fullmatch(word):
+            return f"[{' '.join((f':{word}', *map(to_edn, rest)))}]"
+    return to_edn(part)
+
+
+def to_edn(value: Any) -> str:
+    """Format a value as EDN."""
+    match value:
+        case None:
+            return "nil"
+        case tuple():
+            return f"[{' '.join(map(to_edn, value))}]"
+        case Mapping():
+            return f"{{{', '.join(f'{_key(name)} {to_edn(inner)}' for name, inner in value.items())}}}"
+    return to_json(value)

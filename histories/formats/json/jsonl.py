@@ -1,0 +1,205 @@
+"""upheld's own format: JSON Lines with one event per line, after an optional header line with `"upheld": 1`.
+
+    {"upheld":1,"system":"raft-kv","seed":7}
+    {"process":0,"type":"invoke","f":"write","key":"x","value":7,"time":120}
+    {"process":0,"type":"ok","f":"write","key":"x","time":380}
+
+`process`, `type` and `f` are required. `key`, `value`, `time`, `session`, `node` and `error` are optional, and any
+other
+field is preserved in `extra`. Events are ordered by `index` if each has a distinct one, and otherwise by line.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any, Final
+
+import msgspec
+
+from ...columnar.columns import KINDS, Columns
+from ...columnar.pages import Paged
+from ...errors import MalformedHistory, UsageError
+from ...event import NOTHING, Event, Missing
+from ...header import EMPTY_HEADER, Header
+from ...io.sources import Source
+from ...values import Map, to_json
+from ..codec import PartialHistory
+from ..line_based.fields import FIELDS, abbreviate, add_fields, as_integer, decode, frozen_field
+from ..line_based.native_lines import NativeLines
+from ..line_based.reader import read_lines
+from ..line_based.writer import format_lines, optional_field, time_field, trailing_fields
+from .fast_path import add_json_lines
+
+NAME = "jsonl"
+VERSION: Final = 1
+
+_HEADER_TYPES: Final[Mapping[str, type]] = {
+    "system": str,
+    "variant": str,
+    "workload": str,
+    "model": str,
+    "seed": int,
+    "order": str,
+    "clocks": int,
+    "clock_error_ns": int,
+    "nil_read": str,
+    "note": str,
+}
+_LONG_LINE: Final = re.compile(rb'\{(?:"upheld"\s*:|(?:(?!"\s*:\s*\[\s*\{).)*?"type"\s*:\s*"(?:invoke|ok|fail|info)")')
+"""The start of a first line that is too long to parse for format detection and contains no array of events."""
+
+_CHOICES: Final = {"order": ("lines", "time"), "nil_read": ("absent", "unknown")}
+
+
+def recognize(head: bytes) -> bool:
+    """Return whether the first line is a header or an event."""
+    line, end, _ = head.lstrip().partition(b"\n")
+    try:
+        fields = msgspec.json.decode(line)
+    except (msgspec.DecodeError, ValueError, RecursionError):
+        return not end and _LONG_LINE.match(line) is not None
+    return isinstance(fields, dict) and ("upheld" in fields or {"process", "type", "f"} <= fields.keys())
+
+
+def read(source: Source, draft: PartialHistory) -> None:
+    """Add the events to `draft`, and the header if the first line is one."""
+    read_lines(source, draft, _line, add_json_lines, natively=NativeLines("json"))
+
+
+def write(history: Paged) -> Iterator[bytes]:
+    """Yield the header, then one line per event in the format of `encode_event`.
+
+    Raises:
+        UsageError: An extra field has the name of a standard field.
+    """
+    yield encode_header(history.header)
+    for page in history.pages():
+        yield from _lines(page.own)
+
+
+def _lines(columns: Columns) -> Iterator[bytes]:
+    def rest(index: int) -> str:
+        error = columns.errors.get(index)
+        fields = _with_extra({} if error is None else {"error": error}, columns.extras.get(index, NOTHING))
+        return f",{to_json(fields)[1:-1]}"
+
+    return format_lines(
+        (columns.process, lambda code: f'{{"process":{to_json(columns.processes[code])}'),
+        (columns.kind, lambda code: f',"type":"{KINDS[code]}"'),
+        (columns.action, lambda code: f',"f":{to_json(columns.actions[code])}'),
+        (columns.key, optional_field(',"key":', columns.values, to_json)),
+        (columns.value, optional_field(',"value":', columns.values, to_json)),
+        (columns.time, time_field(',"time":')),
+        (columns.session, optional_field(',"session":', columns.sessions, to_json)),
+        (columns.node, optional_field(',"node":', columns.nodes, to_json)),
+        trailing_fields(columns, "}\n", rest),
+    )
+
+
+def encode_header(header: Header) -> bytes:
+    """Encode `header` as a line with its newline. Fields with default values are omitted."""
+    return to_json(header_fields(header)).encode() + b"\n"
+
+
+def header_fields(header: Header) -> dict[str, Any]:
+    """Return `header` as a JSON object. Fields with default values are omitted."""
+    fields: dict[str, Any] = {"upheld": VERSION}
+    for name in Header.__struct_fields__:
+        value = getattr(header, name)
+        if name != "extra" and value != getattr(EMPTY_HEADER, name):
+            fields[name] = value
+    return _with_extra(fields, header.extra)
+
+
+def encode_event(event: Event) -> bytes:
+    """Encode `event` as a line with its newline. Fields have a fixed order, and absent ones are omitted.
+
+    Raises:
+        UsageError: An extra field has the name of a standard field.
+    """
+    fields: dict[str, Any] = {"process": event.process, "type": event.kind, "f": event.action}
+    if event.key is not None:
+        fields["key"] = event.key
+    if not isinstance(event.value, Missing):
+        fields["value"] = event.value
+    for name in ("time", "session", "node", "error"):
+        if (value := getattr(event, name)) is not None:
+            fields[name] = value
+    return to_json(_with_extra(fields, event.extra)).encode() + b"\n"
+
+
+def decode_object(line: bytes) -> dict[str, Any]:
+    """Decode a line as a JSON object.
+
+    Raises:
+        MalformedHistory: The line is not a JSON object. The message says what it is instead.
+    """
+    text = decode(line)
+    try:
+        fields = msgspec.json.decode(text)
+    except RecursionError as error:
+        raise MalformedHistory(
+            "a value is nested far too deeply", hint="Flatten it; the maximum depth is set by Limits(depth_max=...)"
+        ) from error
+    except (msgspec.DecodeError, ValueError) as error:
+        raise MalformedHistory(f"not JSON: {error}", hint="Write one JSON object per line") from error
+    if not isinstance(fields, dict):
+        raise MalformedHistory(f"expected an object, got {abbreviate(fields)}", hint="Write one JSON object per line")
+    return fields
+
+
+def _with_extra(fields: dict[str, Any], extra: Map) -> dict[str, Any]:
+    if not extra:
+        return fields
+    if taken := sorted((FIELDS | {"upheld"}) & extra.keys()):
+        raise UsageError(f"an extra field cannot be called {taken[0]!r}: the name is reserved")
+    return {**fields, **extra}
+
+
+def _line(line: bytes, number: int, draft: PartialHistory) -> None:
+    add_object(decode_object(line), number, draft)
+
+
+def add_object(fields: dict[str, Any], line: int, draft: PartialHistory) -> None:
+    """Add a header or event object to `draft`.
+
+    Raises:
+        MalformedHistory: The object is neither.
+    """
+    if "upheld" in fields and "type" not in fields:
+        add_header(fields, draft)
+    else:
+        add_fields(fields, line, draft)
+
+
+def add_header(fields: dict[str, Any], draft: PartialHistory) -> None:
+    """Set the header of `draft` from `fields`.
+
+    Raises:
+        MalformedHistory: A field is invalid, or an event or another header came first.
+    """
+    if draft.header is not EMPTY_HEADER or len(draft):
+        raise MalformedHistory("found a second header", hint="Only the first line may be a header; split the file here")
+    if as_integer(version := fields.get("upheld")) != VERSION or isinstance(version, bool):
+        raise MalformedHistory(
+            f"unsupported format version {abbreviate(version)}; this release reads version {VERSION}", field="upheld"
+        )
+    depth_max = draft.limits.depth_max
+    known: dict[str, Any] = {name: fields[name] for name in _HEADER_TYPES if fields.get(name) is not None}
+    for name, value in known.items():
+        if type(value) is not _HEADER_TYPES[name]:
+            raise MalformedHistory(f"{abbreviate(value)} is not of type {_HEADER_TYPES[name].__name__}", field=name)
+    for name, choices in _CHOICES.items():
+        if known.get(name, choices[0]) not in choices:
+            raise MalformedHistory(
+                f"unknown value {abbreviate(known[name])}", field=name, hint=f"Use {' or '.join(choices)}"
+            )
+    if "initial" in fields:
+        known["initial"] = frozen_field(fields, "initial", depth_max)
+    rest = {
+        name: frozen_field(fields, name, depth_max)
+        for name in fields
+        if name not in {*_HEADER_TYPES, "initial", "upheld"}
+    }
+    draft.header = Header(**known, extra=Map(rest))

@@ -1,0 +1,65 @@
+"""The Rust fast path, which parses plain lines directly into columns and leaves the others to the format's reader."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Any, Final, Literal
+
+import msgspec
+
+from .... import native
+from ...columnar.native_table import PLAIN_VALUES
+from ..codec import PartialHistory
+
+code_lines: Final[Callable[..., Any] | None] = getattr(native.core, "code_lines", None)
+
+_DEPTH: Final = 4
+"""The maximum depth of a plain value, including a record tag."""
+_PLAIN_LINES_MIN: Final = 4
+_LEFT_BYTES_MAX: Final = 1 << 15
+
+
+class NativeLines(msgspec.Struct, frozen=True):
+    """Configures the Rust fast path for one format.
+
+    Attributes:
+        notation: The syntax of a line. `json-item` is an object followed by a comma.
+        has_result_field: Whether events may have `upheld/answer`, as in Jepsen's formats.
+        is_ready: Returns whether the format's reader is between two events.
+        count: Called with the number of lines parsed and the number of events among them.
+    """
+
+    notation: Literal["json", "json-item", "edn", "log"]
+    has_result_field: bool = False
+    is_ready: Callable[[], bool] = lambda: True
+    count: Callable[[int, int], None] = lambda _lines, _events: None
+
+    def read(self, text: bytes, first: int, draft: PartialHistory) -> Iterator[tuple[int, bytes]]:
+        """Add the plain events of `text`, and yield each stretch between them with its first line number.
+
+        If few lines are plain, the yielded stretches grow exponentially.
+        """
+        has_room = len(draft) + len(text) <= draft.limits.events_max and draft.limits.depth_max >= _DEPTH
+        if code_lines is None or draft.lenient or not has_room:
+            yield first, text
+            return
+        at, left = 0, b""
+        while at < len(text):
+            lines = 0
+            if self.is_ready():
+                size, lines, arrays, rows, errors = code_lines(
+                    text,
+                    (at, first),
+                    self.notation,
+                    self.has_result_field,
+                    draft.failed_cas == "observe",
+                    draft.texts(),
+                )
+                at, first, before = at + size, first + lines, len(draft)
+                if lines:
+                    draft.add_coded(arrays, zip(rows, PLAIN_VALUES.decode(b"[%b]" % errors), strict=True))
+                    self.count(lines, len(draft) - before)
+            least = min(2 * len(left), _LEFT_BYTES_MAX) if lines < _PLAIN_LINES_MIN else 0
+            if left := text[at : text.find(b"\n", at + least) + 1 or None]:
+                yield first, left
+                at, first = at + len(left), first + left.count(b"\n")

@@ -1,0 +1,78 @@
+"""Writing bytes to a file (atomically, and compressed according to its suffix), a device, a pipe or standard output."""
+
+from __future__ import annotations
+
+import gzip
+import os
+import shutil
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Any, BinaryIO, Final
+
+from ..errors import UsageError
+from .decompression import zstd_library
+from .standard_output import standard_output
+
+COMPRESSED: Final = (".gz", ".zst")
+"""The supported compression suffixes."""
+_UNSUPPORTED_SUFFIXES: Final = frozenset({".7z", ".br", ".bz2", ".lz4", ".rar", ".tar", ".tgz", ".txz", ".xz", ".zip"})
+"""Archive and compression suffixes that are rejected, because the file would not be in that format."""
+
+_GZIP_LEVEL: Final = 6
+
+
+def write_pieces(pieces: Iterable[bytes], path: Path | str) -> None:
+    """Stream `pieces` to a file atomically, or to standard output if `path` is `-`.
+
+    A file whose name ends in `.gz` or `.zst` is compressed, deterministically. A device or named pipe is written in
+    place.
+
+    Raises:
+        UsageError: The file cannot be written, or no Zstandard library is installed.
+    """
+    if str(path) == "-":
+        with standard_output() as out:
+            out.buffer.writelines(pieces)
+        return
+    path = Path(path)
+    if path.suffix.lower() in _UNSUPPORTED_SUFFIXES:
+        raise UsageError(f"{path}: cannot write {path.suffix} files; use {' or '.join(COMPRESSED)} for compression")
+    try:
+        with _open_output(path) as file, _compressor(path, file) as packed:
+            packed.writelines(pieces)
+    except BrokenPipeError:  # the pipe's reader exited; not an error, as for standard output
+        return
+    except OSError as error:
+        raise UsageError(f"{path}: cannot be written: {error.strerror or error}") from error
+
+
+@contextmanager
+def _open_output(path: Path) -> Iterator[BinaryIO]:
+    """Open a device or pipe directly, or else a temporary file that is renamed to `path` on success."""
+    if _is_written_in_place(path):
+        with path.open("wb") as file:
+            yield file
+        return
+    path = path.resolve()  # preserve a symbolic link
+    temporary = path.with_name(f".{path.name}.{os.getpid()}")
+    try:
+        with temporary.open("wb") as file:
+            yield file
+        with suppress(FileNotFoundError):
+            shutil.copymode(path, temporary)
+        temporary.replace(path)
+    finally:
+        temporary.unlink(missing_ok=True)
+
+
+def _is_written_in_place(path: Path) -> bool:
+    """Return whether `path` is a special file, or an alias of an open file such as `/dev/stdout`."""
+    return path.exists() and (not path.is_file() or path.parts[:2] == ("/", "dev"))
+
+
+def _compressor(path: Path, file: BinaryIO) -> Any:
+    """Wrap `file` in a compressor if the suffix of `path` calls for one."""
+    if path.suffix == ".gz":
+        return gzip.GzipFile(filename="", mode="wb", fileobj=file, mtime=0, compresslevel=_GZIP_LEVEL)
+    return zstd_library(str(path)).ZstdFile(file, mode="wb") if path.suffix == ".zst" else file

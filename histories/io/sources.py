@@ -1,0 +1,248 @@
+"""Reading lines from a file or standard input, with decompression, decoding and size limits."""
+
+from __future__ import annotations
+
+import io
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from itertools import takewhile
+from pathlib import Path
+from typing import BinaryIO, Final, TypeAlias
+
+import msgspec
+import numpy as np
+
+from ..errors import MalformedHistory, UsageError
+from ..values import DEPTH_MAX
+from .decompression import UNREADABLE, buffered, decompress, peek_head, stream_of
+from .encodings import ENCODING_HINT, as_utf8, from_code_page, transcode
+
+STANDARD_INPUT: Final = "standard input"
+HEAD_BYTES: Final = 8192
+"""The number of leading bytes used to detect a file's format."""
+PIECE_BYTES: Final = 1 << 18
+"""The size of the chunks in which input is read."""
+
+_BYTE_ORDER_MARK: Final = b"\xef\xbb\xbf"
+
+
+class Limits(msgspec.Struct, frozen=True, kw_only=True):
+    """Limits that keep a file from exhausting memory. Sizes refer to the decompressed text.
+
+    Attributes:
+        line_bytes_max: The maximum size of a line.
+        bytes_max: The maximum size of the file.
+        events_max: The maximum number of events.
+        depth_max: The maximum nesting depth of a value.
+    """
+
+    line_bytes_max: int = 16 * 2**20
+    bytes_max: int = 8 * 2**30
+    events_max: int = 100_000_000
+    depth_max: int = DEPTH_MAX
+
+    def exceeded(self, name: str, what: str, *, line: int | None = None) -> MalformedHistory:
+        """Return the error for input that exceeds the limit called `name`."""
+        return MalformedHistory(
+            f"{what} than {getattr(self, name):,} (limit {name})",
+            line=line,
+            hint=f"If this is intended, raise the limit with Limits({name}=...)",
+        )
+
+
+DEFAULT_LIMITS: Final = Limits()
+
+
+class Source:
+    """The lines of one file, without their line endings.
+
+    Attributes:
+        path: The name to use in error messages.
+        number: The 1-based number of the last line read.
+        complete: Whether that line ended in a newline. The last line of a killed recorder may not.
+        is_enclosed: Whether the events are embedded in a larger value, whose remainder is ignored.
+        ignored_lines: The number of lines that `rewrite` turned into blank lines.
+        guessed_encoding: The encoding that was assumed for a file that is not UTF-8, or None.
+    """
+
+    def __init__(
+        self,
+        stream: BinaryIO,
+        path: str,
+        limits: Limits,
+        is_wanted: IsWanted | None = None,
+        encoding: str | None = None,
+    ) -> None:
+        self.path, self.limits = path, limits
+        self.number, self.complete, self.is_enclosed = 0, True, False
+        self.ignored_lines, self._taken, self._errors = 0, 0, UNREADABLE
+        self._head, self._head_bytes = b"", 0
+        self.guessed_encoding: str | None = None
+
+        def is_wanted_member(member: io.BufferedReader, name: str) -> bool:
+            return is_wanted is not None and is_wanted(Source(member, name, limits, encoding=encoding))
+
+        try:
+            self._stream, self._errors = decompress(buffered(stream), path, is_wanted_member)
+            if encoding:
+                self._stream = transcode(self._stream, encoding)
+            while (head := self.head()) and (text := as_utf8(self._stream, head)):
+                self._stream, self._head_bytes = text, 0
+            if self.head().startswith(_BYTE_ORDER_MARK):
+                self.skip(len(_BYTE_ORDER_MARK))
+            self._stream, self._head_bytes = from_code_page(self._stream, self._set_guessed_encoding), 0
+        except self._errors as error:
+            raise self._unreadable(error) from error
+
+    def _set_guessed_encoding(self, encoding: str) -> None:
+        self.guessed_encoding = encoding
+
+    def head(self, size: int = HEAD_BYTES) -> bytes:
+        """Return up to `size` leading bytes without consuming them."""
+        if self._head_bytes < size:
+            try:
+                self._head, self._stream = peek_head(self._stream, size)
+            except self._errors as error:
+                raise self._unreadable(error) from error
+            self._head_bytes = size
+        return self._head[:size]
+
+    def skip(self, size: int) -> None:
+        """Skip `size` leading bytes, which must lie within a prefix returned by `head`."""
+        self.number += self._stream.read(size).count(b"\n")
+        self._head_bytes = 0
+
+    def rewrite(self, line: Callable[[bytes], bytes]) -> None:
+        """Pass each remaining line, with its newline, through `line`. Lines that become blank are counted."""
+        read, size = self._stream.readline, self.limits.line_bytes_max + 1
+
+        def lines() -> Iterator[bytes]:
+            while original := read(size):
+                rewritten = line(original)
+                self.ignored_lines += rewritten.isspace() and not original.isspace()
+                yield rewritten
+
+        self._stream, self._head_bytes = stream_of(lines()), 0
+
+    def __iter__(self) -> Iterator[bytes]:
+        while line := self._next():
+            yield line.rstrip(b"\r\n")
+
+    def batches(self) -> Iterator[tuple[int, list[bytes]]]:
+        """Yield the first line number and the lines of each block; see `blocks`."""
+        return ((first, lines_of(text)) for first, text in self.blocks())
+
+    def blocks(self) -> Iterator[tuple[int, bytes]]:
+        """Yield blocks of whole lines, each with its first line number. Line 1 is its own block, since it may be a header.
+
+        The error for an overlong line is raised after the lines before it have been yielded.
+        """
+        if head := self._next():
+            yield self.number, head
+        limit = self.limits.line_bytes_max
+        while text := self._take(self._stream.read, PIECE_BYTES):
+            if not self.complete:
+                text += self._take(self._stream.readline, limit + 1)
+            first, is_long = self.number + 1, len(text) > limit and max(map(len, lines_of(text))) > limit
+            if is_long:
+                text = b"".join(line + b"\n" for line in takewhile(lambda line: len(line) <= limit, lines_of(text)))
+                self.complete = True  # the part that is yielded ends in a newline
+            if text:
+                self.number += _count_newlines(text) + (not text.endswith(b"\n"))
+                yield first, text
+            if is_long:
+                raise self.limits.exceeded("line_bytes_max", "the line has more bytes", line=self.number + 1)
+
+    def pieces(self) -> Iterator[bytes]:
+        """Yield the text in chunks, for formats in which a newline is only whitespace. Line 1 is its own chunk.
+
+        Such a file may be a single line, so a line longer than a chunk is split after a closing brace. The unsplit
+        remainder is
+        limited to `line_bytes_max`. `number` is the line on which the current chunk starts.
+        """
+        self.number += 1
+        rest, read = b"", self._stream.readline
+        while more := self._take(read, PIECE_BYTES):
+            piece = rest + more
+            cut = piece.rfind(b"\n") + 1 or piece.rfind(b"}") + 1
+            rest, read = piece[cut:], self._stream.read
+            ends = _count_newlines(piece)
+            if cut:
+                yield piece[:cut]
+            self.number += ends
+            if len(rest) > self.limits.line_bytes_max:
+                raise self.limits.exceeded("line_bytes_max", "a value has more bytes", line=self.number)
+        if rest:
+            yield rest
+
+    def _next(self) -> bytes:
+        limit = self.limits.line_bytes_max
+        line = self._take(self._stream.readline, limit + 1)
+        self.number += bool(line)
+        if len(line) > limit:
+            raise self.limits.exceeded("line_bytes_max", "the line has more bytes", line=self.number)
+        return line
+
+    def _take(self, read: Callable[[int], bytes], bytes_max: int) -> bytes:
+        try:
+            taken = read(bytes_max)
+        except self._errors as error:
+            raise self._unreadable(error) from error
+        self._taken += len(taken)
+        if self._taken > self.limits.bytes_max:
+            raise self.limits.exceeded("bytes_max", "the file has more bytes", line=self.number + 1)
+        if taken:
+            self.complete = taken.endswith(b"\n")
+        return taken
+
+    def _unreadable(self, error: Exception) -> MalformedHistory | UsageError:
+        if isinstance(error, OSError) and error.errno is not None:
+            return UsageError(f"{self.path}: cannot be read: {error.strerror}")
+        if isinstance(error, UnicodeDecodeError):
+            return MalformedHistory(
+                f"invalid {error.encoding.upper()}: {error.reason}", path=self.path, hint=ENCODING_HINT
+            )
+        return MalformedHistory(
+            f"the compressed data is corrupt or truncated ({error})",
+            path=self.path,
+            hint="Decompress it manually (`gzip -dc`, `xz -dc`, `zstd -dc`) and check the part that is recovered",
+        )
+
+
+def _count_newlines(text: bytes) -> int:
+    return int(np.count_nonzero(np.frombuffer(text, dtype=np.uint8) == ord("\n")))  # faster than `bytes.count`
+
+
+def lines_of(text: bytes) -> list[bytes]:
+    """Split `text` into lines without their line endings."""
+    lines = text.removesuffix(b"\n").split(b"\n")
+    return [line.rstrip(b"\r") for line in lines] if b"\r" in text else lines
+
+
+IsWanted: TypeAlias = Callable[[Source], bool]
+"""A predicate that selects the file to read from an archive."""
+
+
+@contextmanager
+def open_source(
+    path: Path | str,
+    limits: Limits = DEFAULT_LIMITS,
+    is_wanted: IsWanted | None = None,
+    encoding: str | None = None,
+) -> Iterator[Source]:
+    """Open a file, or standard input for `-`. Compression and encoding are detected from the first bytes.
+
+    Raises:
+        UsageError: The file cannot be opened, or is an archive without exactly one wanted file.
+        MalformedHistory: The start of the file is corrupt.
+    """
+    if str(path) == "-":
+        yield Source(sys.stdin.buffer, STANDARD_INPUT, limits, is_wanted, encoding)
+        return
+    try:
+        stream = Path(path).open("rb", buffering=HEAD_BYTES)  # noqa: SIM115  # closed below; only errors from opening are caught here
+    except (OSError, ValueError) as error:
+        raise UsageError(f"{path}: cannot be read: {getattr(error, 'strerror', None) or error}") from error
+    with stream:
+        yield Source(stream, str(path), limits, is_wanted, encoding)

@@ -1,0 +1,115 @@
+"""`ReadingOptions`, and the steps that turn a file into a history: open it, detect its format, parse it."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any, BinaryIO, Final, TypeVar
+
+import msgspec
+
+from ..columnar.pages import Paged, PageFile
+from ..errors import MalformedHistory
+from ..event import MISSING, Missing
+from ..formats.codec import FailedCas, PartialHistory
+from ..formats.parsing.dates import DateOrder
+from ..formats.registry import CODECS, detect_format, empty_file_error, find_format, is_history
+from ..formats.tables.frames import add_frame
+from ..header import EMPTY_HEADER, Header, NilRead, Order
+from ..history import History
+from ..io.encodings import validate_encoding
+from ..io.sources import DEFAULT_LIMITS, Limits, Source, open_source
+from ..values import Value
+from .spilling import SpillingHistory
+
+D = TypeVar("D", bound=PartialHistory)
+H = TypeVar("H")
+
+
+class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
+    """Options for reading a history. `read_history` documents each one."""
+
+    format: str | None = None
+    lenient: bool = False
+    initial: Value | Missing = MISSING
+    failed_cas: FailedCas = "drop"
+    nil_read: NilRead = "absent"
+    columns: Mapping[str, str] = {}
+    order: Order | None = None
+    clock_error_ns: int | None = None
+    encoding: str | None = None
+    dates: DateOrder | None = None
+    limits: Limits = DEFAULT_LIMITS
+
+    def read(self, path: Path | str | Any) -> History:
+        """Read the history in a file or data frame; see `read_history`."""
+        return self._read_into(self._configure(PartialHistory(self.limits)), path, History.of_draft)
+
+    def read_stream(self, stream: BinaryIO, name: str) -> History:
+        """Read the history in an open binary file. `name` is used in error messages."""
+        if self.encoding is not None:
+            validate_encoding(self.encoding)
+        source = Source(stream, name, self.limits, is_history, self.encoding)
+        return self._read_source(self._configure(PartialHistory(self.limits)), source, History.of_draft)
+
+    @contextmanager
+    def pages(self, path: Path | str | Any) -> Iterator[Paged]:
+        """Open a history for streaming to a writer. It may be larger than memory."""
+        with PageFile() as file:
+            yield self._read_into(
+                self._configure(SpillingHistory(file, self.limits)), path, SpillingHistory.finish_paged
+            )
+
+    def _configure(self, draft: D) -> D:
+        draft.lenient, draft.failed_cas, draft.columns = self.lenient, self.failed_cas, self.columns
+        draft.uses_index, draft.dates = self.order != "lines", self.dates
+        return draft
+
+    def _read_into(self, draft: D, path: Path | str | Any, finish: Callable[[D, Header, str | None], H]) -> H:
+        if self.encoding is not None:
+            validate_encoding(self.encoding)
+        if not isinstance(path, str | os.PathLike):
+            add_frame(path, draft)
+            return finish(draft, self._header(draft), None)
+        with open_source(
+            Path(path) if not isinstance(path, str) else path, self.limits, is_history, self.encoding
+        ) as source:
+            return self._read_source(draft, source, finish)
+
+    def _read_source(self, draft: D, source: Source, finish: Callable[[D, Header, str | None], H]) -> H:
+        try:
+            codec = detect_format(source, draft, CODECS if self.format is None else [find_format(self.format, CODECS)])
+            codec.read(source, draft)
+            if source.ignored_lines:
+                draft.notes.append(f"ignored {source.ignored_lines} log lines that are not events")
+            if source.guessed_encoding:
+                draft.notes.append(
+                    f"the file is not UTF-8 and was read as {source.guessed_encoding}; pass --encoding to override"
+                )
+            return finish(draft, self._header(draft), source.path)
+        except MalformedHistory as problem:
+            raise problem.located(path=source.path) from problem
+
+    def _header(self, draft: PartialHistory) -> Header:
+        """Return the file's header, overridden by these options."""
+        if not len(draft) and draft.header == EMPTY_HEADER:
+            raise empty_file_error()
+        header = msgspec.structs.replace(draft.header, **self._overrides())
+        if self.order == "time" and header.clock_error_ns is None:
+            draft.notes.append(
+                "timestamps are assumed to come from one clock; if there were several, pass their maximum skew "
+                "(--clock-error 5ms)"
+            )
+        return header
+
+    def _overrides(self) -> dict[str, Any]:
+        overrides: dict[str, Any] = {} if isinstance(self.initial, Missing) else {"initial": self.initial}
+        overrides |= {"nil_read": self.nil_read} if self.nil_read != "absent" else {}
+        overrides |= {"order": self.order} if self.order is not None else {}
+        overrides |= {"clock_error_ns": self.clock_error_ns} if self.clock_error_ns is not None else {}
+        return overrides
+
+
+DEFAULT_OPTIONS: Final = ReadingOptions()

@@ -1,0 +1,91 @@
+"""The input of a report: a history with its verdicts and, for a saved run, its plan and trace."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Final
+
+from ..claims.results import ClaimResult
+from ..harness.campaigns.store import read_verdicts
+from ..harness.plan import Plan, read_plan
+from ..histories.files import read_history, read_trace
+from ..histories.formats.json.jsonl import encode_event
+from ..histories.history import History
+from ..histories.trace import Note, Trace
+
+NO_TRACE: Final = Trace()
+
+
+@dataclass(frozen=True, kw_only=True)
+class ReportInput:
+    """A history with its verdicts.
+
+    Attributes:
+        path: The history file.
+        history: The history to draw.
+        verdicts: In the form of `checkers.verdict.describe`. Those of a run also name their claim.
+        trace: The internal events of the nodes; empty for a history recorded by clients.
+        plan: The plan of the run, if known.
+    """
+
+    path: str
+    history: History
+    verdicts: Sequence[dict[str, Any]]
+    trace: Trace = NO_TRACE
+    plan: Plan | None = None
+
+    @property
+    def marked(self) -> frozenset[int]:
+        """The invocation indices of the operations in all anomalies."""
+        found = [verdict["anomaly"]["operations"] for verdict in self.verdicts if verdict["anomaly"]]
+        return frozenset(index for operations in found for index in operations)
+
+    @property
+    def facts(self) -> list[Note]:
+        """The trace notes that the anomalies refer to."""
+        found = [verdict["anomaly"].get("facts", []) for verdict in self.verdicts if verdict["anomaly"]]
+        return [Note(time, node, kind, tuple(facts)) for notes in found for time, node, kind, facts in notes]
+
+    def to_json(self) -> dict[str, Any]:
+        """Return the events and verdicts as JSON values."""
+        return {
+            "path": self.path,
+            "events": [{"index": event.index, **json.loads(encode_event(event))} for event in self.history],
+            "marked": sorted(self.marked),
+            "verdicts": list(self.verdicts),
+        }
+
+
+def load_run(folder: Path, history: History | None = None) -> ReportInput:
+    """Load a saved run with its verdicts, plan and trace.
+
+    Args:
+        folder: The folder of the run.
+        history: Its history, if the caller has already read it.
+
+    Raises:
+        UsageError: One of its files cannot be read.
+        MalformedHistory: One of its files is malformed.
+    """
+    path = folder / "history.jsonl"
+    return ReportInput(
+        path=str(path),
+        history=read_history(path) if history is None else history,
+        verdicts=read_verdicts(folder),
+        trace=read_trace(folder / "trace.jsonl"),
+        plan=read_plan(folder / "plan.json"),
+    )
+
+
+def load_runs(results: Iterable[ClaimResult]) -> list[ReportInput]:
+    """Load the shrunk runs of these results, each once.
+
+    Raises:
+        UsageError: One of their files cannot be read.
+        MalformedHistory: One of their files is malformed.
+    """
+    paths = [path for row in results for path in (row.history, *(failure.history for failure in row.failures))]
+    return [load_run(Path(path).parent) for path in dict.fromkeys(paths) if path]

@@ -1,0 +1,179 @@
+"""Building blocks of all reports: verdict signs, number formats, and text that is safe to print to a terminal.
+
+rich is imported lazily, because output to a file or a pipe does not need it.
+"""
+# ruff: noqa: PLC0415
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from rich.console import Console, ConsoleOptions, RenderableType
+    from rich.text import Text
+
+SIGNS: Final = {"upheld": "✓", "refuted": "✗", "undecided": "?"}
+STYLES: Final = {"upheld": "green", "refuted": "bold red", "undecided": "yellow"}
+
+TEXT_MIN: Final = 20
+"""Minimum width at which lines are wrapped."""
+
+WORD_WIDTH: Final = len("? undecided")
+"""The width of a verdict in a table."""
+
+
+def verdict_part(word: str) -> tuple[str, str]:
+    """Return a verdict's sign and word, such as `✓ upheld`, and its style."""
+    return f"{SIGNS[word]} {word}".ljust(WORD_WIDTH), STYLES[word]
+
+
+def verdict_word(word: str) -> Text:
+    """Return a verdict's sign and word as styled rich text."""
+    from rich.text import Text
+
+    return Text(*verdict_part(word))
+
+
+def counted(number: int, one: str, many: str = "") -> str:
+    """Format a count with its noun: `1 run`, `2,000 runs`."""
+    return f"{number:,} {one if number == 1 else many or one + 's'}"
+
+
+def variant_label(variant: str, mutants: Iterable[str]) -> str:
+    """Join a variant and its mutants: `reference+log-not-persisted`."""
+    return "+".join((variant, *mutants))
+
+
+def subject(system: str, variant: str, mutants: Iterable[str]) -> str:
+    """Name a system for use in a sentence: `raft-kv with votes-twice`."""
+    broken = " and ".join(mutants)
+    return " ".join([system, *([variant] if variant != "reference" else []), *([f"with {broken}"] if broken else [])])
+
+
+def format_counts(counts: Mapping[str, int]) -> str:
+    """Format counts sorted by name: `crash 3, partition 1`."""
+    return ", ".join(f"{name} {counts[name]:,}" for name in sorted(counts))
+
+
+def whole_ms(time_ns: int) -> str:
+    """Format a time in whole milliseconds: `1,250 ms`."""
+    return f"{time_ns / 1_000_000:,.0f} ms"
+
+
+def tally(words: Iterable[str]) -> str:
+    """Count verdicts, omitting zeros: `3 upheld, 1 refuted`."""
+    counts = Counter(words)
+    return ", ".join(f"{counts[word]:,} {word}" for word in SIGNS if counts[word]) or "no verdict"
+
+
+def plain(text: str) -> str:
+    """Escape control characters, so that data from a history cannot control the terminal."""
+    return "".join(letter if letter.isprintable() else letter.encode("unicode_escape").decode() for letter in text)
+
+
+def shortened(text: str, width_max: int) -> str:
+    """Truncate text to `width_max` characters, ending with an ellipsis."""
+    return text if len(text) <= width_max else text[: width_max - 1] + "…"
+
+
+class Prose(ABC):
+    """Lines of text that need rich only for styling and wrapping."""
+
+    @abstractmethod
+    def unbroken(self) -> Iterator[str]:
+        """Yield the lines without styles or wrapping."""
+
+    @abstractmethod
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[RenderableType]:
+        """Yield the styled and wrapped lines."""
+
+
+class StyledLine(Prose):
+    """A line of styled parts. With `is_whole`, it is never wrapped."""
+
+    def __init__(self, *parts: tuple[str, str], is_whole: bool = False) -> None:
+        self.parts, self.is_whole = parts, is_whole
+        self.plain = "".join(text for text, _ in parts)
+
+    def unbroken(self) -> Iterator[str]:
+        yield self.plain
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Text]:
+        from rich.text import Text
+
+        yield Text.assemble(*self.parts, no_wrap=self.is_whole or None, overflow="ignore" if self.is_whole else None)
+
+
+class Passage(Prose):
+    """Several blocks of text, one below the other."""
+
+    def __init__(self, *parts: Prose) -> None:
+        self.parts = parts
+
+    def unbroken(self) -> Iterator[str]:
+        return (line for part in self.parts for line in part.unbroken())
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Prose]:
+        return iter(self.parts)
+
+
+@dataclass(frozen=True)
+class Indented(Prose):
+    """Lines indented by `by` spaces plus their own leading spaces. Wrapped lines keep their indentation."""
+
+    lines: Sequence[str]
+    style: str = ""
+    by: int = 4
+
+    def unbroken(self) -> Iterator[str]:
+        return (" " * self.by + plain(line) for line in self.lines)
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Text]:
+        from rich.text import Text
+
+        for line in self.lines:
+            text = line.lstrip(" ")
+            indent = " " * (self.by + len(line) - len(text))
+            for part in Text(plain(text)).wrap(console, max(options.max_width - len(indent), TEXT_MIN)) or [Text()]:
+                yield Text(indent, style=self.style).append_text(part)
+
+
+@dataclass(frozen=True)
+class Headed(Prose):
+    """A line in two parts. The second moves to its own line if both do not fit."""
+
+    head: Text | StyledLine
+    rest: str
+    style: str = ""
+
+    def unbroken(self) -> Iterator[str]:
+        yield f"{self.head.plain}  {plain(self.rest)}"
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[RenderableType]:
+        from rich.text import Text
+
+        head = self.head.parts if isinstance(self.head, StyledLine) else [self.head]
+        line = Text.assemble(*head, "  ", (plain(self.rest), self.style))
+        if not self.rest or line.cell_len <= options.max_width:
+            yield line
+        else:
+            yield from (self.head, Indented([self.rest], self.style))
+
+
+def unwrapped(line: str, style: str = "") -> StyledLine:
+    """Return a line that is never wrapped, for paths and text to be copied."""
+    return StyledLine((plain(line), style), is_whole=True)
+
+
+def command_line(command: str) -> StyledLine:
+    """Return a command on its own line, ready to be copied."""
+    return unwrapped(f"    {command}", "cyan")
+
+
+def indented(lines: Sequence[str], style: str = "") -> Indented:
+    """Return the lines indented by four spaces."""
+    return Indented([piece for line in lines for piece in line.split("\n")], style)

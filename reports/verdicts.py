@@ -1,0 +1,97 @@
+"""Rendering of a verdict: one line with the outcome and the method, followed by the explanation.
+
+The input is the object that `--json` prints (`checkers.verdict.describe`), so the two outputs always agree.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any
+
+from ..checkers.consistency import BOUNDS
+from ..checkers.runs.notes import milliseconds
+from ..specs.consistency.models import MODELS
+from .text import Headed, Passage, Prose, StyledLine, counted, indented, plain, tally, verdict_part
+
+
+def render_verdict(subject: str, verdict: Mapping[str, Any], about: str = "") -> Prose:
+    """Render a verdict: the outcome, method and operation count on one line, then the explanation or reason, and notes.
+
+    If given, `about` replaces the method and the operation count.
+    """
+    head = StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold"))
+    line = Headed(head, about or format_basis(verdict), "dim")
+    anomaly = verdict["anomaly"]
+    because = anomaly["story"] if anomaly else [verdict["reason"]] if verdict["reason"] else []
+    return Passage(line, indented(because), indented([f"note: {note}" for note in verdict["notes"]], "dim"))
+
+
+def render_verdict_briefly(subject: str, verdict: Mapping[str, Any]) -> Prose:
+    """Render a verdict on one line, with the first sentence of its explanation."""
+    anomaly = verdict["anomaly"]
+    because = anomaly["story"][0].partition("\n")[0] if anomaly else verdict["reason"]
+    return Headed(StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold")), because)
+
+
+def format_basis(verdict: Mapping[str, Any]) -> str:
+    """Return the basis of a verdict, such as `linearizability of cas-register, by search, 170 operations`."""
+    subject = verdict["checker"] + (f" of {verdict['model']}" if verdict.get("model") else "")
+    consistency = verdict.get("consistency", "")
+    if consistency and (consistency, verdict["checker"]) != ("linearizable", "linearizability"):
+        bounds = format_bounds({name: bound for name, bound in verdict["evidence"].items() if name in BOUNDS})
+        subject += f" ({consistency}{bounds and ', '}{bounds})"
+    method = f", by {verdict['method']}" if verdict["method"] else ""
+    operations = f", {counted(verdict['operations'], 'operation')}" if verdict["operations"] else ""
+    return f"{subject}{method}{operations}"
+
+
+def render_jepsen_result(result: Mapping[str, Any]) -> Prose:
+    """Render the result of Jepsen's own checker on the same history (`jepsen` in `check --json`)."""
+    scope = f":{result['entry']}" if result["entry"] else "the whole test"
+    return indented([f"Jepsen's result for {scope}: valid? {result['valid']}  ({result['path']})"], "dim")
+
+
+def render_totals(words: Sequence[str], errors: int = 0, *, interrupted: bool = False) -> StyledLine:
+    """Return the summary line for many histories, such as `36 histories: 13 upheld, 23 refuted`."""
+    text = f"{counted(len(words), 'history', 'histories')}: {tally(words)}"
+    text += f"; {errors:,} could not be checked" if errors else ""
+    text += "; interrupted before the end" if interrupted else ""
+    return StyledLine((text, "bold"))
+
+
+# --- the position of a history among all consistency models
+
+
+def render_frontier(frontier: Mapping[str, Any], asked: Collection[str]) -> Prose | None:
+    """Render the weakest models violated, the strongest satisfied and those undecided; None if the verdict implies it all.
+
+    Args:
+        frontier: The `frontier` object of `check --json`.
+        asked: The models whose verdicts are shown separately.
+    """
+    refuted, upheld = frontier["refuted"], frontier["upheld"]
+    unknown = {name: reason for name, reason in frontier["undecided"].items() if name not in asked}
+    if len(asked) == 1 and not unknown and set(asked) >= {*refuted, *upheld}:
+        return None
+    means = f" ({MODELS[refuted[0]].words})" if len(refuted) == 1 else ""
+    lines = [f"weakest model{'s' * (len(refuted) > 1)} violated: {', '.join(refuted)}{means}"] if refuted else []
+    named = [
+        f"{name} ({text})" if (text := format_bounds(frontier["bounds"].get(name, {}))) else name for name in upheld
+    ]
+    lines += [f"strongest model{'s' * (len(named) > 1)} satisfied: {', '.join(named)}"] if named else []
+    lines += [f"note: {note}" for note in frontier["notes"]]
+    hints = [f"see `upheld explain {name}`" for name in [*upheld, *refuted][:1]]
+    hints += (
+        [f"{counted(len(unknown), 'more model')} undecided: --consistency {next(iter(unknown))} shows why"]
+        if unknown
+        else []
+    )
+    return Passage(indented(lines), indented(["; ".join(hints)], "dim")) if lines or hints else None
+
+
+def format_bounds(bounds: Mapping[str, Any]) -> str:
+    """Format the parameters with which a model is satisfied, such as `k=2` or `delta=3.2 ms`."""
+    return ", ".join(
+        f"{name.removesuffix('_ns')}={milliseconds(bound) if name.endswith('_ns') else bound}"
+        for name, bound in bounds.items()
+    )
