@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import inspect
 import os
 import sys
 from collections.abc import Iterator
@@ -87,6 +88,19 @@ def test_the_face_is_exactly_what_it_says() -> None:
     assert {name for name in dir(upheld) if not name.startswith("_")} == set(upheld.__all__)
     for name in upheld.__all__:
         assert getattr(upheld, name) is not None
+
+
+def test_every_public_class_function_and_method_has_a_docstring() -> None:
+    public = {name: getattr(upheld, name) for name in upheld.__all__}
+    classes = {name: value for name, value in public.items() if inspect.isclass(value)}
+    functions = {name: value for name, value in public.items() if inspect.isfunction(value)}
+    methods = {
+        f"{name}.{member}": getattr(cls, member)
+        for name, cls in classes.items()
+        for member, value in vars(cls).items()
+        if inspect.isfunction(value) and not member.startswith("_")
+    }
+    assert [name for name, value in (classes | functions | methods).items() if not inspect.getdoc(value)] == []
 
 
 def test_a_name_that_is_not_on_the_face_is_no_attribute() -> None:

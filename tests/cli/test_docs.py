@@ -59,7 +59,8 @@ def steps(page: str) -> list[Step]:
 PAGES = sorted(
     page
     for page in (*ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md"))
-    if any(step.command for step in steps(page.read_text()))
+    if page.name != "extending.md"  # it changes the package; see test_extending.py
+    and any(step.command for step in steps(page.read_text()))
 )
 
 
@@ -122,6 +123,19 @@ def run(command: str, upheld: Callable[..., Any]) -> tuple[int, str, str]:
     return done.returncode, done.stdout, done.stderr
 
 
+def anchors(page: Path) -> set[str]:
+    headings = re.findall(r"^#+ (.*)", page.read_text(), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings}
+
+
+@pytest.mark.parametrize("page", sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")]), ids=lambda page: page.name)
+def test_every_link_works_without_the_generated_pages(page: Path) -> None:
+    for path, anchor in re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)", page.read_text()):
+        target = page.parent / path if path else page
+        assert target.is_file(), path
+        assert not anchor or anchor in anchors(target), f"{path}#{anchor}"
+
+
 EXAMPLES = {
     "check_a_history.py": "read() must return 7; it returned null",
     "instrumented_client.py": " must return ",
@@ -144,7 +158,7 @@ def test_every_example_is_run() -> None:
     assert {path.name for path in (ROOT / "examples").glob("*.py")} == {*EXAMPLES, "cell.py", "my_kv.py"}
 
 
-def test_the_picture_of_the_house_has_every_room_and_no_other() -> None:
+def test_the_architecture_lists_every_package_and_no_other() -> None:
     picture = (ROOT / "ARCHITECTURE.md").read_text().split("```")[1]
     drawn = {room for path in re.findall(r"\b([a-z_/]+)/", picture) for room in path.split("/")}
     rooms = {path.parent.name for top in ROOT.glob("*/__init__.py") for path in top.parent.rglob("__init__.py")}
