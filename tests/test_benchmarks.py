@@ -14,11 +14,11 @@ from upheld import native
 BENCHMARKS = Path(__file__).resolve().parents[1] / "benchmarks"
 
 PRINTS = {
-    "direct.py queue --operations 100 1000 --clients 8": "queue",
+    "monitors.py queue --operations 100 1000 --clients 8": "queue",
     "pending.py --pending 1 --operations 100": "1,000 values",
     "crowds.py bank --operations 100 --seeds 1 --clients 4 --pending 0": "bank",
     "reading.py jsonl --events 1000": "jsonl",
-    "linearizability.py --operations 100": "yardstick",
+    "linearizability.py --operations 100": "baseline",
     "porcupine/race.py --help": "--sample",
     "mutants.py --help": "--histories",
     "interrupts.py --help": "--moments",

@@ -34,13 +34,13 @@ def test_one_that_had_nothing_to_judge_is_named_and_leaves_the_others_their_word
     verdict = judged("n1 leads 1")
     assert isinstance(verdict, Upheld)
     assert list(verdict.evidence) == ["election-safety", "term-monotone"]
-    assert verdict.notes == ("votes-once: nothing to judge: too few notes of voted in this trace",)
+    assert verdict.notes == ("votes-once: nothing to check: the trace has too few notes of kind voted",)
 
 
 def test_it_is_open_where_none_had_anything_to_judge() -> None:
     verdict = judged("n1 crash")
     assert isinstance(verdict, Undecided)
-    assert verdict.reason == "election-safety: nothing to judge: too few notes of leads in this trace"
+    assert verdict.reason == "election-safety: nothing to check: the trace has too few notes of kind leads"
 
 
 def test_one_doubt_leaves_it_open() -> None:

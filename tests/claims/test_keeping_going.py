@@ -153,11 +153,11 @@ def test_too_small_a_share_of_runs_that_prove_something_leaves_claims_undecided(
 @pytest.mark.parametrize(
     ("asked", "says"),
     [
-        ({"runs": 21}, "runs is 20 there and 21 here"),
-        ({"seed": 1}, "seed is 0 there and 1 here"),
-        ({"variant": "as-written"}, 'variant is "reference" there and "as-written" here'),
-        ({"nodes": 1}, "nodes is null there and 1 here"),
-        ({"mutants": ["stops-counting"]}, r'mutants is \[\] there and \["stops-counting"\] here'),
+        ({"runs": 21}, "runs is 20 in the file, now 21"),
+        ({"seed": 1}, "seed is 0 in the file, now 1"),
+        ({"variant": "as-written"}, 'variant is "reference" in the file, now "as-written"'),
+        ({"nodes": 1}, "nodes is null in the file, now 1"),
+        ({"mutants": ["stops-counting"]}, r'mutants is \[\] in the file, now \["stops-counting"\]'),
     ],
 )
 def test_other_arguments_than_those_of_the_file_are_named(

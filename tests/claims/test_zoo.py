@@ -33,7 +33,7 @@ class CellWithCopy(Cell):
     def __init__(self, context: Context) -> None:
         self.value = context.stored.get("value", context.stored.get("copy"))
 
-    def keep(self, out: Outbox) -> None:
+    def persist(self, out: Outbox) -> None:
         self.keep_value(out)
         self.keep_copy(out)
         out.sync()
@@ -64,7 +64,7 @@ class LosesValue(CellWithCopy):
 class NeverWrites(CellWithCopy):
     """Keeps the value in its memory."""
 
-    def keep(self, out: Outbox) -> None:
+    def persist(self, out: Outbox) -> None:
         pass
 
 

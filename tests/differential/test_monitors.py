@@ -162,9 +162,7 @@ def test_monitor_agrees_with_brute_force(name: str) -> None:
 
 @pytest.mark.parametrize("name", OBJECTS)
 def test_counterexample_is_refuted_by_itself(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(
-        import_module("upheld.checkers.linearizability.monitors.run_monitor"), "SEARCH_WHOLE_OPERATIONS_MAX", 0
-    )
+    monkeypatch.setattr(import_module("upheld.checkers.linearizability.monitors.run"), "SEARCH_WHOLE_OPERATIONS_MAX", 0)
     model = OBJECTS[name].model
     for history in histories(OBJECTS[name]):
         verdict = Linearizable(model).check(history)

@@ -514,12 +514,12 @@ def test_a_heavy_tail_is_long_for_others_than_those_whom_a_delay_hits() -> None:
         ({"links": {"n1": Link()}}, "no link 'n1'.*write 'n1>n2'"),
         ({"links": {"n1>n3": Link()}}, "no link 'n1>n3'.*the nodes are n1, n2"),
         ({"links": {"*": Link(loss=2)}}, "probability outside"),
-        ({"links": {"*": Link(queue=-1)}}, "less than no room"),
+        ({"links": {"*": Link(queue=-1)}}, "negative capacity.*queue=-1"),
         ({"deliveries": {"n1>n2": Delivery()}}, "no message 'n1>n2'.*'n1>n2#17'"),
         ({"deliveries": {"n1>n2#0": Delivery()}}, "no message 'n1>n2#0'"),
         ({"deliveries": {"n1>n9#1": Delivery()}}, "no message 'n1>n9#1'"),
-        ({"deliveries": {"n1>n2#1": Delivery(delay_ns=-1)}}, "before it is sent"),
-        ({"deliveries": {"n1>n2#1": Delivery(delay_ns=1, copies=0)}}, "less than once"),
+        ({"deliveries": {"n1>n2#1": Delivery(delay_ns=-1)}}, "needs a delay of at least 0.*delay_ns=-1"),
+        ({"deliveries": {"n1>n2#1": Delivery(delay_ns=1, copies=0)}}, "at least one copy.*copies=0"),
     ],
 )
 def test_a_plan_that_makes_no_sense_is_a_usage_error_that_says_why(more: dict[str, Any], complaint: str) -> None:

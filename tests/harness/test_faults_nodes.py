@@ -269,8 +269,8 @@ def test_a_slow_machine_is_no_hole_in_the_fences() -> None:
     [
         (at("crash-loop", 0), "a crash-loop needs an `amount_ns` above 0"),
         (at("slow-node", 0), "a slow-node needs an `amount_ns` above 0"),
-        (at("crash-loop", 0, amount_ns=1, count=-1), "-1 times"),
-        (at("pause", 0, joins="n3"), "nobody joins by a pause"),
+        (at("crash-loop", 0, amount_ns=1, count=-1), "a crash-loop has a negative count.*count=-1"),
+        (at("pause", 0, joins="n3"), "a pause cannot have `joins`"),
     ],
 )
 def test_a_fault_on_nodes_that_makes_no_sense_is_a_usage_error(fault: Fault, complaint: str) -> None:

@@ -343,7 +343,7 @@ def test_a_cluster_of_few_nodes_gets_the_shapes_that_it_can_have(size: int) -> N
         ({"cut": ("n1-n2",)}, "cuts 'n1-n2'; write a link as 'n1>n2'"),
         ({"cut": ("n1>n1",)}, "cuts 'n1>n1'"),
         ({"cut": ("leader>n1",)}, "cuts 'leader>n1'"),
-        ({"cut": ("n1>n7",)}, "hits 'n7'; the nodes are n1, n2"),
+        ({"cut": ("n1>n7",)}, "targets unknown node 'n7'; the nodes are n1, n2"),
         ({"sides": (("n1",),), "mode": "slow"}, "if and only if its mode is slow"),
         ({"sides": (("n1",),), "amount_ns": MS}, "if and only if its mode is slow"),
     ],

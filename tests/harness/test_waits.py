@@ -139,4 +139,4 @@ def test_a_campaign_without_workers_says_so_once_and_goes_no_further() -> None:
     assert results == [49]
     assert runner.cut_short == "everybody has gone home"
     news = [each.news for each in told if each.news]
-    assert news == ["everybody has gone home; the campaign ends with what it has"]
+    assert news == ["everybody has gone home; stopping with partial results"]

@@ -472,7 +472,7 @@ def test_the_header_tells_settings_that_the_plan_leaves_to_the_system() -> None:
             {"faults": (Fault(fault="crash", on=Occurrence("n1", "sneeze")),)},
             "waits for unknown event 'sneeze'; the events are message",
         ),
-        ({"links": {"*": Link(delay=toys.Delay(shape="square"))}}, "no delay of shape 'square'"),
+        ({"links": {"*": Link(delay=toys.Delay(shape="square"))}}, "unknown delay shape 'square'"),
     ],
 )
 def test_a_plan_that_makes_no_sense_is_a_usage_error(changes: dict[str, Any], complaint: str) -> None:

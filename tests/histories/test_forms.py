@@ -367,10 +367,10 @@ def test_what_may_have_been_longer_is_asked_for(tmp_path: Path, before: str, las
 @pytest.mark.parametrize(
     "content", ['{"process":0,"typ":"invoke"}', '{"a":{"b":[1]}}', '{"process":0,"type":"begin","f":"x"}']
 )
-def test_a_whole_file_in_another_form_is_not_called_torn(tmp_path: Path, content: str) -> None:
+def test_a_whole_file_in_another_form_is_not_called_truncated(tmp_path: Path, content: str) -> None:
     with pytest.raises(MalformedHistory) as caught:
         read_history(file(tmp_path, content))
-    assert "torn" not in str(caught.value)
+    assert "truncated" not in str(caught.value)
 
 
 def test_where_nothing_is_recognised_the_least_history_is_shown_and_is_one(tmp_path: Path) -> None:

@@ -397,7 +397,7 @@ class Inventive(Quiet):
     [
         (Remembering, "is not deterministic"),
         (Hoarding, "is not deterministic"),
-        (Bagging, r"Bag\.things can be changed in place"),
+        (Bagging, r"Bag\.things is mutable"),
         (Rewriting, "was changed after"),
         (Peeking, "the disk is gone"),
         (Inventive, "note 'leads' has the facts"),

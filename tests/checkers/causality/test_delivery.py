@@ -140,10 +140,10 @@ def test_upheld_carries_counts_and_the_clocks_of_the_checker() -> None:
 @pytest.mark.parametrize(
     ("text", "reason"),
     [
-        ("n2 delivered a", 'n2 takes in "a", which nobody has posted'),
+        ("n2 delivered a", 'n2 delivers "a", which was never posted'),
         ("n2 shown a", "n2 shows a, which was never posted"),
-        ("n1 posted a\nn2 posted a", 'two messages are called "a"'),
-        ("n1 posted a {n1:1}\nn1 posted a {n1:2}", 'two messages are called "a"'),
+        ("n1 posted a\nn2 posted a", 'two messages have the id "a"'),
+        ("n1 posted a {n1:1}\nn1 posted a {n1:2}", 'two messages have the id "a"'),
     ],
 )
 def test_without_an_order_there_is_no_verdict(text: str, reason: str) -> None:

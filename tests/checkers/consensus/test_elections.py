@@ -86,5 +86,5 @@ def test_stories_quote_the_notes() -> None:
 
 @pytest.mark.parametrize("checker", [ElectionSafety(), TermMonotone()])
 def test_a_term_that_is_no_integer_is_no_evidence(checker: SafetyProperty) -> None:
-    with pytest.raises(MalformedHistory, match=r"in the note 'n1 leads \(term one\)' the term is no integer"):
+    with pytest.raises(MalformedHistory, match=r"in the note 'n1 leads \(term one\)' the term is not an integer"):
         checker.check(trace("n1 leads one"))

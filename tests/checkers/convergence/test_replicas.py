@@ -84,7 +84,7 @@ def test_the_story_shows_the_first_field_in_which_two_states_differ() -> None:
 
 
 def test_updates_that_are_no_array_are_malformed() -> None:
-    with pytest.raises(MalformedHistory, match="the updates are no array"):
+    with pytest.raises(MalformedHistory, match="the updates are not an array"):
         StronglyConvergent().check(Trace([Note(1, "a", "merged", ("x",))]))
 
 
@@ -104,7 +104,7 @@ def test_it_is_the_comparison_of_each_two_states(told: list[tuple[str, str, int]
 def test_sums_are_the_same_in_every_process() -> None:
     program = (
         "from upheld.checkers.convergence.states import UpdateTracker; from upheld.histories.trace import Note; "
-        "sums = Sums(); sums.observe(Note(1, 'a', 'merged', (('x', ('y', 1)),))); print(sums.at('a').total)"
+        "sums = UpdateTracker(); sums.observe(Note(1, 'a', 'merged', (('x', ('y', 1)),))); print(sums.at('a').total)"
     )
     sums = UpdateTracker()
     sums.observe(Note(1, "a", "merged", (("x", ("y", 1)),)))

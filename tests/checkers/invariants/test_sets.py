@@ -151,7 +151,7 @@ def test_all_elements_are_named_that_were_lost() -> None:
 
 def test_a_read_of_a_set_shows_an_array() -> None:
     for checker in (Set(), SetFull()):
-        with pytest.raises(MalformedHistory, match="does not show a collection"):
+        with pytest.raises(MalformedHistory, match="did not return a collection"):
             checker.check(history("n1 7"))
 
 

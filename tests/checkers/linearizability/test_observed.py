@@ -17,12 +17,12 @@ from upheld.specs.model import Call
     ("text", "missing"),
     [
         ("", "there is no operation"),
-        ("0 invoke write 1\n0 ok write", "nobody read anything, so no answer could have been wrong"),
-        ("0 invoke write 1\n0 ok write\n1 invoke read\n1 info read", "nobody read anything, so no answer could have been wrong"),
+        ("0 invoke write 1\n0 ok write", "no operation read a value, so no result could have been wrong"),
+        ("0 invoke write 1\n0 ok write\n1 invoke read\n1 info read", "no operation read a value, so no result could have been wrong"),
         ("0 invoke read\n0 fail read", "the only operation failed"),
         ("0 invoke read\n0 fail read\n1 invoke write 1", "none of the 2 operations succeeded"),
-        ("0 invoke read\n0 info read", "the only operation got no answer"),
-        ("0 invoke read\n1 invoke read", "none of the 2 operations got an answer"),
+        ("0 invoke read\n0 info read", "the only operation got no response"),
+        ("0 invoke read\n1 invoke read", "none of the 2 operations got a response"),
     ],
 )  # fmt: skip
 def test_where_no_answer_could_have_been_wrong_nothing_is_proven(text: str, missing: str) -> None:

@@ -44,11 +44,13 @@ def test_a_verdict_says_what_can_explain_the_history(text: str, start: type, any
 def test_each_key_has_a_start_of_its_own_and_it_is_told() -> None:
     verdict = judged("0 invoke get x:\n0 ok get x: 3\n0 invoke get y:\n0 ok get y: 4", "start", "kv")
     assert isinstance(verdict, Upheld)
-    assert verdict.notes == ('key "x" is taken to have begun with 3; key "y" is taken to have begun with 4',)
+    assert verdict.notes == (
+        'the initial value of key "x" is assumed to be 3; the initial value of key "y" is assumed to be 4',
+    )
 
 
 def test_what_others_wrote_is_counted() -> None:
-    assert judged(FOREIGN, "anything").notes == ("2 of the values that were read came from outside of this history",)
+    assert judged(FOREIGN, "anything").notes == ("2 of the values read are assumed to come from external writes",)
 
 
 def test_what_only_a_second_write_from_outside_explains_is_open() -> None:
@@ -82,7 +84,7 @@ def test_an_object_that_is_no_cell_begins_with_what_its_answers_suggest(model: s
         verdict = judged(text, outside, model)
         assert isinstance(verdict, Upheld)
         assert find_witness_error(verdict.witness, parse(text), model_named(model)) is None
-        assert not start or verdict.notes == (f"it is taken to have begun with {start}",)
+        assert not start or verdict.notes == (f"the initial value is assumed to be {start}",)
 
 
 def test_what_the_suggested_start_does_not_explain_is_open() -> None:

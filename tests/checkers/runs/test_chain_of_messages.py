@@ -67,7 +67,7 @@ def test_what_was_sent_before_the_first_event_or_came_after_the_last_is_no_way()
 
 def test_two_events_of_one_node_need_no_message() -> None:
     text = "n1 send m1 n2 request_vote null; n1 voted 2 n2; n1 voted 2 n3"
-    assert story(VotesOnce().check(trace(text))).endswith("A node has one vote in a term, crash or no crash.")
+    assert story(VotesOnce().check(trace(text))).endswith("A node may vote only once per term, even across crashes.")
 
 
 def test_a_message_that_arrives_twice_is_one_step() -> None:
