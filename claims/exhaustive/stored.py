@@ -39,7 +39,7 @@ class SearchedCode(msgspec.Struct, frozen=True):
 
     Attributes:
         code: For a built-in system, the syntax digest of the modules that the search depends on. For a user's system,
-            a digest of the installed upheld.
+            digests of the installed upheld and of the module that defines the system.
         files: The syntax digest of each imported file of the user, by path.
     """
 
@@ -80,7 +80,8 @@ def search_digest(system: str, registry: Registry) -> str:
     """Return the current value of `SearchedCode.code` for a system."""
     origin = registry.origin_of(system)
     if origin not in BUILT_IN:
-        return code_digest(())
+        # Two files may define systems of the same name, and one may import the other.
+        return f"{code_digest(())} {file_digest(Path(origin)) if origin.endswith('.py') else origin}"
     claims = [registry.origin_of_claim(claim.id) for claim in registry.claims_of(system)]
     scopes = [SCOPE_MODULES[system].__name__] if system in SCOPE_MODULES else []
     model_checker = [function.__module__ for function in (search, evidence_of, generate_plan)]
