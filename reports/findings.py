@@ -61,7 +61,7 @@ TOPICS: Final = (
     Topic("CAP", "cap", ("feed.available", "bank.total", "feed.converges", "bank.linearizable")),
     Topic("Raft", "consensus", ("raft.election_safety", "raft.leader_completeness", "raft.linearizable"), "raft-kv"),
     Topic("Replication", "replication", ("profiles.converges", "catalog.prefix", "catalog.converges")),
-    Topic("Sharding", "sharding", ("cache.lru", "orders.durable", "cache.even")),
+    Topic("Sharding", "sharding", ("cache.even", "cache.rebalance_cost", "orders.durable")),
     Topic("Causality", "convergence", ("chat.causal_order", "chat.clock_condition"), "chat"),
 )
 

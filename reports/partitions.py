@@ -11,9 +11,9 @@ from ..claims.results import ClaimResult
 from ..harness.system import AS_STATED
 
 CAPTION: Final = f"During a partition (write on one side, read on the other; {PARTITIONS} runs each)"
-NOTE: Final = "Preserved means in this experiment; other workloads or faults may violate it."
+NOTE: Final = "Preserved means in this experiment; other workloads or faults may break it."
 
-OUTCOMES: Final = ("preserved", "violated", "undecided", "not tested")
+OUTCOMES: Final = ("preserved", "given up", "undecided", "not tested")
 """The values of a cell, in the order of the table."""
 
 
@@ -50,5 +50,5 @@ def _outcome(row: ClaimResult | None, name: str) -> str:
     if row is None:
         return "not tested"
     if name in row.evidence.get("given_up", ()):
-        return "violated"
+        return "given up"
     return "preserved" if row.verdict == "upheld" and name in row.evidence.get("preserved", ()) else "undecided"

@@ -69,7 +69,7 @@ def _head(row: ClaimResult, about: str) -> Headed:
 
 
 def _refutation(row: ClaimResult, about: str) -> list[RenderableType]:
-    return [_head(row, about), indented([f"Claimed: {row.statement}", *explanation_lines(row.story)])]
+    return [_head(row, about), indented([f"Claim: {row.statement}", *explanation_lines(row.story)])]
 
 
 def _steps(schedule: Sequence[Move], skipped: Sequence[int] = ()) -> list[str]:

@@ -237,7 +237,7 @@ class RunGroup:
             for action in counts
             if counts[action] < minimum[action]
         ]
-        return f"{' and '.join(shortfalls)} completed while faults acted" if shortfalls else ""
+        return f"{' and '.join(shortfalls)} completed under faults" if shortfalls else ""
 
     def decide(self, prop: Property, run: Run) -> tuple[Run, Verdict]:
         """Return the run and its verdict. If the run was too short to decide, repeat it with a later end."""

@@ -88,11 +88,11 @@ def test_undecided_and_untested_are_never_shown_as_preserved(drawn: Callable[...
         row("txn.ac1", "reference", "upheld"),
     ]
     assert [(each.consistency, each.availability, each.systems) for each in partition_rows(results)] == [
-        ("preserved", "violated", {"reference": ["bank"]}),
-        ("undecided", "violated", {"as-written": ["bank"]}),
+        ("preserved", "given up", {"reference": ["bank"]}),
+        ("undecided", "given up", {"as-written": ["bank"]}),
         ("undecided", "undecided", {"reference": ["feed"]}),
         ("not tested", "not tested", {"reference": ["transactions"]}),
     ]
     assert "not tested" in drawn(render_verify(results), width=80)
-    assert "<td>preserved</td><td>violated</td>" in report_on_claims(results, []).decode()
+    assert "<td>preserved</td><td>given up</td>" in report_on_claims(results, []).decode()
     assert partition_rows(results[-1:]) == []
