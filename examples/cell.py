@@ -152,7 +152,7 @@ CLAIMS = (
         id="cell.linearizable",
         chapter="replication",
         kind="always",
-        statement="the cell is linearizable, and survives a crash",
+        statement="The register is linearizable, even across crashes.",
         source="this file",
         by=Trials(system="cell", workload="cell", faults="crashes", checker=on_history(Linearizable(Register()))),
         antecedent=restarts,

@@ -170,9 +170,9 @@ def test_whoever_installed_a_package_can_have_the_examples(upheld: Callable[...,
     for _ in range(2):
         result = upheld("examples")
         assert result.status == 0
-        assert "A system of your own" in result.out
+        assert "A minimal system under test" in result.out
     assert Path("examples/cell.py").read_bytes() == (ROOT / "examples" / "cell.py").read_bytes()
     Path("examples/cell.py").write_text("mine")
     refused = upheld("examples")
     assert (refused.status, Path("examples/cell.py").read_text()) == (2, "mine")
-    assert "examples/cell.py is there, and is not the example; name another folder" in refused.err
+    assert "examples/cell.py already exists with different content; choose another directory" in refused.err
