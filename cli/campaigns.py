@@ -39,10 +39,11 @@ class CampaignOptions:
         Option("--scheduler", metavar="ADDRESS", help="Dask scheduler to use. Default: start a local cluster."),
     ] = None
     memory: Annotated[
-        str, Option("--memory", metavar="4G", help="Memory limit per worker; a seed that exceeds it is lost.")
+        str, Option("--memory", metavar="SIZE", help="Memory limit per worker; a run that exceeds it has no result.")
     ] = "4G"
     time_limit: Annotated[
-        str | None, Option("--time-limit", "--budget", metavar="2m", help="Stop early after this wall time.")
+        str | None,
+        Option("--time-limit", "--budget", metavar="DURATION", help="Stop after this wall time, such as 2m."),
     ] = None
     determinism: Annotated[
         str,

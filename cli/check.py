@@ -46,7 +46,7 @@ def check(
         bool, Option("--follow", help="Keep checking as the file grows, until it is refuted or --timeout expires.")
     ] = False,
 ) -> Status:
-    """Check histories for linearizability or another consistency model.
+    """Check histories against a consistency model.
 
     Without --model and --consistency, upheld infers the model from the history's header or actions, checks
     linearizability, and lists the consistency models that are violated and satisfied. The exit status is then that of

@@ -43,11 +43,11 @@ def exhaust(
         Option(metavar="A+B", autocompletion=name_completer("mutants"), help="Mutants (planted bugs) to apply."),
     ] = None,
     claim: Annotated[
-        list[str] | None, Option(autocompletion=name_completer("claims"), help="Check only this claim; repeatable.")
+        list[str] | None, Option(autocompletion=name_completer("claims"), help="Check only this claim. Repeatable.")
     ] = None,
     reduce: Annotated[bool, Option(help="Skip schedules that are equivalent to explored ones.")] = True,
     states: Annotated[int, Option(min=1, metavar="N", help="Stop after N states.")] = 2_000_000,
-    timeout: Annotated[str | None, Option(metavar="S", help="Stop after this wall time, such as 90s.")] = None,
+    timeout: Annotated[str | None, Option(metavar="DURATION", help="Stop after this wall time, such as 90s.")] = None,
     renew: Annotated[bool, Option("--renew", help="Recompute the stored results that ship with upheld.")] = False,
     store: StoreOption = STORE,
 ) -> Status:

@@ -69,7 +69,7 @@ def live(
 ) -> Status:
     """Start real servers, inject faults and check the client history.
 
-    Each server runs on loopback in its own folder, and stops when this command ends. The logs, plan and history are
+    Each server runs on loopback in its own directory, and stops when this command ends. The logs, plan and history are
     saved in the store.
     """
     from ..harness.modules import load_object, resolve_model

@@ -32,27 +32,39 @@ class MaelstromOptions:
             "--workload",
             "-w",
             metavar="W",
-            help="echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv, txn-list-append, txn-rw-register or kafka.",
+            help="Workload: echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv, txn-list-append, txn-rw-register or kafka.",
         ),
     ] = "lin-kv"
     node_count: Annotated[int, Option(min=1, metavar="N", help="Number of nodes, named n0, n1, ...")] = 5
     time_limit: Annotated[float, Option(min=0.001, metavar="S", help="Duration of the workload in seconds.")] = 60
     rate: Annotated[float, Option(min=0, metavar="R", help="Total requests per second.")] = 5
     concurrency: Annotated[str, Option(metavar="N", help="Number of clients; 2n means two per node.")] = "1n"
-    nemesis: Annotated[str, Option(metavar="FAULTS", help="Comma-separated: partition, kill, pause, wipe.")] = ""
+    nemesis: Annotated[
+        str, Option(metavar="FAULTS", help="Faults to inject, comma-separated: partition, kill, pause, wipe.")
+    ] = ""
     nemesis_interval: Annotated[float, Option(min=0.001, metavar="S", help="Mean duration of a fault.")] = 10
     latency: Annotated[float, Option(min=0, metavar="MS", help="Mean delay between nodes.")] = 0
-    latency_dist: Annotated[str, Option(metavar="D", help="constant, uniform or exponential.")] = "constant"
-    topology: Annotated[str, Option(metavar="T", help="grid, line, total, tree2, tree3 or tree4.")] = "grid"
+    latency_dist: Annotated[
+        str, Option(metavar="D", help="Latency distribution: constant, uniform or exponential.")
+    ] = "constant"
+    topology: Annotated[
+        str, Option(metavar="T", help="Broadcast topology: grid, line, total, tree2, tree3 or tree4.")
+    ] = "grid"
     availability: Annotated[str, Option(metavar="A", help="Fraction of operations that must succeed, or total.")] = "0"
-    consistency_models: Annotated[str, Option(metavar="M", help="Comma-separated; Elle's names also work.")] = ""
+    consistency_models: Annotated[
+        str, Option(metavar="M", help="Consistency models to check, comma-separated; Elle's names also work.")
+    ] = ""
     key_count: Annotated[int, Option(min=1, metavar="N", help="Keys in use at a time.")] = 3
     max_txn_length: Annotated[int, Option(min=1, metavar="N", help="Maximum steps per transaction.")] = 4
     max_writes_per_key: Annotated[int, Option(min=1, metavar="N", help="Writes before a key is replaced.")] = 16
     recovery: Annotated[float, Option(min=0, metavar="S", help="Seconds to wait before the final reads.")] = 10
     client_timeout: Annotated[
         float | None,
-        Option(min=0.001, metavar="S", help="Default: 5; less for lin-kv and with frequent kills."),
+        Option(
+            min=0.001,
+            metavar="S",
+            help="Seconds until a request times out. Default: 5; less for lin-kv and with frequent kills.",
+        ),
     ] = None
     step_timeout: Annotated[
         float,
@@ -142,7 +154,9 @@ def maelstrom(
     *,
     options: MaelstromOptions,
     test_count: Annotated[int, Option(min=1, metavar="N", help="Number of seeds to try; stops at a failure.")] = 1,
-    time: Annotated[str, Option(metavar="MODE", help="Time mode: cooperative, preload, kernel or real.")] = "auto",
+    time: Annotated[
+        str, Option(metavar="MODE", help="Time mode: auto, cooperative, preload, kernel or real.")
+    ] = "auto",
     shrink_starts: Annotated[int, Option(min=0, metavar="N", help="Maximum process starts while shrinking.")] = 300,
     store: StoreOption = STORE,
 ) -> Status:

@@ -20,16 +20,16 @@ from .status import Status
 
 def node(
     output: Output,
-    system: Annotated[str, Argument(metavar="SYSTEM", help="System name, or the file that defines it.")],
+    system: Annotated[str, Argument(metavar="SYSTEM", help="System name or file.")],
     *,
-    variant: Annotated[str, Option(metavar="V", help="Variant of the system.")] = "reference",
-    mutant: Annotated[str, Option(metavar="M", help="Mutant to apply; join several with +.")] = "",
+    variant: Annotated[str, Option(metavar="V", help="Implementation to run.")] = "reference",
+    mutant: Annotated[str, Option(metavar="A+B", help="Mutants (planted bugs) to apply.")] = "",
     setting: Annotated[
         list[str] | None, Option(metavar="NAME=VALUE", help="Set a system parameter. Repeatable.")
     ] = None,
     disk: Annotated[
         Path | None,
-        Option(metavar="FOLDER", envvar="UPHELD_DISK", help="Folder for synced writes. Default: not persisted."),
+        Option(metavar="DIR", envvar="UPHELD_DISK", help="Directory for synced writes. Default: not persisted."),
     ] = None,
     timeout: Annotated[float, Option(min=0.001, metavar="S", help="Seconds until a request fails with error 0.")] = 5,
 ) -> Status:

@@ -31,7 +31,7 @@ UNLIMITED_WIDTH: Final = 100_000
 
 SHARED_OPTIONS: Final[Mapping[str, Any]] = {
     "json": Annotated[bool, Option("--json", help="Print the result as one JSON object.")],
-    "seed": Annotated[int | None, Option("--seed", help="Random seed of the first run.", min=0)],
+    "seed": Annotated[int | None, Option("--seed", help="Random seed; with several runs, the first seed.", min=0)],
     "quiet": Annotated[bool, Option("--quiet", "-q", help="Print nothing; only set the exit status.")],
     "no_color": Annotated[bool, Option("--no-color", help="Disable colored output.")],
 }

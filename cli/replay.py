@@ -15,7 +15,7 @@ from .worlds import PRINTERS, print_verdict
 def replay(
     output: Output,
     plan: Annotated[
-        Path, Argument(metavar="PLAN | RUN", help="A run's name, folder or plan file (plan.json, stress.json).")
+        Path, Argument(metavar="PLAN | RUN", help="A run's name, directory or plan file (plan.json, stress.json).")
     ],
     modules: Annotated[
         list[str] | None,

@@ -22,13 +22,16 @@ from .status import Status
 def report(
     out: Output,
     subjects: Annotated[
-        list[str], Argument(metavar="RUN-or-HISTORY", help="History files, run folders, run names, or `latest`.")
+        list[str], Argument(metavar="RUN-or-HISTORY", help="History files, run directories, run names, or `latest`.")
     ],
     *,
     output: Annotated[
         Path | None,
         Option(
-            "--output", "-o", metavar="FILE", help="Default: report.html in the run's folder, or in the current one."
+            "--output",
+            "-o",
+            metavar="FILE",
+            help="Output file. Default: report.html in the run's directory, or in the current one.",
         ),
     ] = None,
     model: ModelOption = None,

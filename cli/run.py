@@ -25,7 +25,7 @@ def run(
         str | None,
         Option(metavar="A+B", autocompletion=name_completer("mutants"), help="Mutants (planted bugs) to apply."),
     ] = None,
-    workload: Annotated[str | None, Option(help="Workload to use. Default: that of each claim.")] = None,
+    workload: Annotated[str | None, Option(help="Workload to use. Default: each claim's own.")] = None,
     faults: Annotated[
         str | None,
         Option(
@@ -34,7 +34,7 @@ def run(
     ] = None,
     nodes: Annotated[int | None, Option(min=1, help="Cluster size. Default: random for each run.")] = None,
     claim: Annotated[
-        list[str] | None, Option(autocompletion=name_completer("claims"), help="Check only this claim; repeatable.")
+        list[str] | None, Option(autocompletion=name_completer("claims"), help="Check only this claim. Repeatable.")
     ] = None,
     runs: Annotated[int, Option(min=1, help="Maximum number of runs.")] = 1000,
     keep_going: Annotated[bool, Option("--keep-going", "-k", help="Run all seeds, even after a failure.")] = False,
@@ -45,7 +45,7 @@ def run(
     shrink: Annotated[bool, Option(help="With --keep-going: shrink the first failure of each kind.")] = True,
     require_share: Annotated[
         float,
-        Option(min=0.0, max=1.0, metavar="0.8", help="With --keep-going: minimum share of non-vacuous runs."),
+        Option(min=0.0, max=1.0, metavar="SHARE", help="With --keep-going: minimum fraction of non-vacuous runs."),
     ] = 0.0,
     beyond_budget: Annotated[bool, Option(help="Also inject faults outside the system's fault budget.")] = False,
     guide: Annotated[
@@ -54,7 +54,7 @@ def run(
     ] = None,
     options: CampaignOptions,
 ) -> Status:
-    """Simulate one system until a claim fails, then shrink the failure.
+    """Simulate one system until a claim fails, and shrink that run.
 
     The output ends with a command that replays the failure.
 

@@ -33,9 +33,9 @@ def show(
         str, Argument(metavar="RUN-or-HISTORY", help="A history file, a saved run's directory or name, or `latest`.")
     ],
     *,
-    process: Annotated[list[str] | None, Option(help="Only this process or session; may be repeated.")] = None,
+    process: Annotated[list[str] | None, Option(help="Only this process or session. Repeatable.")] = None,
     key: Annotated[str | None, Option(help="Only operations on this key.")] = None,
-    node: Annotated[list[str] | None, Option(help="Only operations served by this node; may be repeated.")] = None,
+    node: Annotated[list[str] | None, Option(help="Only operations served by this node. Repeatable.")] = None,
     time: Annotated[
         str | None,
         Option(metavar="FROM..TO", help="Only between these times, such as 80ms..1.5s, 2s.. or ..90ms."),

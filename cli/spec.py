@@ -42,9 +42,7 @@ BoundsOption = Annotated[
     list[str] | None,
     Option("--bounds", metavar="NAME=N,...", help="Bounds of the model; `upheld spec show` lists them."),
 ]
-VariantOption = Annotated[
-    str, Option("--mutant", "--variant", metavar="NAME", help="Use a deliberately broken version.")
-]
+VariantOption = Annotated[str, Option("--mutant", "--variant", metavar="NAME", help="Mutant (planted bug) to apply.")]
 
 
 def list_protocols(output: Output) -> Status:
@@ -85,14 +83,16 @@ def explore(
     bounds: BoundsOption = None,
     variant: VariantOption = "",
     liveness: Annotated[bool, Option("--liveness", help="Also check liveness properties.")] = False,
-    refinement: Annotated[bool, Option("--refinement", help="Also check that it refines its abstraction.")] = False,
+    refinement: Annotated[
+        bool, Option("--refinement", help="Also check that the protocol refines its abstraction.")
+    ] = False,
     symmetry: Annotated[bool, Option("--symmetry", help="Apply symmetry reduction.")] = False,
     fingerprints: Annotated[
         bool, Option("--fingerprints", "--lean", help="Store 64-bit state fingerprints to save memory.")
     ] = False,
     jobs: Annotated[int, Option("--jobs", "-j", min=1, metavar="N", help="Number of worker processes.")] = 1,
     states: Annotated[int, Option(min=1, metavar="N", help="Stop after N states.")] = 5_000_000,
-    timeout: Annotated[str | None, Option(metavar="S", help="Time limit for each check, such as 90s.")] = None,
+    timeout: Annotated[str | None, Option(metavar="DURATION", help="Time limit for each check, such as 90s.")] = None,
     itf: Annotated[
         Path | None, Option("--itf", metavar="FILE", help="Write the first counterexample as ITF JSON.")
     ] = None,
@@ -138,7 +138,9 @@ def trace(
     map: Annotated[
         str, Option("--map", metavar="FILE", help="Trace mapping: a Python file or module that exports MAP.")
     ],
-    window: Annotated[str | None, Option(metavar="T", help="Maximum clock skew between logs, such as 5ms.")] = None,
+    window: Annotated[
+        str | None, Option(metavar="DURATION", help="Maximum clock skew between logs, such as 5ms.")
+    ] = None,
     mutations: Annotated[
         int,
         Option("--mutations", "--changes", min=0, metavar="N", help="Mutate the log N times and count the detections."),
