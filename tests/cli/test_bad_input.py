@@ -16,14 +16,14 @@ STALE = "0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read null\n"
 BAD: dict[str, tuple[str | bytes, str]] = {
     "a completion without an invocation": (
         "9 ok read null\n" + STALE,
-        "line 1, field 'process': process 9 completes read",
+        "line 1, field 'process': process 9 completed read",
     ),
     "two open operations of one process": (
         "0 invoke write 1\n0 invoke write 2\n",
         "line 2, field 'process': process 0",
     ),
     "an unknown type": ('{"process":0,"type":"begin","f":"write"}\n', "line 1, field 'type': unknown type"),
-    "a torn last line": (WRITE + '{"process":1,"type":"inv', "line 3: the last line is torn"),
+    "a torn last line": (WRITE + '{"process":1,"type":"inv', "line 3: the last line is truncated"),
     "not UTF-8": (b'{"process":0,"type":"invoke","f":"write","value":"\xff\xc3\xa9"}\n', "line 1: not UTF-8"),
     "an empty file": ("", "the file is empty"),
     "a line of 100 MB": (
@@ -38,8 +38,8 @@ BAD: dict[str, tuple[str | bytes, str]] = {
         '{"process":0,"type":"invoke","f":"write","value":' + "[" * 500 + "]" * 500 + "}\n",
         "line 1",
     ),
-    "no history at all": ("dear diary\n", "in no known format"),
-    "damaged compression": (b"\x1f\x8b\x08\x00damaged", "damaged"),
+    "no history at all": ("dear diary\n", "unrecognized format"),
+    "damaged compression": (b"\x1f\x8b\x08\x00damaged", "the compressed data is corrupt or truncated"),
 }
 
 
@@ -69,19 +69,19 @@ MISUSES = {
     "no consistency model": (["check", "--consistency", "causal,", "stale.txt"], "there is no consistency model ''"),
     "a format that nobody reads": (["check", "--format", "xml", "stale.txt"], "there is no format 'xml'; there are "),
     "a choice that is none": (["check", "--nil-read", "perhaps", "stale.txt"], "it has absent, unknown"),
-    "a duration that is none": (["check", "--timeout", "soon", "stale.txt"], "say 90s, 2m or 1h"),
+    "a duration that is none": (["check", "--timeout", "soon", "stale.txt"], "use a value such as 90s, 2m or 1h"),
     "an option that is none": (["check", "--modle", "kv", "stale.txt"], "No such option"),
     "a command that is none": (["chekc", "stale.txt"], "No such command"),
     "nothing to check": (["check"], "Missing argument"),
-    "a matrix of systems": (["list", "systems", "--matrix"], "--matrix tells which claims refute mutants"),
+    "a matrix of systems": (["list", "systems", "--matrix"], "--matrix applies only to mutants, not to systems"),
     "a list of nothing": (["list", "heroes"], "it has systems, claims, models"),
     "a plan that is not there": (["replay", "plan.json"], "plan.json: cannot read the plan"),
     "a plan that is none": (["replay", "stale.txt"], "not a plan"),
-    "a time that is none": (["show", "stale.txt", "--time", "noon"], "say 80ms..1.5s, 2s.. or ..90ms"),
-    "a run that is not there": (["show", "raft-kv/7"], "there is no such file"),
+    "a time that is none": (["show", "stale.txt", "--time", "noon"], "use a value such as 80ms..1.5s, 2s.. or ..90ms"),
+    "a run that is not there": (["show", "raft-kv/7"], "raft-kv/7: no such file"),
     "faults that a system does not survive": (
         ["run", "raft-kv", "--faults", "rot"],
-        "--beyond-budget does it nevertheless",
+        "pass --beyond-budget to inject it anyway",
     ),
     "a system that is not there": (["run", "raft-vk"], "did you mean raft-kv"),
     "a claim that is not there": (["verify", "raft.linearisable"], "did you mean raft.linearizable"),
@@ -93,7 +93,7 @@ MISUSES = {
     "a format that is misspelt": (["check", "--format", "jsnol", "stale.txt"], "did you mean jsonl"),
     "a name that nobody can explain": (["explain", "linearisable"], "did you mean linearizable"),
     "a profile that is none": (["run", "raft-kv", "--faults", "locusts"], "locusts"),
-    "two that want standard output": (["convert", "stale.txt", "-", "--json"], "name a file to write"),
+    "two that want standard output": (["convert", "stale.txt", "-", "--json"], "give an output file"),
     "a format that nobody writes": (["convert", "stale.txt", "out", "--to", "kv-log"], "no format 'kv-log'"),
 }
 
@@ -117,14 +117,14 @@ def test_a_bug_of_ours_is_no_verdict(
     result = upheld("check", "stale.txt")
     assert result.status == 70
     assert "ZeroDivisionError" in result.err
-    assert "this is a bug of upheld, and no verdict" in result.err
+    assert "this is a bug in upheld, and there is no verdict" in result.err
 
 
 def test_lenient_leaves_a_torn_line_out_and_says_so(upheld: Callable[..., Any], tmp_path: Path) -> None:
     (tmp_path / "torn.jsonl").write_text(WRITE + READ + '{"process":1,"type":"inv')
     result = upheld("check", "--lenient", "torn.jsonl")
     assert result.status == 0
-    assert "note: left out: line 5: the last line is torn" in result.out
+    assert "note: skipped: line 5: the last line is truncated" in result.out
 
 
 def test_lenient_leaves_a_completion_without_an_invocation_out_and_says_so(
@@ -133,7 +133,7 @@ def test_lenient_leaves_a_completion_without_an_invocation_out_and_says_so(
     (tmp_path / "stale.txt").write_text("9 ok read null\n" + STALE)
     result = upheld("check", "--lenient", "stale.txt")
     assert result.status == 1
-    assert "note: left out: line 1, field 'process': process 9 completes read without an invocation" in result.out
+    assert "note: skipped: line 1, field 'process': process 9 completed read without an invocation" in result.out
 
 
 def test_one_bad_file_is_no_reason_to_leave_the_others(upheld: Callable[..., Any], tmp_path: Path) -> None:
@@ -151,5 +151,5 @@ def test_a_process_of_its_own_says_the_same(start: Callable[..., Any], tmp_path:
     out, err = process.communicate()
     assert process.returncode == 2
     assert out == b""
-    assert err.startswith(b"upheld: torn.jsonl, line 3: the last line is torn")
+    assert err.startswith(b"upheld: torn.jsonl, line 3: the last line is truncated")
     assert err.count(b"\n") == 1

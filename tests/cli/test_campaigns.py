@@ -26,9 +26,9 @@ def test_every_seed_is_counted_and_the_report_says_what_the_runs_are_worth(uphel
     result = upheld("run", CELL, "--variant", "as-written", "--keep-going", "--runs", "30", *INLINE, "--details")
     assert result.status == 1
     assert re.search(r"✗ refuted +cell\.linearizable +about cell as-written, in \d+ of 30 runs", result.out)
-    assert re.search(r"^not-linearizable: \d+ runs, first by seed \d+$", result.out, re.MULTILINE)
+    assert re.search(r"^not-linearizable: \d+ runs, first with seed \d+$", result.out, re.MULTILINE)
     assert len(re.findall(r"^    upheld replay cell/", result.out, re.MULTILINE)) == 1
-    assert "    30 of 30 runs (100 %) completed the workload's minimum while faults acted" in result.out
+    assert "    30 of 30 runs (100%) completed the workload's minimum under faults" in result.out
     assert re.search(r"^    faults that fired: crash [1-9]\d*", result.out, re.MULTILINE)
 
 
@@ -101,15 +101,18 @@ def test_results_of_another_campaign_are_left_alone(upheld: Callable[..., Any], 
     before = path.read_bytes()
     result = upheld(*FORGETFUL, "--runs", "6", "--results", path, *INLINE)
     assert result.status == 2
-    assert "runs is 5 there and 6 here. Name another file, or remove this one" in result.err
+    assert "runs is 5 in the file, now 6. Choose another path or delete the file" in result.err
     assert path.read_bytes() == before
 
 
 MISUSES = {
-    "results of a campaign that stops": (("--results", "r.jsonl"), "add --keep-going"),
-    "a share of a campaign that stops": (("--require-share", "0.5"), "add --keep-going"),
-    "a scheduler without a cluster": (("--scheduler", "tcp://127.0.0.1:1"), "a scheduler is for the engine dask"),
-    "no amount of memory": (("--memory", "lots"), "--memory: 'lots' is no amount of memory; say 800M or 4G"),
+    "results of a campaign that stops": (("--results", "r.jsonl"), "require --keep-going"),
+    "a share of a campaign that stops": (("--require-share", "0.5"), "require --keep-going"),
+    "a scheduler without a cluster": (("--scheduler", "tcp://127.0.0.1:1"), "a scheduler requires the dask executor"),
+    "no amount of memory": (
+        ("--memory", "lots"),
+        "--memory: 'lots' is not a memory size; use a value such as 800M or 4G",
+    ),
 }
 
 

@@ -58,7 +58,7 @@ def test_the_checker_for_a_workload_tells_its_story_too(upheld: Callable[..., An
     write("ids.txt", "0 invoke generate\n0 ok generate 7\nnemesis info kill n1\n0 invoke generate\n0 ok generate 7\n")
     result = upheld("check", "ids.txt")
     assert result.status == 1
-    assert "7 is given out twice" in result.out
+    assert "7 was issued twice" in result.out
     assert "nemesis info kill" in result.out
 
 
@@ -98,11 +98,11 @@ def test_the_header_names_the_model_and_nothing_is_guessed(upheld: Callable[...,
 def test_actions_that_no_model_knows_are_a_question_and_no_verdict(upheld: Callable[..., Any]) -> None:
     result = upheld("check", write("strange.txt", "0 invoke juggle 3\n0 ok juggle\n"))
     assert result.status == 3
-    assert "nothing that upheld knows does juggle" in result.out
+    assert "no built-in model has the action 'juggle'" in result.out
 
 
 HEADERS = {
-    "juggler": "the header names the model juggler, and there are register, cas-register, kv",
+    "juggler": "the header names the unknown model juggler; the models are register, cas-register, kv",
     "kv": "the header names the model kv, which does not have read, write",
 }
 
@@ -126,8 +126,8 @@ class TestAVerdictThatHangsOnAnAssumption:
         (unknown,) = [
             note for note in notes(upheld("check", name, "--json", "--nil-read", "unknown")) if "null" in note
         ]
-        assert absent.endswith("; with --nil-read unknown nothing is proven")
-        assert unknown.endswith("; if it says that nothing was there, the verdict is refuted")
+        assert absent.endswith("; with --nil-read unknown the verdict is undecided (vacuous)")
+        assert unknown.endswith('; if it means "absent", the verdict is refuted')
 
     def test_names_it_though_the_story_has_no_read_of_null(self, upheld: Callable[..., Any]) -> None:
         """Only the get tells that the delete came after the put."""
@@ -142,13 +142,13 @@ class TestAVerdictThatHangsOnAnAssumption:
         name = write("initial.txt", "0 invoke read\n0 ok read 5\n1 invoke write 6\n1 ok write\n")
         result = upheld("check", name, "--json")
         assert result.status == 1
-        assert "this depends on how objects start: with --initial 5 the verdict would be upheld" in notes(result)
+        assert "this depends on the initial value: with --initial 5 the verdict would be upheld" in notes(result)
 
     def test_names_the_initial_value_that_it_was_given(self, upheld: Callable[..., Any]) -> None:
         name = write("initial.txt", "0 invoke read\n0 ok read 5\n1 invoke write 6\n1 ok write\n")
         result = upheld("check", name, "--json", "--initial", "5")
         assert result.status == 0
-        assert "this depends on how objects start: without --initial the verdict would be refuted" in notes(result)
+        assert "this depends on the initial value: without --initial the verdict would be refuted" in notes(result)
 
     def test_says_nothing_when_no_assumption_matters(self, upheld: Callable[..., Any]) -> None:
         name = write(
@@ -201,11 +201,11 @@ def test_a_verdict_is_not_lost_when_it_cannot_be_drawn(
     def fail(*_: object) -> None:
         raise ValueError("out of ink")
 
-    monkeypatch.setattr("upheld.reports.story.render_verdict", fail)
+    monkeypatch.setattr("upheld.reports.verdicts.render_verdict", fail)
     result = upheld("check", write("stale.txt", STALE))
     assert result.status == 1
     assert "1 history: 1 refuted" in result.out
-    assert "this could not be shown (ValueError: out of ink); the verdict stands" in result.err
+    assert "could not render the output (ValueError: out of ink); the verdict is unaffected" in result.err
 
 
 def test_an_interrupt_keeps_what_was_judged(upheld: Callable[..., Any], monkeypatch: pytest.MonkeyPatch) -> None:
@@ -247,4 +247,4 @@ def test_a_refuted_queue_is_told_whatever_came_out_of_it(upheld: Callable[..., A
     lines = ['{"process":0,"type":"invoke","f":"dequeue"}', '{"process":0,"type":"ok","f":"dequeue","value":4}']
     result = upheld("check", "-", "--model", "queue", stdin="\n".join(lines).encode())
     assert result.status == 1
-    assert "dequeue() must return null; it returned 4, which nobody had enqueued." in result.out
+    assert "dequeue() must return null; it returned 4, which no operation had enqueued." in result.out

@@ -181,6 +181,6 @@ def test_an_interrupt_of_the_other_checkers_keeps_what_was_asked_about(
     monkeypatch.setattr(sys.modules["upheld.checkers.fake"], "decide", interrupted)
     result = upheld("check", stale, stale, "--json")
     assert (result.status, verdicts(result)) == (130, {"linearizable": ("refuted", "")})
-    assert frontier(result)["undecided"]["causal.weak"] == "interrupted before its checker had decided"
+    assert frontier(result)["undecided"]["causal.weak"] == "interrupted before the checker finished"
     result = upheld("check", stale, "--consistency", "causal.weak", "--json")
     assert (result.status, json.loads(result.out)["histories"]) == (130, [])

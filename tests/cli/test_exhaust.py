@@ -85,7 +85,7 @@ def test_a_schedule_no_longer_fails_once_the_system_is_mended(upheld, cell):
 
 
 @pytest.mark.parametrize(
-    ("step", "said"), [({"do": "crash", "at": "n7"}, "step 1 is taken by 'n7'"), ({"do": "fly"}, "schedule[0]")]
+    ("step", "said"), [({"do": "crash", "at": "n7"}, "step 1 names unknown actor 'n7'"), ({"do": "fly"}, "schedule[0]")]
 )
 def test_a_step_that_makes_no_sense_is_named(upheld, cell, step, said):
     upheld("exhaust", cell, "--mutant", "forgetful-cell")
@@ -98,7 +98,7 @@ def test_a_step_that_makes_no_sense_is_named(upheld, cell, step, said):
     ("option", "said"),
     [
         ("--states=10", "more than 10 states"),
-        ("--timeout=0s", "the time is up"),
+        ("--timeout=0s", "the time limit was reached"),
         ("--bounds=crashes=0", "puts it at risk"),
     ],
 )
@@ -159,3 +159,11 @@ def test_renewed_results_are_shown_without_a_store_and_for_this_code_alone(uphel
     assert "upheld in all " in upheld("verify", "txn.ac1", "--runs", 1).out
     monkeypatch.setattr(kept, "search_digest", lambda *_: "other code")
     assert "upheld in all " not in upheld("verify", "txn.ac1", "--runs", 1).out
+
+
+def test_a_stored_search_is_not_shown_for_another_file_whose_system_has_the_same_name(upheld, cell):
+    assert upheld("exhaust", cell).status == 0
+    other = Path("other_cell.py")
+    other.write_text(cell.read_text().replace("out.sync()", "pass"))
+    assert "upheld in all " in upheld("verify", cell, "--variant", "reference", "--runs", 1).out
+    assert "upheld in all " not in upheld("verify", other, "--variant", "reference", "--runs", 1).out

@@ -12,7 +12,7 @@ from upheld.specs.consistency.models import MODELS
 def test_a_model_is_told_with_its_axioms_and_its_place_in_the_lattice(upheld: Callable[..., Any]) -> None:
     told = upheld("explain", "causal.convergence")
     assert told.status == 0
-    assert "causal-visibility: whoever sees an operation sees its causes" in told.out
+    assert "causal-visibility: an operation that sees another also sees its causes" in told.out
     assert "linearizable" in told.out
     assert "fifo.pram" not in told.out
 
@@ -26,7 +26,7 @@ def test_an_anomaly_is_told_with_the_models_that_it_refutes(upheld: Callable[...
 
 def test_whatever_a_list_names_is_explained(upheld: Callable[..., Any]) -> None:
     assert json.loads(upheld("explain", "raft.durable", "--json").out)["claims"][0]["kind"] == "always"
-    assert "whoever asks for a vote gets it" in upheld("explain", "votes-twice").out
+    assert "a node votes for every candidate of a term" in upheld("explain", "votes-twice").out
 
 
 def test_a_name_that_stands_for_several_models_is_refused_with_all_of_them(upheld: Callable[..., Any]) -> None:

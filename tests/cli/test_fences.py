@@ -17,7 +17,7 @@ INLINE = ("--engine", "inline")
 def clocked(tmp_path: Path) -> Path:
     """The example of a cell, except that its nodes remember when they were asked."""
     source = CELL.read_text(encoding="utf-8")
-    changed = source.replace('"""Answer a request."""', "self.asked_at = time.time()").replace(
+    changed = source.replace('"""Handle a request and reply."""', "self.asked_at = time.time()").replace(
         "from collections.abc", "import time\nfrom collections.abc", 1
     )
     path = tmp_path / "clocked.py"
@@ -32,7 +32,7 @@ def test_strict_fences_name_the_line_and_what_to_do(upheld: Callable[..., Any], 
         result = upheld("verify", clocked, "--runs", "5", *INLINE, *fences)
         assert result.status == 2
         assert f"time.time is called at {clocked}:{line}; use context.clock instead" in result.err
-        assert "--fences virtual" in result.err
+        assert "--determinism virtual" in result.err
 
 
 def test_behind_virtual_fences_the_same_system_is_put_to_the_test(upheld: Callable[..., Any], clocked: Path) -> None:
@@ -55,4 +55,4 @@ def test_a_plan_found_behind_virtual_fences_says_so_and_is_replayed_behind_them(
 def test_other_fences_are_misuse_that_says_which_there_are(upheld: Callable[..., Any]) -> None:
     result = upheld("run", CELL, "--fences", "high")
     assert result.status == 2
-    assert "--fences has no choice 'high'; it has strict, virtual" in result.err
+    assert "--determinism has no choice 'high'; it has strict, virtual" in result.err

@@ -38,4 +38,7 @@ def test_what_cannot_be_followed_is_refused(upheld, tmp_path) -> None:
 
 def test_it_says_that_a_line_without_an_end_was_not_judged(upheld, tmp_path) -> None:
     (tmp_path / "torn").write_text(f"{WRITE}1 invoke read\n1 ok read 8")
-    assert "was not judged" in upheld("check", "--follow", tmp_path / "torn", "--timeout", "0.1").out
+    assert (
+        "the last line is incomplete and was not checked"
+        in upheld("check", "--follow", tmp_path / "torn", "--timeout", "0.1").out
+    )

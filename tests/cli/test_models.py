@@ -36,8 +36,8 @@ def test_a_history_is_judged_and_drawn_by_it(upheld) -> None:
 @pytest.mark.parametrize(
     ("right", "wrong", "said"),
     [
-        ("actions", "verbs", "lamp.py:Lamp is no model, since it has no `actions`"),
-        ("def initial(self)", "def __init__(self, watts)", "cannot be made without arguments"),
+        ("actions", "verbs", "lamp.py:Lamp is not a model: it has no `actions`"),
+        ("def initial(self)", "def __init__(self, watts)", "cannot be created without arguments"),
         ("not is_on,", "1 + call.argument,", "lamp.py, line 9: the model raised TypeError"),
         ("not is_on,", "[not is_on],", "states must be hashable"),
         ("yield", "return", "`step` must yield (state, result) pairs"),

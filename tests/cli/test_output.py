@@ -44,15 +44,24 @@ def test_check_imports_nothing_heavy_but_numpy(tmp_path: Path) -> None:
 def test_every_command_has_the_options_that_all_have(name: str, upheld: Callable[..., Any]) -> None:
     result = upheld(name, "--help")
     assert result.status == 0
-    for option in ("--json", "--seed", "--quiet", "--no-color", "--help"):
+    for option in ("--json", "--quiet", "--no-color", "--help"):
         assert option in result.out
+    assert ("--seed" in result.out) == (name in {"verify", "run"})
+    assert upheld(name, "--seed", "7", "--help") == result
+
+
+def test_seed_is_accepted_everywhere_but_documented_only_if_it_is_used(upheld: Callable[..., Any]) -> None:
+    seeded = upheld("explain", "G-single", "--seed", "7")
+    assert (seeded.status, seeded.out, seeded.err) == (0, upheld("explain", "G-single").out, "")
+    assert "--seed" not in upheld("explain", "--help").out
+    assert "--seed" in upheld("run", "--help").out
 
 
 def test_the_version_says_which_engine_serves(upheld: Callable[..., Any]) -> None:
     result = upheld("--version")
     assert result.status == 0
     assert result.out.startswith("upheld ")
-    assert result.out.strip().endswith(("(native engine)", "(pure engine)"))
+    assert result.out.strip().endswith(("(native backend)", "(pure backend)"))
 
 
 def test_quiet_says_it_by_the_exit_status_alone(upheld: Callable[..., Any]) -> None:
@@ -112,7 +121,7 @@ def test_a_terminal_without_the_signs_gets_them_spelt_out(start: Callable[..., A
     process = start("check", str(tmp_path / "stale.txt"), env={**os.environ, "PYTHONIOENCODING": "ascii"})
     out, err = process.communicate()
     assert process.returncode == 1
-    assert b"shown" not in err
+    assert b"could not render" not in err
     assert b"refuted" in out
 
 

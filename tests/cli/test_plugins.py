@@ -66,5 +66,5 @@ def test_a_broken_plug_in_is_reported_and_breaks_nothing_else(
     result = upheld("list", "systems")
     assert result.status == 0
     assert "raft-kv" in result.out
-    assert "upheld: the plug-in broken is left out: " in result.err
+    assert "upheld: skipping the plug-in broken: " in result.err
     assert problem in result.err

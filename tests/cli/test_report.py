@@ -32,7 +32,7 @@ def test_a_verification_ends_with_a_report_and_each_run_can_have_its_own(upheld:
     written = upheld("report", "latest").out.strip()
     assert Path(written).resolve().parent == Path("runs/latest").resolve()
     Path("runs/latest/verdicts.json").write_text("torn")
-    assert "holds no verdicts" in upheld("report", "latest").err
+    assert "cannot read the verdicts" in upheld("report", "latest").err
 
 
 def test_a_report_that_cannot_be_written_is_misuse(upheld: Callable[..., Any]) -> None:

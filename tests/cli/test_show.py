@@ -41,7 +41,7 @@ def test_only_what_was_asked_for_is_drawn(upheld: Callable[..., Any], stale: str
 def test_a_picture_does_not_wait_for_a_verdict(upheld: Callable[..., Any], stale: str) -> None:
     result = upheld("show", stale, "--timeout", "0.000001s")
     assert "write(7)" in result.out
-    assert "ran out; --timeout raises it" in result.out
+    assert "ran out; raise it with --timeout" in result.out
 
 
 def test_only_a_node_and_a_time_may_be_drawn(upheld: Callable[..., Any], stale: str) -> None:
@@ -51,7 +51,7 @@ def test_only_a_node_and_a_time_may_be_drawn(upheld: Callable[..., Any], stale: 
 
 
 def test_an_event_that_is_not_there_shows_none(upheld: Callable[..., Any], stale: str) -> None:
-    assert "⋮ 5 events left out" in upheld("show", stale, "--around", "99").out
+    assert "⋮ 5 events omitted" in upheld("show", stale, "--around", "99").out
 
 
 def test_showing_as_json_has_events_verdicts_and_marks(upheld: Callable[..., Any], stale: str) -> None:

@@ -59,9 +59,9 @@ def test_what_proves_nothing_is_undecided(upheld: Callable[..., Any]) -> None:
 
 MISUSE = {
     "no model": (("queue:Queue",), "pass a factory and a model, as in `upheld stress"),
-    "no object": ((f"{OBJECTS}:Nothing", "--model", "queue"), "has no 'Nothing'; it has Counter"),
-    "no module": (("nowhere:Queue", "--model", "queue"), "there is no module nowhere"),
-    "no name": ((str(OBJECTS), "--model", "queue"), "say which, as in file.py:Name or module:Name"),
+    "no object": ((f"{OBJECTS}:Nothing", "--model", "queue"), "has no 'Nothing'; it defines Counter"),
+    "no module": (("nowhere:Queue", "--model", "queue"), "no module named nowhere"),
+    "no name": ((str(OBJECTS), "--model", "queue"), "use file.py:Name or module:Name"),
     "another model": (("threading:Event", "--model", "queue"), "has no method for enqueue of the model queue"),
     "no such model": (("queue:Queue", "--model", "heap"), "there is no model 'heap'"),
     "no such method": (("queue:Queue", "--model", "queue", "--call", "dequeue=take"), "Queue has no 'take'"),

@@ -127,7 +127,7 @@ class TestReplay:
         Path("other.json").write_text(plan.replace(refuted["digest"], "0" * len(refuted["digest"])))
         result = upheld("replay", "other.json", CELL)
         assert result.status == 2
-        assert "this run is not the one that the plan expects" in result.err
+        assert "the replay differs from the saved run" in result.err
         assert " must return " in result.out
 
 
