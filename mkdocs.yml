@@ -23,6 +23,7 @@ plugins:
           options:
             docstring_options: {warnings: false} # one entry may describe several attributes
             filters: ["!^_"]
+            preload_modules: [msgspec]
             heading_level: 3
             members_order: source
             merge_init_into_class: true

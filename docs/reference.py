@@ -42,6 +42,7 @@ API_MODULES: Final = (
     "upheld.harness.plan",
     "upheld.harness.system",
     "upheld.harness.workloads",
+    "upheld.harness.world",
     "upheld.histories.recorder",
     "upheld.checkers.consistency",
     "upheld.checkers.invariants",

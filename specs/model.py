@@ -33,6 +33,19 @@ from ..histories.history import History
 from ..histories.values import Value
 from .renamed import MODEL_OLD_NAMES, member_name
 
+__all__ = [
+    "ActsAs",
+    "AsRow",
+    "Call",
+    "DequeShape",
+    "ExplanationHints",
+    "Model",
+    "ModelSetup",
+    "ResultRules",
+    "SearchHints",
+    "Touch",
+]
+
 S = TypeVar("S", bound=Hashable)
 S_co = TypeVar("S_co", bound=Hashable, covariant=True)
 

@@ -53,7 +53,7 @@ def test_an_installed_system_is_listed_broken_and_replayed_like_ours(upheld: Cal
     ("content", "problem"),
     [
         ("import nothing_of_that_name", "cannot be imported: ModuleNotFoundError"),
-        ("SYSTEM = 1", "SYSTEM is a int"),
+        ("SYSTEM = 1", "SYSTEM has type int"),
         ("from upheld.claims.convergence.chat import SYSTEM", "both have a system 'chat'"),
     ],
 )
