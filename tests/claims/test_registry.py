@@ -125,7 +125,7 @@ def test_what_means_nothing_is_named_with_what_is_near(names: list[str], says: s
         ("import nothing_of_that_name", "cannot be imported: ModuleNotFoundError"),
         ("raise OSError('no disk')", "cannot be imported: OSError: no disk"),
         ("", "exports neither SYSTEM nor CLAIMS"),
-        ("SYSTEM = 3", "SYSTEM is a int; it must be an upheld.System"),
+        ("SYSTEM = 3", "SYSTEM has type int; it must be an upheld.System"),
         ("CLAIMS = (7,)", "7 in CLAIMS is not an upheld.Claim"),
     ],
 )
