@@ -159,8 +159,8 @@ class SequentialNode:
         others = [peer for peer in self.context.peers if peer != self.context.id]
         needed = len(self.context.peers) // 2 + 1 - (len(self.context.peers) - len(others))
         replies = await self.gather(dict.fromkeys(others, request), enough=needed, timeout_ns=timeout_ns)
-        good = {peer: reply for peer, reply in replies.items() if not isinstance(reply, Error)}
-        return good if len(good) >= needed else None
+        successes = {peer: reply for peer, reply in replies.items() if not isinstance(reply, Error)}
+        return successes if len(successes) >= needed else None
 
     async def sleep(self, delay_ns: int) -> None:
         """Wait for `delay_ns` on the node's monotonic clock."""

@@ -53,13 +53,15 @@ def transfers(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     invalid_rate = rng.choice(RARELY_TO_OFTEN) / 10
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
-        place = places(stage, rng)
+        next_node = places(stage, rng)
         times = spread(rng, min(12, stage.intensity), stage.begin_ns, stage.heal_ns)
         requests = [(at_ns, drawn(rng, weights)) for at_ns in times]
         requests += [(at_ns, "transfer") for at_ns in spread(rng, 3, stage.heal_ns, stage.quiet_ns)]
         for at_ns, action in requests:
             argument = _transfer(rng, invalid_rate) if action == "transfer" else None
-            planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, argument=argument, node=place()))
+            planned.append(
+                PlannedOperation(client=client, at_ns=at_ns, action=action, argument=argument, node=next_node())
+            )
     return [*planned, *final_reads(stage, (None,), "read")]
 
 
@@ -92,7 +94,7 @@ SYSTEM: Final = System(
 
 
 def must_succeed(operation: Operation, _evidence: Evidence) -> bool:
-    """Return whether an operation must eventually succeed. Invalid transfers may be rejected, and reads need less."""
+    """Return whether the operation is a valid transfer. Only those are required to succeed after the heal."""
     call = Call(operation.action, argument=operation.argument)
     return operation.action == "transfer" and any(True for _ in BANK.step(BANK.initial(), call))
 

@@ -36,25 +36,27 @@ def choice_of(chooser: CAPSystemChooser) -> str:
 
 def check_table(chooser: type[CAPSystemChooser]) -> Verdict:
     """Check a chooser against all eight rows of the guide's table."""
-    for needs, expected in EXPECTED_CHOICES.items():
-        if (given := choice_of(chooser(*needs))) != expected:
-            wanted = ", ".join(f"{name} {need}" for name, need in chooser(*needs)._asdict().items())
-            story = (f"For {wanted}, the chooser returns {given}.", f"The guide specifies {expected}.")
-            return Refuted(Anomaly("wrong-answer", story), checker="chooser")
+    for requirements, expected in EXPECTED_CHOICES.items():
+        if (actual := choice_of(chooser(*requirements))) != expected:
+            inputs = ", ".join(
+                f"{name} {is_required}" for name, is_required in chooser(*requirements)._asdict().items()
+            )
+            explanation = (f"For {inputs}, the chooser returns {actual}.", f"The guide specifies {expected}.")
+            return Refuted(Anomaly("wrong-answer", explanation), checker="chooser")
     return Upheld(checker="chooser", method="all eight inputs", operations=len(EXPECTED_CHOICES))
 
 
-def check_measured_classes(found: Mapping[str, Verdict]) -> Verdict:
+def check_measured_classes(verdicts: Mapping[str, Verdict]) -> Verdict:
     """Check that the measured class of each system is the one chosen for its requirements."""
-    measured = classes_of(found)
-    for system, needs in REQUIREMENTS.items():
-        if system in measured and measured[system] != choice_of(needs):
-            story = (
-                f"For the requirements of {system}, the chooser returns {choice_of(needs)}.",
+    measured = classes_of(verdicts)
+    for system, requirements in REQUIREMENTS.items():
+        if system in measured and measured[system] != choice_of(requirements):
+            explanation = (
+                f"For the requirements of {system}, the chooser returns {choice_of(requirements)}.",
                 f"The class of {system} measured under partitions is: {measured[system]}.",
             )
-            return Refuted(Anomaly("another-class", story), checker="chooser", evidence={"classes": measured})
-    return check_sacrifices_one(found)
+            return Refuted(Anomaly("another-class", explanation), checker="chooser", evidence={"classes": measured})
+    return check_sacrifices_one(verdicts)
 
 
 _claim: Final = partial(Claim, chapter="cap")

@@ -35,8 +35,7 @@ CLASSES: Final[Mapping[frozenset[str], str]] = {
 class CapExperiment:
     """An examination that measures what a system sacrifices during a partition, and thus its class.
 
-    The verdict is undecided if a run seems to preserve both properties. CAP rules that out, so the experiment is
-    defective.
+    The verdict is undecided if a run seems to preserve both properties, because CAP rules that out.
     """
 
     system: System
@@ -44,8 +43,8 @@ class CapExperiment:
     def __call__(self, variant: str, mutants: Sequence[str] = (), /) -> Verdict:
         """Return Upheld with the class, the first run that violates each property, and the preserved properties.
 
-        A property is preserved if no run violated it or left it undecided (other than vacuously), and some run upheld it.
-        Consistency also requires that some run acknowledged the write.
+        A property is preserved if no run violated it or left it undecided (other than vacuously), and some run upheld
+        it. Consistency also requires that some run acknowledged the write.
         """
         experiment = self.system.experiment
         assert experiment is not None, f"{self.system.name} defines an experiment"
@@ -66,14 +65,14 @@ class CapExperiment:
                 violations.setdefault(name, {"seed": seed, "story": explanation})
         if not violations:
             return Undecided(reason=undecided_reason, checker="cap")
-        found = CLASSES[frozenset(violations)]
-        at_risk = ("consistency", "availability") if has_written else ("availability",)
-        preserved = [name for name in at_risk if name not in violations and _is_preserved(verdicts[name])]
+        cap_class = CLASSES[frozenset(violations)]
+        tested = ("consistency", "availability") if has_written else ("availability",)
+        preserved = [name for name in tested if name not in violations and _is_preserved(verdicts[name])]
         return Upheld(
             checker="cap",
-            method=f"{found} in {PARTITIONS} partitions",
+            method=f"{cap_class} in {PARTITIONS} partitions",
             operations=2 * PARTITIONS,
-            evidence={"class": found, "partitions": PARTITIONS, "given_up": violations, "preserved": preserved},
+            evidence={"class": cap_class, "partitions": PARTITIONS, "given_up": violations, "preserved": preserved},
         )
 
 
@@ -90,13 +89,13 @@ def _is_preserved(verdicts: Sequence[Verdict]) -> bool:
 def find_violations(result: CapResult) -> dict[str, list[str]]:
     """Return an explanation for each property that a run violated. A timeout counts as unavailable, however early."""
     verdicts = (("consistency", result.consistency), ("availability", result.availability))
-    found = {name: list(verdict.anomaly.explanation) for name, verdict in verdicts if isinstance(verdict, Refuted)}
+    violations = {name: list(verdict.anomaly.explanation) for name, verdict in verdicts if isinstance(verdict, Refuted)}
     for request in result.answered.requests:
         if request.outcome == "given-up":
             waited = milliseconds(request.waited_ns)
             explanation = f"A request for {request.node} timed out after {waited}: {request.operation}"
-            found.setdefault("availability", [explanation])
-    return found
+            violations.setdefault("availability", [explanation])
+    return violations
 
 
 def check_availability(evidence: Evidence) -> Verdict:
@@ -112,7 +111,7 @@ def class_claims(system: System) -> tuple[Claim, ...]:
         Claim(
             id=f"{CLAIM_PREFIX}{system.name}",
             chapter="cap",
-            statement=f"During a partition, {system.name} sacrifices consistency or availability.",
+            statement=f"During a partition, the {system.name} system sacrifices consistency or availability.",
             source="guide, 1: 'When a network partition occurs (nodes can't communicate), you must choose'",
             by=Examination(examine=CapExperiment(system)),
             variants=tuple(system.variants),
@@ -120,16 +119,16 @@ def class_claims(system: System) -> tuple[Claim, ...]:
     )
 
 
-def classes_of(found: Mapping[str, Verdict]) -> dict[str, str]:
+def classes_of(verdicts: Mapping[str, Verdict]) -> dict[str, str]:
     """Return the measured class by system from the `cap.experiment.*` verdicts, omitting undecided ones."""
-    measured = {name.rpartition(".")[2]: verdict.evidence for name, verdict in found.items()}
+    measured = {name.rpartition(".")[2]: verdict.evidence for name, verdict in verdicts.items()}
     return {system: str(evidence["class"]) for system, evidence in measured.items() if "class" in evidence}
 
 
-def check_sacrifices_one(found: Mapping[str, Verdict]) -> Verdict:
+def check_sacrifices_one(verdicts: Mapping[str, Verdict]) -> Verdict:
     """Return Upheld with the class of each system, or Undecided if the class of some system is unknown."""
-    undecided = next((verdict for verdict in found.values() if isinstance(verdict, Undecided)), None)
-    measured = classes_of(found)
+    undecided = next((verdict for verdict in verdicts.values() if isinstance(verdict, Undecided)), None)
+    measured = classes_of(verdicts)
     if undecided is not None or not measured:
         return Undecided("no system was tested under a partition", checker="cap") if undecided is None else undecided
     classes = ", ".join(f"{name} {measured_class}" for name, measured_class in measured.items())

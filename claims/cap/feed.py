@@ -1,4 +1,4 @@
-"""Claims about the feed: the reference, and the guide's code as written and as meant."""
+"""Claims about the feed: the reference implementation, and the guide's code as written and as intended."""
 
 from __future__ import annotations
 
@@ -41,8 +41,9 @@ class Posting:
 
     Attributes:
         users: The owners of the feeds.
-        posts, reads: The relative frequencies of the two actions.
-        minimum: See `system.Workload`.
+        posts: The relative frequency of posts.
+        reads: The relative frequency of reads.
+        minimum: The number of operations per action that must succeed under faults; see `system.Workload`.
     """
 
     users: tuple[str, ...] = ("ann", "bob", "")
@@ -107,25 +108,27 @@ SYSTEM: Final = System(
 
 def without_cached_reads(evidence: Evidence) -> History:
     """Return the history without the reads that were served from the client's cache, since no node produced them."""
-    copies = {(note.time, identity(note.fact("key"))) for note in evidence.trace.of_kind("recalled")}
+    cache_hits = {(note.time, identity(note.fact("key"))) for note in evidence.trace.of_kind("recalled")}
     operations = evidence.history.operations
-    return evidence.history.without(each for each in operations if (each.completed_ns, identity(each.key)) in copies)
+    return evidence.history.without(
+        each for each in operations if (each.completed_ns, identity(each.key)) in cache_hits
+    )
 
 
 def check_convergence(evidence: Evidence) -> Verdict:
     """Check that the final reads include every post that a surviving node acknowledged."""
     history = without_cached_reads(evidence)
-    lost = Timeline(evidence).permanently_crashed
-    return Lossless(adds=("post",)).check(history.without(op for op in posts(history) if op.node in lost))
+    crashed = Timeline(evidence).permanently_crashed
+    return Lossless(adds=("post",)).check(history.without(op for op in posts(history) if op.node in crashed))
 
 
 def check_survives_node_loss(evidence: Evidence) -> Verdict:
     """Check that the final reads include every post that was read, and was acknowledged by a permanently crashed node."""
     history = without_cached_reads(evidence)
-    lost = Timeline(evidence).permanently_crashed
+    crashed = Timeline(evidence).permanently_crashed
     seen = {identity(text) for op in history.operations if isinstance(op.result, tuple) for text in op.result}
-    others = (op for op in posts(history) if op.node not in lost or identity(op.argument) not in seen)
-    return Lossless(adds=("post",)).check(history.without(others))
+    exempt = (op for op in posts(history) if op.node not in crashed or identity(op.argument) not in seen)
+    return Lossless(adds=("post",)).check(history.without(exempt))
 
 
 def posts(history: History) -> list[Operation]:

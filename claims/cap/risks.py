@@ -12,8 +12,8 @@ def acknowledged_in_cuts(evidence: Evidence, action: str) -> int:
     history = evidence.history
     times = [op.completed_ns for op in history.operations if op.action == action and op.outcome is Kind.OK]
     return sum(
-        cut.begin_ns <= time_ns < cut.end_ns
-        for cut in Timeline(evidence).partitions(evidence.trace.nodes)
+        partition.begin_ns <= time_ns < partition.end_ns
+        for partition in Timeline(evidence).partitions(evidence.trace.nodes)
         for time_ns in times
         if time_ns is not None
     )

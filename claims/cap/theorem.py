@@ -18,20 +18,20 @@ GUIDE: Final = "guide, 1, Why Only Two Out of Three"
 MUST_CHOOSE: Final = f"{GUIDE}: 'When a network partition occurs (nodes can't communicate), you must choose'"
 
 
-def check_preserves_one(found: Mapping[str, Verdict]) -> Verdict:
+def check_preserves_one(verdicts: Mapping[str, Verdict]) -> Verdict:
     """Check that no system sacrifices both properties. CAP does not promise this: it only rules out preserving both."""
-    measured = classes_of(found)
+    measured = classes_of(verdicts)
     neither = [name for name, measured_class in measured.items() if measured_class == "neither"]
     if neither:
-        given_up = found[f"cap.experiment.{neither[0]}"].evidence["given_up"]
-        story = (
+        violations = verdicts[f"cap.experiment.{neither[0]}"].evidence["given_up"]
+        explanation = (
             f"{neither[0]} is neither CP nor AP, which the CAP theorem allows. It violated consistency:",
-            *(f"  {line}" for line in given_up["consistency"]["story"]),
+            *(f"  {line}" for line in violations["consistency"]["story"]),
             "It also violated availability:",
-            *(f"  {line}" for line in given_up["availability"]["story"]),
+            *(f"  {line}" for line in violations["availability"]["story"]),
         )
-        return Refuted(Anomaly("neither", story), checker="cap", evidence={"classes": measured})
-    return check_sacrifices_one(found)
+        return Refuted(Anomaly("neither", explanation), checker="cap", evidence={"classes": measured})
+    return check_sacrifices_one(verdicts)
 
 
 _claim: Final = partial(Claim, chapter="cap")

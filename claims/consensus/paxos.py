@@ -54,14 +54,14 @@ def decree(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """
     weights = {"propose": 1.0, "learn": rng.choice(RARELY_TO_OFTEN)}
     proposer = rng.choice(stage.nodes)
-    opening_ns = stage.begin_ns + rng.below((stage.heal_ns - stage.begin_ns) * 3 // 4)
+    start_ns = stage.begin_ns + rng.below((stage.heal_ns - stage.begin_ns) * 3 // 4)
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
-        requests = [(opening_ns + rng.below(BURST_NS), "propose", rng.choice(stage.nodes))]
-        times = spread(rng, stage.intensity, opening_ns, stage.heal_ns)
+        requests = [(start_ns + rng.below(BURST_NS), "propose", rng.choice(stage.nodes))]
+        times = spread(rng, stage.intensity, start_ns, stage.heal_ns)
         requests += [(at_ns, drawn(rng, weights), rng.choice(stage.nodes)) for at_ns in times]
-        late = spread(rng, 1, stage.heal_ns, stage.quiet_ns)
-        requests += [(at_ns, "propose", proposer) for at_ns in late]
+        after_heal = spread(rng, 1, stage.heal_ns, stage.quiet_ns)
+        requests += [(at_ns, "propose", proposer) for at_ns in after_heal]
         for at_ns, action, node in requests:
             value = len(planned) + 1 if action == "propose" else None
             planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, argument=value, node=node))
@@ -70,10 +70,10 @@ def decree(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
 
 def duel(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Plan two simultaneous proposals at two different nodes, and no other operations."""
-    rivals = rng.shuffled(stage.nodes)[:2]
+    proposers = rng.shuffled(stage.nodes)[:2]
     return [
         PlannedOperation(client=number, at_ns=stage.begin_ns, action="propose", argument=number + 1, node=node)
-        for number, node in enumerate(rivals)
+        for number, node in enumerate(proposers)
     ]
 
 
@@ -134,8 +134,8 @@ def ballots_after_decision(evidence: Evidence) -> int:
 
 def ballots_after_heal(evidence: Evidence) -> int:
     """Count the ballots started after the heal, whose proposers had not yet learned a chosen value."""
-    healed = Timeline(evidence).heal_ns
-    return 0 if healed is None else sum(note.time >= healed for note in ballots(evidence))
+    heal_ns = Timeline(evidence).heal_ns
+    return 0 if heal_ns is None else sum(note.time >= heal_ns for note in ballots(evidence))
 
 
 def crashes_of_acceptors(evidence: Evidence) -> int:

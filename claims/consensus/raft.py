@@ -134,7 +134,7 @@ MEMBERSHIP_FAULTS: Final = "loss,delay,partition,crash,join,leave,wipe,rollback"
 """Membership changes, combined with the faults that make them difficult."""
 
 SHORT_TIMEOUTS: Final = {"election_min_ns": 10 * MS, "election_max_ns": 20 * MS, "heartbeat_ns": 4 * MS}
-"""Election timeouts shorter than a delayed message takes. This models asynchrony, where any timeout can be exceeded."""
+"""Election timeouts below the delay of a slow message. This models asynchrony, in which any timeout can expire."""
 
 
 def is_write(operation: Operation) -> bool:
@@ -158,7 +158,7 @@ CLAIMS: Final = (
     _claim(
         id="consensus.validity",
         statement="Validity: every value that the Raft store decides was proposed.",
-        source="part of every definition of consensus; the guide leaves it out",
+        source="part of every definition of consensus; not stated in the guide",
         by=trials(Validity()),
     ),
     _claim(
@@ -173,8 +173,8 @@ CLAIMS: Final = (
         id="consensus.may_not_decide",
         kind="sometimes",
         statement="Message delays alone can prevent a decision, with no message lost and at most one node down (FLP).",
-        source="Fischer, Lynch and Paterson, Impossibility of Distributed Consensus with One Faulty Process; the guide does "
-        "not say it",
+        source="Fischer, Lynch and Paterson, Impossibility of Distributed Consensus with One Faulty Process; "
+        "not stated in the guide",
         by=trials(
             DecidesUnderDelays(bound=twenty_elections_ns, asks=is_write),
             faults="delay",
@@ -237,7 +237,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.apply_in_order",
         statement="Each node applies entries in index order, without gaps or repeats.",
-        source=f"{RAFT}, figure 2 and 5.3; the guide does not say it",
+        source=f"{RAFT}, figure 2 and 5.3; not stated in the guide",
         by=trials(AppliesInOrder()),
         must_kill=("applies-twice",),
     ),
@@ -292,7 +292,7 @@ CLAIMS: Final = (
         id="raft.catches_up",
         kind="eventually",
         statement="After the heal, every live member learns all committed entries.",
-        source=f"{RAFT}, 5.3 and 7; the guide does not say it",
+        source=f"{RAFT}, 5.3 and 7; not stated in the guide",
         by=trials(CatchesUp(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=behind_at_heal,
         bound=BOUND,
@@ -302,7 +302,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.at_most_once",
         statement="Each command takes effect at most once, and an acknowledged one exactly once.",
-        source=f"{RAFT}, 8; the guide does not say it",
+        source=f"{RAFT}, 8; not stated in the guide",
         by=trials(AtMostOnce()),
         antecedent=retried_writes,
         must_kill=("no-duplicate-detection",),
@@ -311,7 +311,7 @@ CLAIMS: Final = (
         id="raft.partial_connectivity",
         kind="sometimes",
         statement="Without PreVote and CheckQuorum, a partial partition can prevent a stable leader.",
-        source="Ongaro, Consensus: Bridging Theory and Practice, 4.2.3 and 9.6; the guide does not say it",
+        source="Ongaro, Consensus: Bridging Theory and Practice, 4.2.3 and 9.6; not stated in the guide",
         by=trials(
             StableLeaderInPartitions(timeout=longest_election_ns),
             faults="partition",
@@ -322,7 +322,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.membership",
         statement="Safety and linearizability hold under single-server membership changes.",
-        source="Ongaro, Consensus: Bridging Theory and Practice, 4.1; the guide does not say it",
+        source="Ongaro, Consensus: Bridging Theory and Practice, 4.1; not stated in the guide",
         by=trials(ALL_SAFETY_CHECKS, faults=MEMBERSHIP_FAULTS),
         antecedent=changes_under_faults,
         variants=("reference",),
@@ -331,7 +331,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.snapshots",
         statement="Safety and linearizability hold under snapshots and log compaction.",
-        source=f"{RAFT}, 7; the guide does not say it",
+        source=f"{RAFT}, 7; not stated in the guide",
         by=trials(ALL_SAFETY_CHECKS, faults="loss,duplication,delay,partition,crash", settings={"snapshot_every": 8}),
         antecedent=installed_snapshots,
         variants=("reference",),

@@ -67,12 +67,12 @@ def retried_writes(evidence: Evidence) -> int:
 
 def changes_under_faults(evidence: Evidence) -> int:
     """Count the membership changes that took effect during message loss, a delay, a partition or a crash."""
-    first: dict[Any, int] = {}
+    first_seen_ns: dict[Any, int] = {}
     for note in evidence.trace.of_kind("configured"):
         if note.fact("index") != 0:
-            first.setdefault(identity(note.facts), note.time)
-    faulty = [fault.time for fault in Timeline(evidence).faults if fault.kind in DISRUPTIVE_FAULTS]
-    return sum(any(time.overlaps(at_ns, at_ns) for time in faulty) for at_ns in first.values())
+            first_seen_ns.setdefault(identity(note.facts), note.time)
+    intervals = [fault.time for fault in Timeline(evidence).faults if fault.kind in DISRUPTIVE_FAULTS]
+    return sum(any(interval.overlaps(at_ns, at_ns) for interval in intervals) for at_ns in first_seen_ns.values())
 
 
 def installed_snapshots(evidence: Evidence) -> int:

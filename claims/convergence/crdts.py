@@ -43,13 +43,13 @@ BOUND_NS: Final = 5 * ANTI_ENTROPY_NS + 2 * DELAY_MAX_NS
 """The delivery bound: enough time for each replica to complete an anti-entropy exchange with every other."""
 
 
-def draw_update(of: str, rng: Rng, number: int) -> Update:
-    """Draw an update for the data type `of`, using the unique `number` as its value.
+def draw_update(type_name: str, rng: Rng, number: int) -> Update:
+    """Draw an update for the data type `type_name`, using the unique `number` as its value.
 
     Elements, keys and positions come from small sets, so that updates conflict.
     """
     action = rng.choice(("add", "add", "remove"))
-    match of:
+    match type_name:
         case "g-counter":
             return "add", None, number
         case "pn-counter":
@@ -78,9 +78,9 @@ def rounds(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """
     homes = rng.shuffled(stage.nodes)
     last_ns = stage.heal_ns - BURST_NS
-    moments = [*spread(rng, max(1, stage.intensity // 6), stage.begin_ns, last_ns), last_ns]
+    round_times = [*spread(rng, max(1, stage.intensity // 6), stage.begin_ns, last_ns), last_ns]
     planned: list[PlannedOperation] = []
-    for round_ns, client in ((at_ns, client) for at_ns in moments for client in range(stage.clients)):
+    for round_ns, client in ((at_ns, client) for at_ns in round_times for client in range(stage.clients)):
         update = draw_update(stage.settings["type"], rng, len(planned) + 1)
         action, key, argument = update if rng.below(5) else ("read", None, None)
         at_ns, home = round_ns + rng.below(BURST_NS), homes[client % len(homes)]
@@ -175,11 +175,11 @@ TYPES: Final[Mapping[str, CrdtDescription]] = {
     "lww-register": CrdtDescription("LWW-register", LATEST, LastWriterWins(), LWW_KILLERS),
     "mv-register": CrdtDescription("MV-register", CURRENT, MultiValue(), ("drops-siblings",)),
     "lww-map": CrdtDescription(
-        "LWW-map", f"for each key {LATEST}", EachKey(of=LastWriterWins(write="put")), LWW_KILLERS
+        "LWW-map", f"each key with {LATEST}", EachKey(of=LastWriterWins(write="put")), LWW_KILLERS
     ),
     "or-map": CrdtDescription(
         "OR-map",
-        f"for each key {CURRENT}; a put wins over a concurrent remove",
+        f"each key with {CURRENT}; a put wins over a concurrent remove",
         EachKey(of=MultiValue(write="put")),
         ("drops-siblings", "remove-forgets-observed"),
         DELTAS,
@@ -194,34 +194,34 @@ TYPES: Final[Mapping[str, CrdtDescription]] = {
 }
 
 
-def claims_about(of: str, crdt: CrdtDescription) -> Iterator[Claim]:
+def claims_about(type_name: str, crdt: CrdtDescription) -> Iterator[Claim]:
     """Yield the four claims about a data type: laws, convergence, semantics and delivery."""
-    trials = partial(Trials, system="crdts", workload="rounds", faults="storm", settings={"type": of})
+    trials = partial(Trials, system="crdts", workload="rounds", faults="storm", settings={"type": type_name})
 
     claim = partial(Claim, chapter="convergence", variants=("reference",), antecedent=concurrent_updates)
     yield claim(
-        id=f"crdt.{of}.laws",
+        id=f"crdt.{type_name}.laws",
         statement=f"{crdt.name}: merge is commutative, associative and idempotent, and states only grow.",
         source=f"{STUDY}, 2.3.1, monotonic semilattices; {GUIDE}",
         by=trials(SemilatticeLaws(data_type_of)),
         must_kill=("merge-replaces",),
     )
     yield claim(
-        id=f"crdt.{of}.convergent",
+        id=f"crdt.{type_name}.convergent",
         statement=f"{crdt.name}: replicas that have delivered the same updates have the same state (strong convergence).",
         source=f"{STUDY}, 2.3, convergence; {GUIDE}",
         by=trials(on_trace(StronglyConvergent())),
         must_kill=("merge-replaces",),
     )
     yield claim(
-        id=f"crdt.{of}.semantics",
+        id=f"crdt.{type_name}.semantics",
         statement=f"{crdt.name}: given the updates delivered at a replica, a read returns {crdt.shows}.",
         source=crdt.source,
         by=trials(MatchesSpecification(crdt.specification)),
         must_kill=crdt.killers,
     )
     yield claim(
-        id=f"crdt.{of}.delivers",
+        id=f"crdt.{type_name}.delivers",
         kind="eventually",
         statement=f"{crdt.name}: every replica eventually delivers every acknowledged update.",
         source=f"{STUDY}, 2.3, convergence; {GUIDE}",

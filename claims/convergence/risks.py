@@ -23,12 +23,12 @@ def out_of_order_arrivals(evidence: Evidence) -> int:
     arrived: dict[str, set[Hashable]] = {}
     count = 0
     for note in evidence.trace.of_kind("posted", "arrived"):
-        here = arrived.setdefault(note.node, set())
+        arrived_here = arrived.setdefault(note.node, set())
         post = order.post_of(note)
-        if note.kind == "arrived" and post is not None and identity(post.message) not in here:
-            before = (earlier for earlier in order.posts if earlier.precedes(post))
-            count += any(identity(earlier.message) not in here for earlier in before)
-        here.add(identity(note.fact("message")))
+        if note.kind == "arrived" and post is not None and identity(post.message) not in arrived_here:
+            predecessors = (earlier for earlier in order.posts if earlier.precedes(post))
+            count += any(identity(earlier.message) not in arrived_here for earlier in predecessors)
+        arrived_here.add(identity(note.fact("message")))
     return count
 
 
@@ -45,22 +45,22 @@ def duplicates(evidence: Evidence) -> int:
 
 def concurrent_updates(evidence: Evidence) -> int:
     """Count the updates issued at a replica that had not yet delivered some earlier update."""
-    sums, issued, count = UpdateTracker(), set[Hashable](), 0
+    tracker, issued, count = UpdateTracker(), set[Hashable](), 0
     for note in evidence.trace:
         if note.kind == "updated":
-            count += len(sums.at(note.node).updates) < len(issued)
-        sums.observe(note)
-        issued |= sums.at(note.node).updates.keys()
+            count += len(tracker.at(note.node).updates) < len(issued)
+        tracker.observe(note)
+        issued |= tracker.at(note.node).updates.keys()
     return count
 
 
 def updates_missing_at_heal(evidence: Evidence) -> int:
     """Count the (update, replica) pairs that were still undelivered at the heal."""
-    healed = Timeline(evidence).heal_ns or 0
-    sums = UpdateTracker()
+    heal_ns = Timeline(evidence).heal_ns or 0
+    tracker = UpdateTracker()
     for note in evidence.trace:
-        if note.time <= healed:
-            sums.observe(note)
-    delivered = [sums.at(node).updates.keys() for node in evidence.trace.nodes]
+        if note.time <= heal_ns:
+            tracker.observe(note)
+    delivered = [tracker.at(node).updates.keys() for node in evidence.trace.nodes]
     issued = set[Hashable]().union(*delivered)
     return sum(len(issued) - len(updates) for updates in delivered)

@@ -58,7 +58,7 @@ class Edits:
         fields: The fields of a profile.
         rounds_max: The maximum number of rounds in a run.
         burst_ns: The window that contains all writes of one round.
-        minimum: See `system.Workload`.
+        minimum: The number of operations per action that must succeed under faults; see `system.Workload`.
     """
 
     users: tuple[str, ...] = ("ann", "bob")
@@ -205,7 +205,7 @@ CLAIMS: Final = (
         id="profiles.resolver_laws",
         statement="The profile store's conflict resolver is commutative, associative and idempotent, so merge order "
         "does not matter.",
-        source=f"{GUIDE}: 'Resolve(user1, user2 *User)'; the guide does not say it",
+        source=f"{GUIDE}: 'Resolve(user1, user2 *User)'; not stated in the guide",
         by=trials(check_resolver_laws),
         antecedent=unseen_writes,
         must_kill=("merge-keeps-first",),
@@ -215,7 +215,7 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Last-write-wins on whole profiles can lose an acknowledged write to a field that was never "
         "overwritten.",
-        source=f"{GUIDE}: 'Conflict Resolution'; the guide does not say it",
+        source=f"{GUIDE}: 'Conflict Resolution'; not stated in the guide",
         by=trials(WithResolver("last-write-wins", check_no_lost_writes)),
     ),
     _claim(
@@ -230,7 +230,7 @@ CLAIMS: Final = (
         id="profiles.skew",
         kind="sometimes",
         statement="Clock skew can make an older write win over a newer one.",
-        source=f"{GUIDE}: 'user1.LastModified.After(user2.LastModified)'; the guide does not say it",
+        source=f"{GUIDE}: 'user1.LastModified.After(user2.LastModified)'; not stated in the guide",
         by=SKEWED,
     ),
 )

@@ -24,13 +24,17 @@ def lagging_states(evidence: Evidence) -> int:
 
 def behind_primary_at_heal(evidence: Evidence) -> int:
     """Count the nodes that were down or differed from the primary at the heal."""
-    healed = Timeline(evidence).heal_ns
-    if healed is None:
+    heal_ns = Timeline(evidence).heal_ns
+    if heal_ns is None:
         return 0
-    primary, states = last_states(evidence.trace, healed)
-    goal = states.get(primary or "")
-    same = [each for each in states.values() if goal and each.note.fact("digest") == goal.note.fact("digest")]
-    return len(evidence.trace.nodes) - len(same)
+    primary, states = last_states(evidence.trace, heal_ns)
+    primary_state = states.get(primary or "")
+    up_to_date = [
+        each
+        for each in states.values()
+        if primary_state and each.note.fact("digest") == primary_state.note.fact("digest")
+    ]
+    return len(evidence.trace.nodes) - len(up_to_date)
 
 
 def unseen_writes(evidence: Evidence) -> int:
@@ -38,19 +42,19 @@ def unseen_writes(evidence: Evidence) -> int:
 
     A `merged` note identifies each update by a tuple whose first item is the object.
     """
-    known: dict[str, set[Value]] = {}
+    merged_by_node: dict[str, set[Value]] = {}
     issued: dict[Value, set[Value]] = {}
     count = 0
     for note in evidence.trace.of_kind("merged", *LIFECYCLE):
-        here = known.setdefault(note.node, set())
+        merged_here = merged_by_node.setdefault(note.node, set())
         if note.kind in LIFECYCLE:
-            here.clear()
+            merged_here.clear()
             continue
         updates = note.fact("updates")
         for update in updates if isinstance(updates, tuple) else ():
             assert isinstance(update, tuple)
-            others = issued.setdefault(update[0], set())
-            count += update not in others and not others <= here
-            others.add(update)
-        here.update(updates if isinstance(updates, tuple) else ())
+            earlier_writes = issued.setdefault(update[0], set())
+            count += update not in earlier_writes and not earlier_writes <= merged_here
+            earlier_writes.add(update)
+        merged_here.update(updates if isinstance(updates, tuple) else ())
     return count

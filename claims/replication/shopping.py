@@ -28,9 +28,9 @@ class Shopping:
 
     Attributes:
         actions: The actions that the variant supports.
-        roams: If true, the client chooses the node. Otherwise the plan gives each client a placement strategy.
+        roams: If true, the client chooses the node. Otherwise the plan chooses it (see `workloads.places`).
         after_heal: The number of adds, and of updates, that each client issues soon after the heal.
-        minimum: See `system.Workload`.
+        minimum: The number of operations per action that must succeed under faults; see `system.Workload`.
     """
 
     actions: tuple[str, ...] = ("add", "update", "remove", "get", "search")
@@ -51,9 +51,9 @@ class Shopping:
             )
 
         for client in range(stage.clients):
-            place = places(stage, rng)
+            next_node = places(stage, rng)
             for at_ns in spread(rng, 1 + stage.intensity // 2, stage.begin_ns, stage.heal_ns):
-                action, node = drawn(rng, weights), "" if self.roams else place()
+                action, node = drawn(rng, weights), "" if self.roams else next_node()
                 if action == "search" and not self.roams:
                     node = node or rng.choice(stage.nodes)
                     plan(client, at_ns, "get", node)

@@ -36,7 +36,7 @@ class Lookups:
     Attributes:
         actions: The actions to use in addition to set and get.
         keys: The keys, one character each. Repeat a character to make that key more popular.
-        minimum: See `system.Workload`.
+        minimum: The number of operations per action that must succeed under faults; see `system.Workload`.
     """
 
     actions: tuple[str, ...] = ("delete", "resize")
@@ -206,7 +206,7 @@ CLAIMS: Final = (
     _claim(
         id="cache.update_evicts_nothing",
         statement="Overwriting an existing key evicts no entry.",
-        source=f"{GUIDE}: 'len(shard.data) >= shard.maxSize'; the guide does not say it",
+        source=f"{GUIDE}: 'len(shard.data) >= shard.maxSize'; not stated in the guide",
         by=trials(on_trace(EvictsOnlyForNewKeys())),
         must_kill=("evicts-on-update",),
     ),
@@ -229,7 +229,7 @@ CLAIMS: Final = (
         id="cache.coherent",
         statement="The cache is linearizable as a map that may drop entries; without faults, at least half of the "
         "gets for recently set keys hit.",
-        source="what is expected of a cache; the guide does not say it",
+        source="what is expected of a cache; not stated in the guide",
         by=trials(all_of(check_lossy_map, check_hit_rate)),
         antecedent=disturbances,
         must_kill=("serves-stale-after-delete", "asks-nobody"),

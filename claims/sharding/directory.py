@@ -116,7 +116,7 @@ CLAIMS: Final = (
         id="directory.survives_minority",
         statement="With the directory on a replicated log, requests to live shards succeed while a minority of nodes "
         "is down.",
-        source=f"{GUIDE}; the guide does not say it",
+        source=f"{GUIDE}; not stated in the guide",
         by=trials(check_available_with_majority),
         antecedent=requests_during_outage,
         must_kill=("single-copy",),
@@ -124,7 +124,7 @@ CLAIMS: Final = (
     _claim(
         id="directory.move_loses_nothing",
         statement="Gets and puts are linearizable while keys migrate between shards.",
-        source=f"{GUIDE}; the guide does not say it",
+        source=f"{GUIDE}; not stated in the guide",
         by=trials(check_registers, faults="storm"),
         antecedent=migrations,
         must_kill=("moves-without-fence", "forgets-too-early"),

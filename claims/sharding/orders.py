@@ -42,7 +42,7 @@ class Customers:
     Attributes:
         actions: The actions to use in addition to create and list.
         users_max: The maximum number of users in a run.
-        minimum: See `system.Workload`.
+        minimum: The number of operations per action that must succeed under faults; see `system.Workload`.
     """
 
     actions: tuple[str, ...] = ("get",)
@@ -68,8 +68,8 @@ class Customers:
                     return rng.choice((owner, owner, user)), order
                 case "list":
                     return user, None
-            ends = sorted((user, rng.choice(users)))
-            return None, (*ends, rng.choice(stage.nodes)) if action == "move" else tuple(ends)
+            bounds = sorted((user, rng.choice(users)))
+            return None, (*bounds, rng.choice(stage.nodes)) if action == "move" else tuple(bounds)
 
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
@@ -82,8 +82,8 @@ class Customers:
 
     def _users(self, stage: Stage, rng: Rng) -> list[int]:
         size = stage.settings["span_size"]
-        ends = [user for place in range(len(stage.nodes)) for user in (size * place + 1, size * (place + 1))]
-        return rng.shuffled(ends)[: 2 + rng.below(self.users_max - 1)]
+        bounds = [user for index in range(len(stage.nodes)) for user in (size * index + 1, size * (index + 1))]
+        return rng.shuffled(bounds)[: 2 + rng.below(self.users_max - 1)]
 
     @staticmethod
     def _final_reads(stage: Stage, users: Sequence[int]) -> list[PlannedOperation]:
@@ -124,10 +124,10 @@ SYSTEM: Final = System(
 
 
 def check_total_map(variant: str, mutants: Sequence[str] = ()) -> Verdict:
-    """Check, with a create and a get, that each boundary user id maps to its shard and that out-of-range ids are rejected."""
+    """Check that each boundary user id maps to its shard, and that ids outside all ranges are rejected."""
     shards: dict[int, str | None] = {-1: None, 0: None, 3 * SPAN_SIZE + 1: None}
-    for place in range(3):
-        shards |= dict.fromkeys((place * SPAN_SIZE + 1, (place + 1) * SPAN_SIZE), f"n{place + 1}")
+    for index in range(3):
+        shards |= dict.fromkeys((index * SPAN_SIZE + 1, (index + 1) * SPAN_SIZE), f"n{index + 1}")
     requests = [(user, action) for user in shards for action in ("create", "get")]
     planned = tuple(
         PlannedOperation(client=0, at_ns=0, action=action, key=user, argument=("o1", 1) if action == "create" else "o1")
@@ -201,7 +201,7 @@ CLAIMS: Final = (
     _claim(
         id="orders.rebalance_loses_nothing",
         statement="Splitting, merging and moving ranges neither loses nor duplicates an acknowledged order.",
-        source=f"{GUIDE}: 'Difficult to rebalance data'; the guide does not say it",
+        source=f"{GUIDE}: 'Difficult to rebalance data'; not stated in the guide",
         by=trials(all_of(on_history(Set(**CREATED)), on_history(DuplicateFree(**CREATED)))),
         antecedent=migrations,
         variants=("reference",),
@@ -210,7 +210,7 @@ CLAIMS: Final = (
     _claim(
         id="orders.rebalance_blocks_little",
         statement="While a range migrates, every operation on it succeeds or is rejected within the client timeout.",
-        source=f"{GUIDE}: 'Difficult to rebalance data'; the guide does not say it",
+        source=f"{GUIDE}: 'Difficult to rebalance data'; not stated in the guide",
         by=trials(AvailableDuringMigration(bound=client_timeout_ns), faults="crash"),
         variants=("reference",),
         must_kill=("blocks-while-moving",),

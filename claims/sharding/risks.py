@@ -33,18 +33,18 @@ def migrations(evidence: Evidence) -> int:
 
 def requests_during_outage(evidence: Evidence) -> int:
     """Count the operations invoked while some node was down."""
-    outages = [time for times in Timeline(evidence).down.values() for time in times]
+    outages = [interval for intervals in Timeline(evidence).down.values() for interval in intervals]
     return sum(
-        any(down.begin_ns <= (operation.invoked_ns or 0) < down.end_ns for down in outages)
+        any(outage.begin_ns <= (operation.invoked_ns or 0) < outage.end_ns for outage in outages)
         for operation in evidence.history.operations
     )
 
 
 def crashes_while_in_doubt(evidence: Evidence) -> int:
     """Count the crashes that occurred while some participant was in doubt."""
-    open_votes = in_doubt(evidence.trace)
+    periods = in_doubt(evidence.trace)
     return sum(
-        any(wait.vote.time <= crash.time < wait.known_ns for wait in open_votes)
+        any(period.vote.time <= crash.time < period.known_ns for period in periods)
         for crash in evidence.trace.of_kind("crash")
     )
 

@@ -36,12 +36,12 @@ def transactions(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     values = iter(range(1, 1_000_000))
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
-        place = places(stage, rng)
+        next_node = places(stage, rng)
         times = spread(rng, min(12, stage.intensity), stage.begin_ns, stage.heal_ns)
         for at_ns in (*times, *spread(rng, 1, stage.heal_ns, stage.quiet_ns)):
             touched = rng.shuffled(keys)[: 1 + rng.below(4)]
             steps = tuple(("w", key, next(values)) if rng.below(2) else ("r", key, None) for key in touched)
-            planned.append(PlannedOperation(client=client, at_ns=at_ns, action="txn", argument=steps, node=place()))
+            planned.append(PlannedOperation(client=client, at_ns=at_ns, action="txn", argument=steps, node=next_node()))
     return planned
 
 
@@ -159,7 +159,7 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Two-phase commit is blocking: after a coordinator crash, prepared participants can be left waiting "
         "with their locks held.",
-        source=f"{BOOK} and 7.4; the guide does not say it",
+        source=f"{BOOK} and 7.4; not stated in the guide",
         by=trials(NonBlocking(bound=round_trip_ns), faults="crash", blames=frozenset({"crash"})),
     ),
 )

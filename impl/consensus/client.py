@@ -1,4 +1,4 @@
-"""The client of the replicated store (§8; thesis, chapter 6)."""
+"""The client of the replicated store (Raft paper, §8; Ongaro's thesis, chapter 6)."""
 
 from __future__ import annotations
 

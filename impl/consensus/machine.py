@@ -29,7 +29,7 @@ REFUSED: Final = Outcome(executed=False, refused=True)
 
 
 class StateMachine(ABC):
-    """A state machine with client sessions (§8; thesis, 6.3). Its state depends only on the log.
+    """A state machine with client sessions (Raft paper, §8; Ongaro's thesis, 6.3). It depends only on the log.
 
     A client has one outstanding command, so a retry needs only the last result. The session table is bounded, and
     evicts the least recently used session in log order.
@@ -122,8 +122,8 @@ class KeyValueStore(StateMachine):
         """Set the key to the second value if it holds the first. As in JSON, values of different types are unequal."""
         assert isinstance(argument, tuple)
         expected, new = argument
-        found = self.data.get(key)
-        if type(found) is not type(expected) or found != expected:
+        current = self.data.get(key)
+        if type(current) is not type(expected) or current != expected:
             return False
         self.data[key] = new
         return True

@@ -1,4 +1,4 @@
-"""Leader discovery and retries, shared by clients and operators (§8; thesis, 6.2)."""
+"""Leader discovery and retries, shared by clients and operators (Raft paper, §8; Ongaro's thesis, 6.2)."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""Shards that own spans of keys and migrate them while serving requests.
+"""Shards that own spans (contiguous ranges of keys) and migrate them while serving requests.
 
-Each key has one owner, and only the owner gives it away, so no consensus is needed. The owner first logs that the span
-is leaving, and from then on rejects requests for it (the fence). It resends the data until the new owner has persisted
-it, and then deletes it. Later requests to the old owner are redirected.
+Each key has one owner, and only the owner can transfer it, so no consensus is needed. The owner first logs that the
+span is migrating, and from then on rejects requests for it (the fence). It resends the data until the new owner has
+persisted it, and then deletes it. Later requests to the old owner are redirected.
 
 A node's state is determined by its log. Each change is one record, synced before it becomes visible, so it is atomic
 with respect to crashes.
@@ -156,8 +156,8 @@ class ShardNode(ABC):
 
     def hand_over(self, out: Outbox) -> None:
         """Send all leaving spans, and schedule a retransmission."""
-        for place, span in self.leaving.items():
-            out.send(span.owner, Take(place, span, self.contents(span)))
+        for position, span in self.leaving.items():
+            out.send(span.owner, Take(position, span, self.contents(span)))
         if self.leaving:
             out.set_timer("hand-over", self.context.settings["retry_ns"])
 
@@ -165,11 +165,11 @@ class ShardNode(ABC):
         """Return the stored (key, value) pairs of a span."""
         return tuple((key, self.held[key]) for key in sorted(self.held) if span.first <= key <= span.last)
 
-    def on_take(self, giver: NodeId, offer: Take, out: Outbox) -> None:
+    def on_take(self, source: NodeId, offer: Take, out: Outbox) -> None:
         """Accept a span once. Its epoch identifies a duplicate, even if the span has since moved on."""
         if self.map.of(offer.span.first).epoch < offer.span.epoch:
             self.commit(offer, out)
-        out.send(giver, Taken(offer.msg_id))
+        out.send(source, Taken(offer.msg_id))
 
     def on_taken(self, taken: Taken, out: Outbox) -> None:
         """Finish a migration that the new owner has acknowledged. Clients are redirected from now on."""

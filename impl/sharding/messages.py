@@ -9,7 +9,8 @@ class Span(Message, frozen=True):
     """A contiguous range of keys with one owner.
 
     Attributes:
-        first, last: The inclusive bounds.
+        first: The lowest key.
+        last: The highest key, inclusive.
         owner: The owning node, or "" for keys outside all shards.
         epoch: A version that increases with every move.
     """

@@ -12,7 +12,7 @@ from .messages import Span
 
 def first_spans(nodes: Sequence[NodeId], size: int) -> list[Span]:
     """Return the initial spans: keys 1 to `size` on the first node, the next `size` keys on the second, and so on."""
-    return [Span(size * place + 1, size * (place + 1), node, 1) for place, node in enumerate(nodes)]
+    return [Span(size * index + 1, size * (index + 1), node, 1) for index, node in enumerate(nodes)]
 
 
 class SpanMap:

@@ -31,8 +31,7 @@ class Availability:
 
     An operation is a request for the node that it names. Operations without a node or a time are ignored, as are
     unanswered requests whose node crashes or pauses in the meantime. The verdict is undecided if a client times out, or
-    the
-    history ends, before the bound. Times are taken as recorded, even if the clock error is known.
+    the history ends, before the bound. Times are taken as recorded, even if the clock error is known.
 
     Attributes:
         bound_ns: The maximum response time.
@@ -60,29 +59,29 @@ class Availability:
 
     def verdict(self, table: RequestTable) -> Verdict:
         """Return the verdict on classified requests. A missing response is reported before an error or a late one."""
-        counted = [each for each in table.requests if each.cut is not None or not self.partitioned]
+        requests = [each for each in table.requests if each.cut is not None or not self.partitioned]
         details: dict[str, Any] = {
             "checker": "availability",
             "method": "response times",
-            "operations": len(counted),
+            "operations": len(requests),
             "evidence": {"bound_ns": self.bound_ns, "rows": [row.to_json() for row in table.rows]},
             "notes": (f"{table.unplaced} operations have no node or no time",) if table.unplaced else (),
         }
-        for fate in ("unanswered", "refused", "late"):
-            denied = next((request for request in counted if request.outcome == fate), None)
-            if denied is not None:
-                return Refuted(self._explain(denied, table), **details)
-        open_ended = [request for request in counted if request.outcome in {"given-up", "not-due"}]
-        if open_ended:
-            first = open_ended[0]
-            why = "the client timed out" if first.outcome == "given-up" else "the history ended"
-            many = f"{len(open_ended)} requests" if len(open_ended) > 1 else "1 request"
+        for outcome in ("unanswered", "refused", "late"):
+            failed = next((request for request in requests if request.outcome == outcome), None)
+            if failed is not None:
+                return Refuted(self._explain(failed, table), **details)
+        inconclusive = [request for request in requests if request.outcome in {"given-up", "not-due"}]
+        if inconclusive:
+            first = inconclusive[0]
+            cause = "the client timed out" if first.outcome == "given-up" else "the history ended"
+            subject = f"{len(inconclusive)} requests" if len(inconclusive) > 1 else "1 request"
             reason = (
-                f"{many} got no response but waited less than the bound of {milliseconds(self.bound_ns)}: "
-                f"{why} {milliseconds(first.waited_ns)} after {first.operation} was sent to {first.node}"
+                f"{subject} got no response but waited less than the bound of {milliseconds(self.bound_ns)}: "
+                f"{cause} {milliseconds(first.waited_ns)} after {first.operation} was sent to {first.node}"
             )
             return Undecided(reason, **details)
-        if not any(request.outcome == "answered" for request in counted):
+        if not any(request.outcome == "answered" for request in requests):
             when = " during a partition" if self.partitioned else ""
             reason = f"nothing to check: no live node owed a response{when}"
             return Undecided(reason, is_vacuous=True, **details)
@@ -147,8 +146,7 @@ def cap(
     """Determine whether a history preserves consistency, availability, both or neither.
 
     No system preserves both if clients use both sides of a partition (Gilbert and Lynch, theorem 1). A history that
-    seems
-    to do so is undecided: it lacks a write on one side and a read of the same data on the other.
+    seems to do so is undecided: it lacks a write on one side and a read of the same data on the other.
 
     Args:
         history: The history, with partitions as events of the process `nemesis`.
@@ -159,20 +157,24 @@ def cap(
     table = classify_requests(history, bound_ns=bound_ns, nodes=nodes)
     consistency = check_linearizability(history, model)
     availability = Availability(bound_ns=bound_ns, partitioned=bool(table.cuts)).verdict(table)
-    is_cut = any(event.action == "partition" for event in history.of("nemesis"))
-    kept, reason = _classify(consistency, availability, is_cut=is_cut, is_known=bool(table.cuts))
-    return CapResult(kept=kept, reason=reason, consistency=consistency, availability=availability, answered=table)
+    has_partition = any(event.action == "partition" for event in history.of("nemesis"))
+    preserved, reason = _classify(
+        consistency, availability, has_partition=has_partition, has_known_sides=bool(table.cuts)
+    )
+    return CapResult(kept=preserved, reason=reason, consistency=consistency, availability=availability, answered=table)
 
 
-def _classify(consistency: Verdict, availability: Verdict, *, is_cut: bool, is_known: bool) -> tuple[Preserved, str]:
+def _classify(
+    consistency: Verdict, availability: Verdict, *, has_partition: bool, has_known_sides: bool
+) -> tuple[Preserved, str]:
     match consistency, availability:
         case (Undecided(reason=reason), _):
             return "undecided", f"consistency: {reason}"
         case (_, Undecided(reason=reason)):
             return "undecided", f"availability: {reason}"
-        case (Upheld(), Upheld()) if is_cut and not is_known:
+        case (Upheld(), Upheld()) if has_partition and not has_known_sides:
             return "undecided", "the history has a partition that separates no known nodes; pass the list of nodes"
-        case (Upheld(), Upheld()) if is_cut:
+        case (Upheld(), Upheld()) if has_partition:
             reason = "despite a partition, no response was stale or missing"
             return "undecided", f"the experiment was defective: {reason}"
         case (Upheld(), Upheld()):
@@ -196,8 +198,7 @@ class SilentWithoutQuorum:
     """Checks that no node completes an operation with `ok` while a partition separates it from a majority.
 
     Only operations invoked during the partition count. The partition must be total and symmetric, with each client on
-    the
-    side of its node; a client that reaches both sides could collect a quorum itself.
+    the side of its node; a client that reaches both sides could collect a quorum itself.
 
     Attributes:
         actions: The actions to check; all if empty.
@@ -209,7 +210,7 @@ class SilentWithoutQuorum:
         """Return Refuted for the first operation that completed without a quorum."""
         nodes = evidence.trace.nodes
         table = classify_requests(evidence.history, bound_ns=FOREVER, nodes=nodes)
-        without = [
+        minority_requests = [
             each
             for each in table.requests
             if each.cut is not None
@@ -217,14 +218,16 @@ class SilentWithoutQuorum:
             and (not self.actions or each.operation.action in self.actions)
         ]
         details: dict[str, Any] = {"checker": "silent-without-quorum", "method": "sides of partitions"}
-        if not without:
+        if not minority_requests:
             reason = "nothing to check: no request went to a node without a quorum"
             return Undecided(reason, is_vacuous=True, **details)
-        for each in without:
-            cut = table.cuts[each.cut or 0]
-            if each.operation.outcome is Kind.OK and (each.operation.completed_ns or 0) < cut.end_ns:
-                return Refuted(_explain_no_quorum(each, len(nodes), cut), operations=len(without), **details)
-        return Upheld(operations=len(without), **details)
+        for each in minority_requests:
+            partition = table.cuts[each.cut or 0]
+            if each.operation.outcome is Kind.OK and (each.operation.completed_ns or 0) < partition.end_ns:
+                return Refuted(
+                    _explain_no_quorum(each, len(nodes), partition), operations=len(minority_requests), **details
+                )
+        return Upheld(operations=len(minority_requests), **details)
 
 
 def reach(request: NodeRequest) -> str:
@@ -233,16 +236,16 @@ def reach(request: NodeRequest) -> str:
     return f"{request.node} could reach {'only ' + ' and '.join(others) if others else 'no other node'}"
 
 
-def _isolation(request: NodeRequest, cut: Partition) -> str:
-    return f"From {milliseconds(cut.begin_ns)} to {milliseconds(cut.end_ns)}, {reach(request)}"
+def _isolation(request: NodeRequest, partition: Partition) -> str:
+    return f"From {milliseconds(partition.begin_ns)} to {milliseconds(partition.end_ns)}, {reach(request)}"
 
 
-def _explain_no_quorum(request: NodeRequest, nodes: int, cut: Partition) -> Anomaly:
-    operation, side = request.operation, f"{len(request.side)} of {nodes} nodes"
+def _explain_no_quorum(request: NodeRequest, node_count: int, partition: Partition) -> Anomaly:
+    operation, side = request.operation, f"{len(request.side)} of {node_count} nodes"
     explanation = (
         f"During a partition, {request.node} served a request without a quorum (its side had {side}):",
         f"  {operation}",
-        f"It completed at {milliseconds(operation.completed_ns or 0)}. {_isolation(request, cut)}.",
+        f"It completed at {milliseconds(operation.completed_ns or 0)}. {_isolation(request, partition)}.",
         QUORUM_RULE,
     )
     return Anomaly("answered-without-quorum", explanation, operations=(operation,))

@@ -28,25 +28,27 @@ class CopiesExpire:
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return the verdict; it is vacuous if no read was served from a cache."""
         bound_ns = self.bound(evidence)
-        copied: dict[tuple[str, Hashable], Note] = {}
+        cached: dict[tuple[str, Hashable], Note] = {}
         ages: list[int] = []
         details: dict[str, Any] = {"checker": "copies-expire", "method": "one pass over the notes"}
         for note in evidence.trace.of_kind("copied", "recalled"):
-            at = (note.node, identity(note.fact("key")))
+            node_and_key = (note.node, identity(note.fact("key")))
             if note.kind == "copied":
-                copied[at] = note
+                cached[node_and_key] = note
                 continue
-            if at not in copied:
+            if node_and_key not in cached:
                 return Refuted(
                     anomaly_from_notes(
                         "no-copy", f"{note.node} serves a cached value that it never stored:", note, because=RULE
                     ),
                     **details,
                 )
-            ages.append(note.time - copied[at].time)
+            ages.append(note.time - cached[node_and_key].time)
             if ages[-1] > bound_ns:
                 headline = f"{note.node} serves a cached value that is {milliseconds(ages[-1])} old; the limit is {milliseconds(bound_ns)}:"
-                return Refuted(anomaly_from_notes("expired-copy", headline, copied[at], note, because=RULE), **details)
+                return Refuted(
+                    anomaly_from_notes("expired-copy", headline, cached[node_and_key], note, because=RULE), **details
+                )
         if not ages:
             return Undecided("no read was served from a cache", is_vacuous=True, **details)
         return Upheld(**details, evidence={"recalled": len(ages), "oldest_ns": max(ages)})

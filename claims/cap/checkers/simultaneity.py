@@ -16,8 +16,7 @@ RULE: Final = "The claim requires all replicas to hold the same data at every in
 class Simultaneous(SafetyProperty):
     """Checks that all nodes apply each log entry at the same instant.
 
-    It is refuted by the first entry that two state machines apply at different times, since their data differs in
-    between.
+    The first entry that two nodes apply at different times refutes this, since their data differs in between.
     """
 
     name = "simultaneous"
@@ -36,8 +35,8 @@ class Simultaneous(SafetyProperty):
         self.judged += 1
         if first.time == note.time:
             return None
-        late = milliseconds(note.time - first.time)
-        headline = f"{first.node} applied index {index}, and {note.node} applied it {late} later:"
+        delay = milliseconds(note.time - first.time)
+        headline = f"{first.node} applied index {index}, and {note.node} applied it {delay} later:"
         return anomaly_from_notes("different-data", headline, first, note, because=RULE)
 
 
@@ -59,19 +58,19 @@ class Conserved(SafetyProperty):
         """Compare the total with the first state's. An anomaly also quotes the node's previous state."""
         if self._first is None:
             self._first = note
-        before = self._last.get(note.node, self._first)
+        previous = self._last.get(note.node, self._first)
         self._last[note.node] = note
-        if before is note:
+        if previous is note:
             return None
         self.judged += 1
-        shown, expected = _total(note), _total(self._first)
-        if shown == expected:
+        total, expected = _total(note), _total(self._first)
+        if total == expected:
             return None
-        headline = f"{note.node} has a total of {shown} instead of {expected}:"
-        return anomaly_from_notes("wrong-total", headline, before, note, because=TOTAL_RULE)
+        headline = f"{note.node} has a total of {total} instead of {expected}:"
+        return anomaly_from_notes("wrong-total", headline, previous, note, because=TOTAL_RULE)
 
 
 def _total(note: Note) -> int:
     fields = note.fact("fields")
-    shown = fields.values() if isinstance(fields, Map) else ()
-    return sum(value for value in shown if type(value) is int)
+    values = fields.values() if isinstance(fields, Map) else ()
+    return sum(value for value in values if type(value) is int)

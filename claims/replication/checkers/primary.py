@@ -48,7 +48,7 @@ class Primaries:
 
 
 class ConsistentPrefix(SafetyProperty):
-    """Consistent prefix: a replica's state is a past state of the primary, and is no earlier than its own previous state.
+    """Consistent prefix: a replica passes through past states of the primary, and never moves backward.
 
     A replica may resume from an earlier state after a restart.
     """
@@ -59,9 +59,9 @@ class ConsistentPrefix(SafetyProperty):
 
     def _begin(self) -> None:
         self._primaries = Primaries()
-        self._past: list[Note] = []
-        self._places: dict[Hashable, list[int]] = {}
-        self._at: dict[str, int] = {}
+        self._past: list[Note] = []  # the states of the primaries, in order
+        self._places: dict[Hashable, list[int]] = {}  # the positions of each state in that list
+        self._at: dict[str, int] = {}  # the position that each node has reached
         self._before: dict[str, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
@@ -78,23 +78,23 @@ class ConsistentPrefix(SafetyProperty):
             self._past.append(note)
         return self._follow(note, self._places.get(state, []))
 
-    def _follow(self, note: Note, places: list[int]) -> Anomaly | None:
+    def _follow(self, note: Note, positions: list[int]) -> Anomaly | None:
         """Match the state greedily to its earliest position that is not before the replica's previous match."""
         self.judged += 1
-        at = bisect_left(places, self._at.get(note.node, 0))
-        if at == len(places):
-            return self._explain(note, places)
-        self._at[note.node] = places[at]
+        index = bisect_left(positions, self._at.get(note.node, 0))
+        if index == len(positions):
+            return self._explain(note, positions)
+        self._at[note.node] = positions[index]
         self._before[note.node] = note
         return None
 
-    def _explain(self, note: Note, places: list[int]) -> Anomaly:
-        before = [self._before[note.node]] if note.node in self._before else []
-        if places:
+    def _explain(self, note: Note, positions: list[int]) -> Anomaly:
+        previous = [self._before[note.node]] if note.node in self._before else []
+        if positions:
             headline = f"{note.node} returns to an earlier state of the primary:"
-            return anomaly_from_notes("goes-back", headline, self._past[places[-1]], *before, note, because=RULE)
+            return anomaly_from_notes("goes-back", headline, self._past[positions[-1]], *previous, note, because=RULE)
         headline = f"{note.node} is in a state that no primary has been in:"
-        return anomaly_from_notes("no-past-state", headline, *self._past[-1:], *before, note, because=RULE)
+        return anomaly_from_notes("no-past-state", headline, *self._past[-1:], *previous, note, because=RULE)
 
 
 class _State(NamedTuple):
@@ -115,22 +115,22 @@ class ConvergesToPrimary(BoundedLiveness):
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Check the node that converged last."""
-        healed = Timeline(evidence).heal_ns
-        if healed is None:
+        heal_ns = Timeline(evidence).heal_ns
+        if heal_ns is None:
             return Undecided("nothing to check: the history has no heal phase", checker=self.name)
         primary, states = last_states(evidence.trace)
         if primary is None or primary not in states:
             return Undecided("nothing to check: there is no primary at the end of the run", checker=self.name)
-        goal = states[primary]
-        since_ns = max(healed, goal.since_ns)
+        primary_state = states[primary]
+        since_ns = max(heal_ns, primary_state.since_ns)
         deadline = self.deadline(evidence, since_ns)
         for node, state in states.items():
-            if identity(state.note.fact("digest")) != identity(goal.note.fact("digest")):
-                what = f"convergence of {node} to the state of primary {primary}"
-                return deadline.missing(what, facts=(goal.note, state.note))
+            if identity(state.note.fact("digest")) != identity(primary_state.note.fact("digest")):
+                expectation = f"convergence of {node} to the state of primary {primary}"
+                return deadline.missing(expectation, facts=(primary_state.note, state.note))
         last = max(states.values(), key=lambda state: state.since_ns)
-        what = f"convergence of {last.note.node} to the state of primary {primary}"
-        return deadline.verdict(what, last.since_ns, facts=(goal.note, last.note))
+        expectation = f"convergence of {last.note.node} to the state of primary {primary}"
+        return deadline.verdict(expectation, last.since_ns, facts=(primary_state.note, last.note))
 
 
 def last_states(trace: Trace, until_ns: int | None = None) -> tuple[str | None, Mapping[str, _State]]:
@@ -143,9 +143,9 @@ def last_states(trace: Trace, until_ns: int | None = None) -> tuple[str | None, 
         if note.kind in LIFECYCLE:
             states.pop(note.node, None)
         elif note.kind == "state":
-            before = states.get(note.node)
-            is_same = before is not None and identity(before.note.fact("digest")) == identity(note.fact("digest"))
-            if before is None or not is_same:
+            previous = states.get(note.node)
+            is_same = previous is not None and identity(previous.note.fact("digest")) == identity(note.fact("digest"))
+            if previous is None or not is_same:
                 states[note.node] = _State(note, note.time)
     return primaries.latest, states
 
@@ -163,7 +163,7 @@ class HandledLocally:
     actions: Collection[str]
 
     def check(self, history: History, /) -> Verdict:
-        """Check the history. The first operation that was rejected or handled by another node refutes."""
+        """Check the history. Return Refuted for the first operation that was rejected or forwarded."""
         requests = [
             (operation, node)
             for operation in history.operations

@@ -36,7 +36,7 @@ class AvailableWithoutPrimary:
         self.actions, self.bound = actions, bound
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Check the run. The first operation that does not succeed in time refutes."""
+        """Return Refuted for the first operation that does not succeed in time."""
         bound_ns, until_ns = nanoseconds(self.bound, evidence), Timeline(evidence).ended_ns
         checked = 0
         for operation, crash in self._required(evidence, bound_ns):
@@ -44,11 +44,11 @@ class AvailableWithoutPrimary:
             succeeded = operation.outcome is Kind.OK and waited_ns <= bound_ns
             checked += succeeded
             if not succeeded and (operation.outcome is Kind.FAIL or waited_ns >= bound_ns):
-                began, waited = milliseconds(operation.invoked_ns or 0), milliseconds(waited_ns)
+                invoked, waited = milliseconds(operation.invoked_ns or 0), milliseconds(waited_ns)
                 explanation = (
                     "The primary is down and a majority of nodes is up:",
                     quote(crash),
-                    f"This operation, invoked at {began}, had not succeeded after {waited} (limit: {milliseconds(bound_ns)}):",
+                    f"This operation, invoked at {invoked}, had not succeeded after {waited} (limit: {milliseconds(bound_ns)}):",
                     f"  {operation}",
                 )
                 anomaly = Anomaly("unanswered", explanation, operations=(operation,), facts=(crash,))
@@ -63,14 +63,15 @@ class AvailableWithoutPrimary:
         trace = evidence.trace
         outages, down = list(_outages(trace)), Timeline(evidence).down
         for operation in evidence.history.operations:
-            began_ns = operation.invoked_ns or 0
-            crash = next((crash for crash, back_ns in outages if crash.time <= began_ns < back_ns), None)
+            invoked_ns = operation.invoked_ns or 0
+            crash = next((crash for crash, outage_end_ns in outages if crash.time <= invoked_ns < outage_end_ns), None)
             if crash is None or operation.action not in self.actions or operation.argument is not None:
                 continue
-            missing = sum(
-                any(time.overlaps(began_ns, began_ns + bound_ns) for time in down[node]) for node in trace.nodes
+            down_count = sum(
+                any(interval.overlaps(invoked_ns, invoked_ns + bound_ns) for interval in down[node])
+                for node in trace.nodes
             )
-            if 2 * missing < len(trace.nodes):
+            if 2 * down_count < len(trace.nodes):
                 yield operation, crash
 
 
@@ -92,24 +93,23 @@ class SearchMatchesGet:
     """Checks that consecutive `search` and `get` operations of a session agree if the node's state did not change.
 
     A `get` returns null or the item, a tuple that starts with its name. A `search` returns all items whose name
-    contains
-    the word, ignoring case, each prefixed with its key. State changes are read from the `state` notes.
+    contains the word, ignoring case, each prefixed with its key. State changes are read from the `state` notes.
     """
 
     name: ClassVar[str] = "search-matches-get"
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Check the run. The first pair that disagrees refutes."""
+        """Return Refuted for the first pair that disagrees."""
         checked = 0
         for search, get in _pairs(evidence):
             checked += 1
-            differs = _difference(search, get)
-            if differs:
+            mismatch = _difference(search, get)
+            if mismatch:
                 first, second = sorted((search, get), key=lambda operation: operation.began)
                 explanation = (
                     f"One session queries {get.node} twice, with no state change in between:",
                     *(f"  {operation}" for operation in (first, second)),
-                    differs,
+                    mismatch,
                 )
                 anomaly = Anomaly("search-differs", explanation, operations=(first, second))
                 return Refuted(anomaly, checker=self.name, method="consecutive operations of a session")
@@ -123,35 +123,35 @@ def _pairs(evidence: Evidence) -> Iterator[tuple[Operation, Operation]]:
     """Yield each search with an adjacent get, if one node served both and its state did not change meanwhile."""
     changes = _changes(evidence.trace)
     for session in by_session(evidence.history.operations):
-        for one, other in pairwise(session):
-            times = changes.get(one.node or "", [])
-            since, until = one.invoked_ns or 0, other.completed_ns or 0
+        for first, second in pairwise(session):
+            times = changes.get(first.node or "", [])
+            since_ns, until_ns = first.invoked_ns or 0, second.completed_ns or 0
             if (
-                {one.action, other.action} == {"get", "search"}
-                and one.outcome is other.outcome is Kind.OK
-                and one.node == other.node
-                and bisect_left(times, since) == bisect_right(times, until)
+                {first.action, second.action} == {"get", "search"}
+                and first.outcome is second.outcome is Kind.OK
+                and first.node == second.node
+                and bisect_left(times, since_ns) == bisect_right(times, until_ns)
             ):
-                yield (one, other) if one.action == "search" else (other, one)
+                yield (first, second) if first.action == "search" else (second, first)
 
 
 def _changes(trace: Trace) -> dict[str, list[int]]:
     """Return the times at which each node's state changed."""
-    found: dict[str, list[int]] = {}
+    times: dict[str, list[int]] = {}
     for note in trace.of_kind("state", *LIFECYCLE):
-        found.setdefault(note.node, []).append(note.time)
-    return found
+        times.setdefault(note.node, []).append(note.time)
+    return times
 
 
 def _difference(search: Operation, get: Operation) -> str:
     """Describe how the two results disagree, or return "" if they agree."""
     word, key, item = str(search.key), to_json(get.key), get.result
-    listed: Any = search.result
-    found = next((each for each in listed if identity(each[0]) == identity(get.key)), None)
+    results: Any = search.result
+    search_hit = next((each for each in results if identity(each[0]) == identity(get.key)), None)
     matches = isinstance(item, tuple) and word.lower() in str(item[0]).lower()
-    if found is None:
+    if search_hit is None:
         return f"The search misses {key}, whose name contains {to_json(word)}" if matches else ""
-    if identity(found[1:]) != identity(item):
+    if identity(search_hit[1:]) != identity(item):
         return f"The search and the get return different values for {key}"
     return "" if matches else f"The search returns {key}, whose name does not contain {to_json(word)}"
 

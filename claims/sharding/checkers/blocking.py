@@ -29,15 +29,15 @@ class InDoubt(NamedTuple):
 def in_doubt(trace: Trace) -> list[InDoubt]:
     """Return all uncertainty periods, ordered by the time of the vote."""
     open_votes: dict[tuple[str, Value], Note] = {}
-    found: list[InDoubt] = []
+    periods: list[InDoubt] = []
     for note in trace.of_kind("prepared", "concluded"):
-        place = note.node, note.fact("transaction")
-        if note.kind == "concluded" and place in open_votes:
-            found.append(InDoubt(open_votes.pop(place), note))
+        vote_key = note.node, note.fact("transaction")
+        if note.kind == "concluded" and vote_key in open_votes:
+            periods.append(InDoubt(open_votes.pop(vote_key), note))
         elif note.kind == "prepared" and note.fact("vote") == "yes":
-            open_votes.setdefault(place, note)
-    found += [InDoubt(vote, None) for vote in open_votes.values()]
-    return sorted(found, key=lambda wait: wait.vote.time)
+            open_votes.setdefault(vote_key, note)
+    periods += [InDoubt(vote, None) for vote in open_votes.values()]
+    return sorted(periods, key=lambda period: period.vote.time)
 
 
 class CommitTermination(BoundedLiveness):
@@ -52,18 +52,18 @@ class CommitTermination(BoundedLiveness):
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Check the participant that was in doubt the longest after the heal."""
-        healed = Timeline(evidence).heal_ns
-        if healed is None:
+        heal_ns = Timeline(evidence).heal_ns
+        if heal_ns is None:
             return Undecided("nothing to check: the history has no heal phase", checker=self.name, method=METHOD)
-        late = [wait for wait in in_doubt(evidence.trace) if wait.known_ns > healed]
-        if not late:
+        open_periods = [period for period in in_doubt(evidence.trace) if period.known_ns > heal_ns]
+        if not open_periods:
             reason = "nothing to check: no participant was in doubt after the heal"
             return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
-        longest = max(late, key=lambda wait: wait.known_ns - max(healed, wait.vote.time))
-        since_ns = max(healed, longest.vote.time)
+        longest = max(open_periods, key=lambda period: period.known_ns - max(heal_ns, period.vote.time))
+        since_ns = max(heal_ns, longest.vote.time)
         deadline = self.deadline(evidence, since_ns)
-        what = f"a decision on {longest.vote.fact('transaction')} at {longest.vote.node}"
-        return deadline.noted(what, longest.conclusion, longest.vote)
+        expectation = f"a decision on {longest.vote.fact('transaction')} at {longest.vote.node}"
+        return deadline.noted(expectation, longest.conclusion, longest.vote)
 
 
 class NonBlocking:
@@ -82,15 +82,15 @@ class NonBlocking:
         self.bound = bound
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Check the run. A participant that stays in doubt throughout a coordinator outage longer than the bound refutes."""
+        """Return Refuted if a participant stays in doubt throughout a coordinator outage longer than the bound."""
         bound_ns = nanoseconds(self.bound, evidence)
         checked = 0
-        for wait, crash, back_ns in _coordinator_outages(evidence):
-            if back_ns - crash.time <= bound_ns:
+        for period, crash, outage_end_ns in _coordinator_outages(evidence):
+            if outage_end_ns - crash.time <= bound_ns:
                 continue
             checked += 1
-            if wait.known_ns > back_ns:
-                anomaly = _blocked(wait.vote, crash, back_ns, bound_ns)
+            if period.known_ns > outage_end_ns:
+                anomaly = _blocked(period.vote, crash, outage_end_ns, bound_ns)
                 return Refuted(anomaly, checker=self.name, method=METHOD, evidence={"bound_ns": bound_ns})
         if not checked:
             reason = (
@@ -105,24 +105,24 @@ def _coordinator_outages(evidence: Evidence) -> Iterator[tuple[InDoubt, Note, in
     trace, timeline = evidence.trace, Timeline(evidence)
     coordinators = {note.fact("transaction"): note.node for note in trace.of_kind("enlisted")}
     crashes, down = trace.of_kind("crash"), timeline.down
-    for wait in in_doubt(trace):
-        begin_ns, coordinator = wait.vote.time, coordinators.get(wait.vote.fact("transaction"))
+    for period in in_doubt(trace):
+        begin_ns, coordinator = period.vote.time, coordinators.get(period.vote.fact("transaction"))
         crash = next(
-            (each for each in crashes if each.node == coordinator and begin_ns < each.time < wait.known_ns), None
+            (each for each in crashes if each.node == coordinator and begin_ns < each.time < period.known_ns), None
         )
         if crash is None:
             continue
-        back_ns = min(timeline.ended_ns, *(end for begin, end in down[crash.node] if begin == crash.time))
-        if not any(time.overlaps(begin_ns, back_ns) for time in down[wait.vote.node]):
-            yield wait, crash, back_ns
+        outage_end_ns = min(timeline.ended_ns, *(end for begin, end in down[crash.node] if begin == crash.time))
+        if not any(interval.overlaps(begin_ns, outage_end_ns) for interval in down[period.vote.node]):
+            yield period, crash, outage_end_ns
 
 
-def _blocked(vote: Note, crash: Note, back_ns: int, bound_ns: int) -> Anomaly:
+def _blocked(vote: Note, crash: Note, outage_end_ns: int, bound_ns: int) -> Anomaly:
     explanation = (
         f"{vote.node} votes yes on {vote.fact('transaction')}, and then the coordinator crashes:",
         quote(vote),
         quote(crash),
-        f"{crash.node} is down until {milliseconds(back_ns)}, and {vote.node} stays in doubt for that whole time.",
+        f"{crash.node} is down until {milliseconds(outage_end_ns)}, and {vote.node} stays in doubt for that whole time.",
         f"Querying the other participants takes at most {milliseconds(bound_ns)}.",
     )
     return Anomaly("blocked", explanation, facts=(vote, crash))

@@ -35,27 +35,29 @@ class Expires:
     def check(self, history: History, /) -> Verdict:
         """Check the history."""
         sets: dict[Hashable, Operation] = {}
-        latest: dict[Hashable, int] = {}
-        late = 0
+        last_set_ns: dict[Hashable, int] = {}
+        expired_gets = 0
         for operation in history.operations:
             if operation.action in SETS and operation.completed_ns is not None and operation.outcome is Kind.OK:
                 sets[identity(operation.key), identity(operation.argument)] = operation
-                latest[identity(operation.key)] = operation.completed_ns
+                last_set_ns[identity(operation.key)] = operation.completed_ns
             elif operation.action in GETS and operation.outcome is Kind.OK and operation.invoked_ns is not None:
-                late += operation.invoked_ns > latest.get(identity(operation.key), operation.invoked_ns) + self.ttl_ns
-                read = sets.get((identity(operation.key), identity(operation.result)))
-                age = 0 if read is None else operation.invoked_ns - (read.completed_ns or 0)
-                if read is not None and age > self.ttl_ns:
-                    return Refuted(self._expired(read, operation, age), checker="expires", operations=late)
-        vacuous = "" if late else "no get requested an expired value"
-        return conclude(vacuous=vacuous, checker="expires", operations=late)
+                expired_gets += (
+                    operation.invoked_ns > last_set_ns.get(identity(operation.key), operation.invoked_ns) + self.ttl_ns
+                )
+                write = sets.get((identity(operation.key), identity(operation.result)))
+                age_ns = 0 if write is None else operation.invoked_ns - (write.completed_ns or 0)
+                if write is not None and age_ns > self.ttl_ns:
+                    return Refuted(self._expired(write, operation, age_ns), checker="expires", operations=expired_gets)
+        vacuous_reason = "" if expired_gets else "no get requested an expired value"
+        return conclude(vacuous=vacuous_reason, checker="expires", operations=expired_gets)
 
-    def _expired(self, read: Operation, get: Operation, age_ns: int) -> Anomaly:
+    def _expired(self, write: Operation, get: Operation, age_ns: int) -> Anomaly:
         explanation = (
-            f"{read} completed at {milliseconds(read.completed_ns or 0)}, with a TTL of {milliseconds(self.ttl_ns)}",
+            f"{write} completed at {milliseconds(write.completed_ns or 0)}, with a TTL of {milliseconds(self.ttl_ns)}",
             f"{get} was invoked {milliseconds(age_ns)} later",
         )
-        return Anomaly("expired", explanation, operations=(read, get))
+        return Anomaly("expired", explanation, operations=(write, get))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -79,14 +81,14 @@ class HitRate:
 
     def check(self, history: History, /) -> Verdict:
         """Check the history."""
-        heal = Timeline(Evidence(history)).heal_ns
-        if heal is None:
+        heal_ns = Timeline(Evidence(history)).heal_ns
+        if heal_ns is None:
             return Undecided("the history has no heal phase with a timestamp", checker="hits")
-        since = [each for each in history.operations if (each.invoked_ns or 0) > heal]
-        deleted = {identity(each.key) for each in since if each.action == "delete"}
-        sets = [each for each in since if each.action in SETS and each.outcome is Kind.OK]
-        gets = [each for each in since if each.action in GETS and each.outcome is Kind.OK]
-        eligible = [get for get in gets if identity(get.key) not in deleted and self._should_hit(get, sets, since)]
+        after_heal = [each for each in history.operations if (each.invoked_ns or 0) > heal_ns]
+        deleted = {identity(each.key) for each in after_heal if each.action == "delete"}
+        sets = [each for each in after_heal if each.action in SETS and each.outcome is Kind.OK]
+        gets = [each for each in after_heal if each.action in GETS and each.outcome is Kind.OK]
+        eligible = [get for get in gets if identity(get.key) not in deleted and self._should_hit(get, sets, after_heal)]
         missed = [get for get in eligible if get.result is None]
         details: dict[str, Any] = {"checker": "hits", "operations": len(eligible), "evidence": {"missed": len(missed)}}
         if len(eligible) < self.gets_min:
@@ -100,14 +102,14 @@ class HitRate:
             return Refuted(Anomaly("forgetful", explanation, operations=tuple(missed)), **details)
         return Upheld(**details)
 
-    def _should_hit(self, get: Operation, sets: Sequence[Operation], since: Sequence[Operation]) -> bool:
+    def _should_hit(self, get: Operation, sets: Sequence[Operation], after_heal: Sequence[Operation]) -> bool:
         earlier_sets = (
             each for each in reversed(sets) if identity(each.key) == identity(get.key) and each.precedes(get)
         )
         last = next(earlier_sets, None)
         if last is None or (get.completed_ns or 0) >= (last.invoked_ns or 0) + self.ttl_ns:
             return False
-        touched = {identity(each.key) for each in since if not each.precedes(last) and not get.precedes(each)}
+        touched = {identity(each.key) for each in after_heal if not each.precedes(last) and not get.precedes(each)}
         return len(touched) <= self.capacity
 
 
@@ -128,14 +130,14 @@ class CacheProperty(SafetyProperty):
         if note.kind in LIFECYCLE:
             self._held.pop(note.node, None)
             return None
-        held = self._held.setdefault(note.node, {})
-        found = self.check_note(note, held)
-        held.pop(identity(note.fact("key")), None)
+        entries = self._held.setdefault(note.node, {})
+        anomaly = self.check_note(note, entries)
+        entries.pop(identity(note.fact("key")), None)
         if note.kind in {"cached", "used"}:
-            held[identity(note.fact("key"))] = note
-        return found
+            entries[identity(note.fact("key"))] = note
+        return anomaly
 
-    def check_note(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
+    def check_note(self, note: Note, entries: dict[Hashable, Note]) -> Anomaly | None:
         """Return the violation that `note` causes, given the shard's entries before it, or None."""
         raise NotImplementedError
 
@@ -145,20 +147,20 @@ class EvictsLeastRecentlyUsed(CacheProperty):
 
     name = "evicts-least-recently-used"
 
-    def check_note(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
+    def check_note(self, note: Note, entries: dict[Hashable, Note]) -> Anomaly | None:
         """Compare the evicted key with the least recently used one."""
-        if note.kind != "evicted" or not held:
+        if note.kind != "evicted" or not entries:
             return None
         self.judged += 1
-        oldest, (evicted, first) = next(iter(held.values())), (identity(note.fact("key")), next(iter(held)))
-        if evicted == first or evicted not in held:
+        oldest, (evicted, first) = next(iter(entries.values())), (identity(note.fact("key")), next(iter(entries)))
+        if evicted == first or evicted not in entries:
             return None
         headline = f"{note.node} evicts {_key(note)}, but {_key(oldest)} was used less recently:"
         return anomaly_from_notes(
             "evicts-another",
             headline,
             oldest,
-            held[evicted],
+            entries[evicted],
             note,
             because="LRU must evict the least recently used entry.",
         )
@@ -169,17 +171,17 @@ class EvictsOnlyForNewKeys(CacheProperty):
 
     name = "evicts-for-newcomers"
 
-    def check_note(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
+    def check_note(self, note: Note, entries: dict[Hashable, Note]) -> Anomaly | None:
         """Check that the key that caused an eviction is new to the shard."""
         if note.kind != "evicted":
             return None
         self.judged += 1
-        known = held.get(identity(note.fact("for_key")))
-        if known is None:
+        existing = entries.get(identity(note.fact("for_key")))
+        if existing is None:
             return None
         headline = f"{note.node} evicts {_key(note)} to store {to_json(note.fact('for_key'))}, which it already holds:"
         return anomaly_from_notes(
-            "evicts-on-update", headline, known, note, because="Overwriting a key needs no additional capacity."
+            "evicts-on-update", headline, existing, note, because="Overwriting a key needs no additional capacity."
         )
 
 
@@ -193,17 +195,17 @@ class WithinCapacity(CacheProperty):
         self._capacity = capacity
         super().__init__()
 
-    def check_note(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
+    def check_note(self, note: Note, entries: dict[Hashable, Note]) -> Anomaly | None:
         """Check the shard's size when an entry is cached."""
         if note.kind != "cached":
             return None
-        size = len(held) + (identity(note.fact("key")) not in held)
+        size = len(entries) + (identity(note.fact("key")) not in entries)
         self.judged += size >= self._capacity
         if size <= self._capacity:
             return None
         headline = f"{note.node} holds {size} entries, but its capacity is {self._capacity}:"
         return anomaly_from_notes(
-            "too-many", headline, *held.values(), note, because="A full shard must evict before it inserts."
+            "too-many", headline, *entries.values(), note, because="A full shard must evict before it inserts."
         )
 
 

@@ -32,7 +32,7 @@ class CommitAgreement(SafetyProperty):
         self.judged += first.node != note.node
         if first.node == note.node or first.fact("decision") == decision:
             return None
-        headline = f"{first.node} and {note.node} decide differently on {transaction}:"
+        headline = f"{first.node} and {note.node} decide differently on transaction {transaction}:"
         return anomaly_from_notes(
             "split-decision", headline, first, note, because="A transaction must commit at all participants or at none."
         )
@@ -57,7 +57,7 @@ class IrrevocableDecision(SafetyProperty):
         first = self._first.setdefault((note.node, transaction), note)
         if first.fact("decision") == decision:
             return None
-        headline = f"{note.node} reverses its decision on {transaction}:"
+        headline = f"{note.node} reverses its decision on transaction {transaction}:"
         return anomaly_from_notes("reversed-decision", headline, first, note, because="A decision must be irrevocable.")
 
 
@@ -92,7 +92,10 @@ class CommitsUnanimously(SafetyProperty):
             return None
         if vote is None or commit is None:
             return None
-        headline = f"{commit.node} commits {transaction} without a prior yes vote from {vote.node}:"
+        headline = (
+            f"Coordinator {commit.node} commits transaction {transaction} without a prior yes vote from participant "
+            f"{vote.node}:"
+        )
         return anomaly_from_notes(
             "commits-without-vote",
             headline,
@@ -147,6 +150,6 @@ class CommitsIfAllAgree(SafetyProperty):
         self.judged += 1
         if decision == "commit":
             return None
-        headline = f"All participants of {transaction} vote yes, but {note.node} aborts it:"
+        headline = f"All participants of transaction {transaction} vote yes, but {note.node} aborts it:"
         rule = f"No node crashed, and the vote timeout of {milliseconds(self._timeout_ns)} had not expired."
         return anomaly_from_notes("aborts-anyway", headline, request, *votes.values(), note, because=rule)

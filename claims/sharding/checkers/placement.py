@@ -107,7 +107,7 @@ class AvailableDuringMigration:
         self.bound = bound
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Check the run. The first operation that exceeds the bound refutes."""
+        """Return Refuted for the first operation that exceeds the bound."""
         bound_ns = nanoseconds(self.bound, evidence)
         operations = evidence.history.operations
         requests = [
@@ -151,14 +151,14 @@ def spreads_evenly(place: Placement, keys: Mapping[str, Sequence[str]]) -> Verdi
     shards = [f"n{number}" for number in range(1, 9)]
     worst = 0.0
     for name, key_set in keys.items():
-        parts = Counter(place(key, shards) for key in key_set)
+        counts = Counter(place(key, shards) for key in key_set)
         expected = len(key_set) / len(shards)
-        chi_square = sum((parts[shard] - expected) ** 2 for shard in shards) / expected
+        chi_square = sum((counts[shard] - expected) ** 2 for shard in shards) / expected
         worst = max(worst, chi_square)
         if chi_square > CHI_SQUARE_MAX:
             explanation = (
                 f"Each of {len(shards)} shards should get about {expected:,.0f} of {len(key_set):,} keys ({name}: {key_set[0]}, {key_set[1]}, ...).",
-                "They get " + ", ".join(f"{parts[shard]:,}" for shard in shards) + ".",
+                "They get " + ", ".join(f"{counts[shard]:,}" for shard in shards) + ".",
                 f"Chi-square is {chi_square:,.0f}; a uniform hash exceeds {CHI_SQUARE_MAX} with probability 1e-6.",
             )
             return Refuted(Anomaly("uneven", explanation), checker="spreads-evenly")
@@ -176,14 +176,14 @@ def remaps_few_keys(place: Placement, keys: Sequence[str], *, shards_max: int = 
     for size in range(2, shards_max + 1):
         after = [place(key, shards[:size]) for key in keys]
         moved = [(key, old, new) for key, old, new in zip(keys, before, after, strict=True) if old != new]
-        needless = next((each for each in moved if each[2] != shards[size - 1]), None)
-        if needless is not None or len(moved) > slack * len(keys) / size:
+        unnecessary_move = next((each for each in moved if each[2] != shards[size - 1]), None)
+        if unnecessary_move is not None or len(moved) > slack * len(keys) / size:
             explanation = [
                 f"Adding {shards[size - 1]} to {size - 1} shards moves {len(moved):,} of {len(keys):,} keys."
             ]
-            if needless is not None:
+            if unnecessary_move is not None:
                 explanation.append(
-                    f"{needless[0]} moves from {needless[1]} to {needless[2]}, which are both existing shards."
+                    f"{unnecessary_move[0]} moves from {unnecessary_move[1]} to {unnecessary_move[2]}, which are both existing shards."
                 )
             return Refuted(Anomaly("moves-much", tuple(explanation)), checker="moves-little")
         before = after

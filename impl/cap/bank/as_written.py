@@ -75,10 +75,10 @@ class BankingSystem(SequentialClient):
         """`TransferMoney`: lock all nodes, compare them and transfer. The locks are released on every path."""
         for node in self.context.peers:
             await self.lock(node)
-        returned = await self.transfer_locked(source, target, amount)
+        result = await self.transfer_locked(source, target, amount)
         for node in self.context.peers:
             self.unlock(node)
-        return returned
+        return result
 
     async def lock(self, node: NodeId) -> None:
         """`locks[i].Lock()`: has no effect, because `range` copied the node together with its mutex."""
@@ -108,9 +108,9 @@ class BankingSystem(SequentialClient):
 
     async def accounts_of(self, node: NodeId) -> Mapping[str, int]:
         """Read `node.accounts`. A copy of the node shares this map with the original."""
-        found = await self.access(node, GetAccounts(0))
-        assert isinstance(found, Accounts)
-        return found.accounts
+        reply = await self.access(node, GetAccounts(0))
+        assert isinstance(reply, Accounts)
+        return reply.accounts
 
     async def access(self, node: NodeId, request: Request) -> Reply:
         return await self.call(node, request, timeout_ns=FOREVER_NS)

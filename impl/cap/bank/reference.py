@@ -20,8 +20,8 @@ class Ledger(StateMachine):
         """Accept only transfers of a positive integer amount between existing accounts."""
         match argument:
             case {"from": source, "to": target, "amount": amount}:
-                named = action == "transfer" and source in self.data and target in self.data
-                return named and type(amount) is int and amount > 0
+                has_accounts = action == "transfer" and source in self.data and target in self.data
+                return has_accounts and type(amount) is int and amount > 0
         return False
 
     def get(self, key: Value) -> Value:  # noqa: ARG002  # a read covers all accounts

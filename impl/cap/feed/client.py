@@ -72,10 +72,10 @@ class FeedClient:
         """Retry, or complete a read from the cache if all nodes have been tried."""
         if self.request is None:
             return
-        copy = self.copies.get(self.user)
-        if isinstance(self.request, GetFeed) and self.attempts >= len(self.nodes) and copy and self.is_fresh(copy):
+        cached = self.copies.get(self.user)
+        if isinstance(self.request, GetFeed) and self.attempts >= len(self.nodes) and cached and self.is_fresh(cached):
             out.note("recalled", self.user)
-            self.end(copy.texts, out)
+            self.end(cached.texts, out)
         else:
             self.attempt(self.request, out)
 
@@ -107,5 +107,5 @@ class FeedClient:
             del self.copies[next(iter(self.copies))]
         out.note("copied", self.user)
 
-    def is_fresh(self, copy: CachedFeed) -> bool:
-        return self.context.clock.monotonic_ns() - copy.fetched_ns <= self.cache_ns
+    def is_fresh(self, cached: CachedFeed) -> bool:
+        return self.context.clock.monotonic_ns() - cached.fetched_ns <= self.cache_ns

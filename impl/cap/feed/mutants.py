@@ -68,7 +68,7 @@ class ReadsOldSnapshot(FeedNode):
 class NoExpiry(FeedClient):
     """Serves cached feeds of any age."""
 
-    def is_fresh(self, copy: CachedFeed) -> bool:  # noqa: ARG002  # the deliberate bug
+    def is_fresh(self, cached: CachedFeed) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 

@@ -95,23 +95,23 @@ class FeedNode:
             self.ask(self.others[self.turn % len(self.others)], out)
             self.turn += 1
 
-    def ask(self, other: NodeId, out: Outbox) -> None:
-        out.send(other, Summary(tuple(sorted(self.counts.items()))))
+    def ask(self, peer: NodeId, out: Outbox) -> None:
+        out.send(peer, Summary(tuple(sorted(self.counts.items()))))
 
     def on_summary(self, sender: NodeId, counts: Counts, out: Outbox) -> None:
         """Send up to `batch_max` entries that the sender is missing."""
-        has = dict(counts)
-        lacking = [entry for entry in self.log if entry.number > has.get(entry.node, 0)]
-        if lacking:
-            out.send(sender, News(tuple(lacking[: self.batch_max])))
+        peer_counts = dict(counts)
+        missing = [entry for entry in self.log if entry.number > peer_counts.get(entry.node, 0)]
+        if missing:
+            out.send(sender, News(tuple(missing[: self.batch_max])))
 
     def on_news(self, sender: NodeId, entries: Sequence[Entry], out: Outbox) -> None:
         """Append the entries that are next in sequence for their origin. After a full batch, ask for more."""
-        before = len(self.log)
+        old_length = len(self.log)
         for entry in entries:
             if entry.number == self.counts.get(entry.node, 0) + 1:
                 self.append(entry, out)
-        if len(self.log) > before:
+        if len(self.log) > old_length:
             self.sync(out)
-        if len(self.log) - before >= self.batch_max:
+        if len(self.log) - old_length >= self.batch_max:
             self.ask(sender, out)

@@ -113,8 +113,8 @@ class Acceptor(Generic[V]):
         """Return whether the proposal is neither accepted already nor covered by a snapshot."""
         if vote.slot <= self.snapshot_slot:
             return False
-        known = self.accepted.get(vote.slot)
-        return known is None or known.ballot != vote.ballot
+        previous = self.accepted.get(vote.slot)
+        return previous is None or previous.ballot != vote.ballot
 
     def persist_acceptance(self, vote: V, out: Outbox) -> None:
         out.store((ACCEPTED, 2 * vote.slot + self.next_key((ACCEPTED, vote.slot))), vote)
@@ -131,19 +131,19 @@ class Acceptor(Generic[V]):
 
     # --- the disk
 
-    def next_key(self, place: Key) -> int:
+    def next_key(self, record: Key) -> int:
         """Return which of a record's two keys to write next, alternating between 0 and 1."""
-        turn = 1 - self.written.get(place, 1)
-        self.written[place] = turn
-        return turn
+        copy = 1 - self.written.get(record, 1)
+        self.written[record] = copy
+        return copy
 
     def restored_promise(self, stored: Mapping[Key, Any]) -> Ballot:
         """Recover the promise from stable storage (§2.5)."""
-        found = {turn: stored[PROMISED, turn] for turn in (0, 1) if (PROMISED, turn) in stored}
-        if not found:
+        copies = {copy: stored[PROMISED, copy] for copy in (0, 1) if (PROMISED, copy) in stored}
+        if not copies:
             return NO_BALLOT
-        self.written[PROMISED] = max(found, key=found.__getitem__)
-        number, node = found[self.written[PROMISED]]
+        self.written[PROMISED] = max(copies, key=copies.__getitem__)
+        number, node = copies[self.written[PROMISED]]
         return (number, node)
 
     def restore_acceptances(self, stored: Mapping[Key, Any]) -> None:
@@ -159,5 +159,5 @@ class Acceptor(Generic[V]):
 
     def is_higher(self, vote: V) -> bool:
         """Return whether the proposal has a higher ballot than the one accepted for its slot."""
-        known = self.accepted.get(vote.slot)
-        return known is None or vote.ballot > known.ballot
+        previous = self.accepted.get(vote.slot)
+        return previous is None or vote.ballot > previous.ballot

@@ -23,6 +23,9 @@ class Decider(Candidate, ABC):
         log: Applied slots that no snapshot covers, for learners that missed them.
         open: For each slot that the leader has proposed, the acceptors that have accepted it.
         commands: Commands that wait for space in the window.
+        barrier: The last slot that an earlier leader may have used. Reads wait until it is applied.
+        round: The number of the latest heartbeat round that confirms leadership for reads.
+        rounds: The latest such round that each acceptor has acknowledged.
     """
 
     window: ClassVar[int] = 16
@@ -63,19 +66,19 @@ class Decider(Candidate, ABC):
 
     def take_over(self, out: Outbox) -> None:
         """Re-propose every command that may have been chosen, and fill the gaps with no-ops (§3)."""
-        found = self.highest_accepted()
-        self.barrier = max([self.applied, *found])
+        accepted = self.highest_accepted()
+        self.barrier = max([self.applied, *accepted])
         self.next_slot = self.barrier + 1
         self.round, self.rounds = 0, dict.fromkeys(self.others, 0)
         slots = range(self.applied + 1, self.next_slot)
-        self.propose([self.command_for(slot, found) for slot in slots], self.applied + 1, out)
+        self.propose([self.command_for(slot, accepted) for slot in slots], self.applied + 1, out)
         if not slots:
             self.assert_leadership(out)
         out.set_timer("heartbeat", self.heartbeat_ns)
 
-    def command_for(self, slot: int, found: dict[int, Entry]) -> Command | None:
+    def command_for(self, slot: int, accepted: dict[int, Entry]) -> Command | None:
         """Return the command that may have been chosen for the slot, or a no-op if none can have been (P2c, B3)."""
-        return found[slot].command if slot in found else None
+        return accepted[slot].command if slot in accepted else None
 
     def step_down(self, out: Outbox) -> None:
         self.open.clear()
@@ -103,8 +106,8 @@ class Decider(Candidate, ABC):
         self.accept(entries, out)
         for entry in entries:
             self.open[entry.slot] = {self.id: None}
-        for at in range(0, len(entries), self.batch_max):
-            self.send_all(entries[at : at + self.batch_max], out)
+        for offset in range(0, len(entries), self.batch_max):
+            self.send_all(entries[offset : offset + self.batch_max], out)
         self.count([entry.slot for entry in entries], out)
 
     def send_all(self, entries: tuple[Entry, ...], out: Outbox) -> None:

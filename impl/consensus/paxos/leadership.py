@@ -143,16 +143,16 @@ class Candidate(Acceptor[Entry], ABC):
 
     def highest_accepted(self) -> dict[int, Entry]:
         """Return the highest-ballot entry that the promises report for each slot (P2c, B3)."""
-        found: dict[int, Entry] = {}
+        highest: dict[int, Entry] = {}
         for entries in self.promises.values():
             for entry in entries:
-                known = found.get(entry.slot)
-                if known is None or self.has_higher_ballot(entry, known):
-                    found[entry.slot] = entry
-        return found
+                previous = highest.get(entry.slot)
+                if previous is None or self.has_higher_ballot(entry, previous):
+                    highest[entry.slot] = entry
+        return highest
 
-    def has_higher_ballot(self, entry: Entry, than: Entry) -> bool:
-        return entry.ballot > than.ballot
+    def has_higher_ballot(self, entry: Entry, other: Entry) -> bool:
+        return entry.ballot > other.ballot
 
     # --- preempted ballots
 

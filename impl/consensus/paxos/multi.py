@@ -124,10 +124,10 @@ class MultiPaxos(Service, Decider):
 
     def restore_acceptances(self, stored: Mapping[Key, Any]) -> None:
         """Recover the newer of the two snapshots, then the acceptances above it."""
-        found = {turn: stored[SNAPSHOT, turn] for turn in (0, 1) if (SNAPSHOT, turn) in stored}
-        if found:
-            self.written[SNAPSHOT] = max(found, key=lambda turn: found[turn].slot)
-            self.snapshot = found[self.written[SNAPSHOT]]
+        copies = {copy: stored[SNAPSHOT, copy] for copy in (0, 1) if (SNAPSHOT, copy) in stored}
+        if copies:
+            self.written[SNAPSHOT] = max(copies, key=lambda copy: copies[copy].slot)
+            self.snapshot = copies[self.written[SNAPSHOT]]
         super().restore_acceptances(stored)
 
     def compact(self, snapshot: Snapshot, note: str, out: Outbox) -> None:

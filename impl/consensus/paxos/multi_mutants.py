@@ -14,63 +14,63 @@ from .multi_messages import Entry
 
 
 class AcceptsBelowPromise(MultiPaxos):
-    """Violates P1a: an acceptor accepts a ballot lower than its promise."""
+    """Violates P1a of Paxos Made Simple: an acceptor accepts a ballot lower than its promise."""
 
     def may_accept(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class IgnoresAcceptedValue(MultiPaxos):
-    """Violates P2c: a new leader fills all unlearned slots with no-ops, ignoring accepted commands."""
+    """Violates P2c of Paxos Made Simple: a new leader fills unlearned slots with no-ops, ignoring accepted commands."""
 
-    def command_for(self, slot: int, found: dict[int, Entry]) -> Command | None:  # noqa: ARG002  # the deliberate bug
+    def command_for(self, slot: int, accepted: dict[int, Entry]) -> Command | None:  # noqa: ARG002  # the deliberate bug
         return None
 
 
 class SmallestAcceptedValue(MultiPaxos):
-    """Violates P2c: a new leader picks the accepted command with the lowest ballot in each slot."""
+    """Violates P2c of Paxos Made Simple: a new leader picks the accepted command with the lowest ballot in each slot."""
 
-    def has_higher_ballot(self, entry: Entry, than: Entry) -> bool:
-        return entry.ballot < than.ballot
+    def has_higher_ballot(self, entry: Entry, other: Entry) -> bool:
+        return entry.ballot < other.ballot
 
 
 class PromiseNotPersisted(MultiPaxos):
-    """Violates §2.5: promises are not persisted, so a crash loses them."""
+    """Violates §2.5 of Paxos Made Simple: promises are not persisted, so a crash loses them."""
 
     def persist_promise(self, out: Outbox) -> None:
         """Do nothing."""
 
 
 class AcceptanceNotPersisted(MultiPaxos):
-    """Violates §2.5: acceptances are not persisted, so a crash loses them."""
+    """Violates §2.5 of Paxos Made Simple: acceptances are not persisted, so a crash loses them."""
 
     def persist_acceptance(self, vote: Entry, out: Outbox) -> None:
         """Do nothing."""
 
 
 class MinorityDecides(MultiPaxos):
-    """Violates §2.2: a command is chosen with one acceptor less than a majority."""
+    """Violates §2.2 of Paxos Made Simple: a command is chosen with one acceptor less than a majority."""
 
     def is_chosen(self, voters: dict[NodeId, None]) -> bool:
         return len(voters) >= max(1, self.majority - 1)
 
 
 class BallotsCollide(MultiPaxos):
-    """Violates B1: ballots omit the node ID, so two leaders may use the same one."""
+    """Violates B1 of The Part-Time Parliament: ballots omit the node ID, so two leaders may use the same one."""
 
     def ballot(self, number: int) -> Ballot:
         return (number, "")
 
 
 class DecidesNoOps(MultiPaxos):
-    """Violates §2.1: a node learns a no-op for every slot, whatever was proposed."""
+    """Violates §2.1 of Paxos Made Simple: a node learns a no-op for every slot, whatever was proposed."""
 
     def decide(self, entry: Entry, out: Outbox) -> None:
         super().decide(Entry(entry.slot, entry.ballot, None), out)
 
 
 class ForgetsGaps(MultiPaxos):
-    """Violates §3: a decided command is executed even if earlier slots are undecided."""
+    """Violates §3 of Paxos Made Simple: a decided command is executed even if earlier slots are undecided."""
 
     def next_ready(self) -> Entry | None:
         later = [slot for slot in self.chosen if slot > self.applied]
@@ -78,7 +78,7 @@ class ForgetsGaps(MultiPaxos):
 
 
 class LeaderReadsWithoutQuorum(MultiPaxos):
-    """Violates §3: a leader serves reads without confirming that it is still the leader."""
+    """Violates §3 of Paxos Made Simple: a leader serves reads without confirming that it is still the leader."""
 
     def confirmed_round(self) -> int:
         return self.round + 1
@@ -92,18 +92,18 @@ class NoDeduplicationStore(KeyValueStore):
 
 
 class NoDuplicateDetection(MultiPaxos):
-    """Violates §3: a retried command that is decided twice is executed twice."""
+    """Violates §3 of Paxos Made Simple: a retried command that is decided twice is executed twice."""
 
     machine: ClassVar[type[KeyValueStore]] = NoDeduplicationStore
 
 
 class AnswersBeforeDecided(MultiPaxos):
-    """Violates §3: the leader replies as soon as it has proposed the command."""
+    """Violates §3 of Paxos Made Simple: the leader replies as soon as it has proposed the command."""
 
     def offer(self, command: Command, out: Outbox) -> None:
         super().offer(command, out)
-        expects = command.argument[0] if isinstance(command.argument, tuple) else None
-        result = self.store.get(command.key) == expects if command.action == "cas" else None
+        expected = command.argument[0] if isinstance(command.argument, tuple) else None
+        result = self.store.get(command.key) == expected if command.action == "cas" else None
         self.reply(self.next_slot - 1, NO_TERM, command, Outcome(result), out)
 
 

@@ -10,77 +10,77 @@ from .reference import Paxos
 
 
 class AcceptsBelowPromise(Paxos):
-    """Violates P1a: an acceptor accepts a ballot lower than its promise."""
+    """Violates P1a of Paxos Made Simple: an acceptor accepts a ballot lower than its promise."""
 
     def may_accept(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class PromisesBackwards(Paxos):
-    """Violates P1a: an acceptor promises a ballot lower than an earlier promise."""
+    """Violates P1a of Paxos Made Simple: an acceptor promises a ballot lower than an earlier promise."""
 
     def may_promise(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class IgnoresAcceptedValue(Paxos):
-    """Violates P2c: a proposer proposes its own value, ignoring accepted values."""
+    """Violates P2c of Paxos Made Simple: a proposer proposes its own value, ignoring accepted values."""
 
     def value_to_propose(self) -> Value:
         return super().value_to_propose() if self.own is None else self.own.value
 
 
 class ProposesNull(Paxos):
-    """Violates §2.1: a proposer that may pick any value proposes null instead of the client's value."""
+    """Violates §2.1 of Paxos Made Simple: a proposer that may pick any value proposes null, not the client's."""
 
     def value_to_propose(self) -> Value:
         return super().value_to_propose() if any(self.promises.values()) else None
 
 
 class SmallestAcceptedValue(Paxos):
-    """Violates P2c: a proposer picks the accepted value with the lowest ballot."""
+    """Violates P2c of Paxos Made Simple: a proposer picks the accepted value with the lowest ballot."""
 
-    def highest_accepted(self, found: list[Proposal]) -> Proposal:
-        return min(found, key=lambda accepted: accepted.ballot)
+    def highest_accepted(self, proposals: list[Proposal]) -> Proposal:
+        return min(proposals, key=lambda accepted: accepted.ballot)
 
 
 class PromiseNotPersisted(Paxos):
-    """Violates §2.5: promises are not persisted, so a crash loses them."""
+    """Violates §2.5 of Paxos Made Simple: promises are not persisted, so a crash loses them."""
 
     def persist_promise(self, out: Outbox) -> None:
         """Do nothing."""
 
 
 class AcceptanceNotPersisted(Paxos):
-    """Violates §2.5: acceptances are not persisted, so a crash loses them."""
+    """Violates §2.5 of Paxos Made Simple: acceptances are not persisted, so a crash loses them."""
 
     def persist_acceptance(self, vote: Proposal, out: Outbox) -> None:
         """Do nothing."""
 
 
 class MinorityDecides(Paxos):
-    """Violates §2.2: a value is chosen with one acceptor less than a majority."""
+    """Violates §2.2 of Paxos Made Simple: a value is chosen with one acceptor less than a majority."""
 
     def is_chosen(self) -> bool:
         return len(self.acceptances) >= max(1, self.majority - 1)
 
 
 class BallotsCollide(Paxos):
-    """Violates B1: ballots omit the node ID, so two proposers may use the same one."""
+    """Violates B1 of The Part-Time Parliament: ballots omit the node ID, so two proposers may use the same one."""
 
     def ballot(self, number: int) -> Ballot:
         return (number, "")
 
 
 class CountsAStalePromise(Paxos):
-    """Violates §2.2: promises and acceptances of earlier ballots count for the current one."""
+    """Violates §2.2 of Paxos Made Simple: promises and acceptances of earlier ballots count for the current one."""
 
     def is_current(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class AnswersBeforeDecided(Paxos):
-    """Violates §2.3: a node reports a value as chosen as soon as it has proposed it."""
+    """Violates §2.3 of Paxos Made Simple: a node reports a value as chosen as soon as it has proposed it."""
 
     def on_propose(self, sender: NodeId, message: Propose, out: Outbox) -> None:
         super().on_propose(sender, message, out)
@@ -88,7 +88,7 @@ class AnswersBeforeDecided(Paxos):
 
 
 class NoRetransmission(Paxos):
-    """Violates §2.1: requests are sent only once, so a lost message blocks the proposer forever."""
+    """Violates §2.1 of Paxos Made Simple: requests are sent once, so a lost message blocks the proposer forever."""
 
     def send_requests(self, out: Outbox) -> None:
         super().send_requests(out)

@@ -156,14 +156,14 @@ class Paxos(Acceptor[Proposal]):
 
     def value_to_propose(self) -> Value:
         """Return the highest-ballot value that the promises report, or this node's value if there is none (P2c, B3)."""
-        found = [accepted for accepted in self.promises.values() if accepted is not None]
-        if found:
-            return self.highest_accepted(found).value
+        proposals = [accepted for accepted in self.promises.values() if accepted is not None]
+        if proposals:
+            return self.highest_accepted(proposals).value
         assert self.own is not None
         return self.own.value
 
-    def highest_accepted(self, found: list[Proposal]) -> Proposal:
-        return max(found, key=lambda accepted: accepted.ballot)
+    def highest_accepted(self, proposals: list[Proposal]) -> Proposal:
+        return max(proposals, key=lambda accepted: accepted.ballot)
 
     def on_accept(self, sender: NodeId, message: Accept, out: Outbox) -> None:
         """Accept or reject the proposal (§2.2, phase 2b)."""

@@ -113,9 +113,9 @@ class DistributedKVStore(SequentialNode):
         """`startRaft`: spawn the heartbeat ticker, and run the election timer."""
         self.spawn(self.beat)
         while True:
-            silence = self.context.clock.monotonic_ns() - self.last_heard
-            if silence < self.election_timeout:
-                await self.sleep(self.election_timeout - silence)
+            idle_ns = self.context.clock.monotonic_ns() - self.last_heard
+            if idle_ns < self.election_timeout:
+                await self.sleep(self.election_timeout - idle_ns)
             else:
                 self.start_election()
 

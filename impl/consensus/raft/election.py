@@ -1,4 +1,4 @@
-"""Raft leader election: terms and votes (§5.1, §5.2, §5.4.1), and pre-vote (thesis, 9.6)."""
+"""Raft leader election: terms and votes (Raft paper, §5.1, §5.2, §5.4.1), and pre-vote (Ongaro's thesis, 9.6)."""
 
 from __future__ import annotations
 

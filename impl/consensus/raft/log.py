@@ -1,4 +1,4 @@
-"""The Raft log, whose prefix may have been replaced by a snapshot (§5.3, §7)."""
+"""The Raft log, whose prefix may have been replaced by a snapshot (Raft paper, §5.3, §7)."""
 
 from __future__ import annotations
 

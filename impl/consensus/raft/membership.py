@@ -1,4 +1,4 @@
-"""Raft membership changes, one server at a time (thesis, chapter 4)."""
+"""Raft membership changes, one server at a time (Ongaro's thesis, chapter 4)."""
 
 from __future__ import annotations
 
@@ -113,24 +113,24 @@ class Reconfigurer(Compactor, ABC):
     def on_heartbeat(self, out: Outbox) -> None:
         """Check the joining node's progress, and abort the change if it is unresponsive (thesis, 4.2.1)."""
         super().on_heartbeat(out)
-        newcomer = self.newcomer
-        if newcomer is None:
+        catch_up = self.newcomer
+        if catch_up is None:
             return
-        newcomer.beats += 1
-        progress = self.progress[newcomer.node]
-        if progress.match_index >= newcomer.goal:
-            self.end_round(newcomer, out)
+        catch_up.beats += 1
+        progress = self.progress[catch_up.node]
+        if progress.match_index >= catch_up.goal:
+            self.end_round(catch_up, out)
         elif progress.silence > self.silence_max:
             self.abort_change(out)
 
-    def end_round(self, newcomer: CatchUp, out: Outbox) -> None:
+    def end_round(self, catch_up: CatchUp, out: Outbox) -> None:
         """Add the node if it finished this round within an election timeout, or else retry or abort (thesis, 4.2.1)."""
-        newcomer.rounds += 1
-        if newcomer.beats * self.heartbeat_ns <= self.timeout_ns:
+        catch_up.rounds += 1
+        if catch_up.beats * self.heartbeat_ns <= self.timeout_ns:
             self.newcomer = None
-            self.change_to((*self.members, newcomer.node), out)
-        elif newcomer.rounds < ROUNDS_MAX:
-            newcomer.goal, newcomer.beats = self.log.last_index, 0
+            self.change_to((*self.members, catch_up.node), out)
+        elif catch_up.rounds < ROUNDS_MAX:
+            catch_up.goal, catch_up.beats = self.log.last_index, 0
         else:
             self.abort_change(out)
 

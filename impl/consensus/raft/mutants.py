@@ -64,7 +64,7 @@ class RecountsCommitment(Raft):
 
 
 class VoteNotPersisted(Raft):
-    """Violates §5.2: votes are not persisted, so a node may vote twice in a term after a crash."""
+    """Violates §5.2 of the Raft paper: votes are not persisted, so a node may vote twice in a term after a crash."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutPreVote,)
 
@@ -73,14 +73,14 @@ class VoteNotPersisted(Raft):
 
 
 class VotesTwice(Raft):
-    """Violates §5.2: a node votes for every candidate of a term."""
+    """Violates §5.2 of the Raft paper: a node votes for every candidate of a term."""
 
     def can_vote_for(self, candidate: NodeId) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class CountsAStaleGrant(Raft):
-    """Violates §5.1: a vote from an earlier term counts for the current one."""
+    """Violates §5.1 of the Raft paper: a vote from an earlier term counts for the current one."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutPreVote,)
 
@@ -89,14 +89,14 @@ class CountsAStaleGrant(Raft):
 
 
 class NoLogFreshnessCheck(Raft):
-    """Violates §5.4.1: a candidate gets votes even if its log lacks committed entries."""
+    """Violates §5.4.1 of the Raft paper: a candidate gets votes even if its log lacks committed entries."""
 
     def is_up_to_date(self, message: RequestVote | RequestPreVote) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class NeverTimesOut(Raft):
-    """Violates §5.2: a node with a non-empty log never starts an election."""
+    """Violates §5.2 of the Raft paper: a node with a non-empty log never starts an election."""
 
     def on_election_timeout(self, out: Outbox) -> None:
         if self.log.last_index == 0:
@@ -107,14 +107,14 @@ class NeverTimesOut(Raft):
 
 
 class AcceptsStaleLeader(Raft):
-    """Violates §5.1: a follower accepts entries from a leader with a stale term."""
+    """Violates §5.1 of the Raft paper: a follower accepts entries from a leader with a stale term."""
 
     def is_stale(self, term: int) -> bool:  # noqa: ARG002  # the deliberate bug
         return False
 
 
 class LeaderTruncates(Raft):
-    """Violates §5.3: a leader overwrites its last uncommitted entry with a new command."""
+    """Violates §5.3 of the Raft paper: a leader overwrites its last uncommitted entry with a new command."""
 
     def propose(self, entry: Entry, out: Outbox) -> None:
         if entry.command is not None and self.commit_index < self.log.last_index:
@@ -123,31 +123,31 @@ class LeaderTruncates(Raft):
 
 
 class NoConsistencyCheck(Raft):
-    """Violates §5.3: a follower appends entries without checking the term of the preceding entry."""
+    """Violates §5.3 of the Raft paper: a follower appends entries without checking the term of the preceding entry."""
 
     def is_consistent(self, message: AppendEntries) -> bool:
         return message.prev_log_index <= self.log.last_index
 
 
 class TruncatesMatchingEntries(Raft):
-    """Violates §5.3: a follower truncates matching entries, so a delayed message deletes newer ones."""
+    """Violates §5.3 of the Raft paper: a follower truncates matching entries, so a late message deletes newer ones."""
 
     def merge(self, first: int, entries: Sequence[Entry], out: Outbox) -> None:
-        known = max(0, self.log.base + 1 - first)
-        if first + known <= self.log.last_index:
-            self.truncate(first + known, out)
-        self.append(entries[known:], out)
+        compacted = max(0, self.log.base + 1 - first)
+        if first + compacted <= self.log.last_index:
+            self.truncate(first + compacted, out)
+        self.append(entries[compacted:], out)
 
 
 class LogNotPersisted(Raft):
-    """Violates figure 2: entries are acknowledged without being persisted."""
+    """Violates figure 2 of the Raft paper: entries are acknowledged without being persisted."""
 
     def persist_entries(self, first: int, entries: Iterable[Entry], out: Outbox) -> None:
         """Do nothing."""
 
 
 class NoRetransmission(Raft):
-    """Violates §5.3: each entry is sent only once, so a follower that misses it never gets it."""
+    """Violates §5.3 of the Raft paper: each entry is sent only once, so a follower that misses it never gets it."""
 
     def probe(self, progress: FollowerProgress, next_index: int) -> None:
         """Do nothing."""
@@ -159,7 +159,7 @@ class NoRetransmission(Raft):
 
 
 class MatchIndexGoesBack(Raft):
-    """Violates §5.3: a delayed reply lowers the leader's match index for a follower."""
+    """Violates §5.3 of the Raft paper: a delayed reply lowers the leader's match index for a follower."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (RecountsCommitment,)
 
@@ -171,14 +171,14 @@ class MatchIndexGoesBack(Raft):
 
 
 class CountsWhatIsUnderWay(Raft):
-    """Violates §5.3: a reply to one message acknowledges all messages in flight."""
+    """Violates §5.3 of the Raft paper: a reply to one message acknowledges all messages in flight."""
 
     def record_match(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
         return super().record_match(progress, max(index, progress.next_index - 1), out)
 
 
 class CommitsOldTermByCounting(Raft):
-    """Violates §5.4.2 (figure 8): entries of earlier terms are committed by counting replicas."""
+    """Violates §5.4.2 (figure 8) of the Raft paper: entries of earlier terms are committed by counting replicas."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutNoOp,)
 
@@ -187,7 +187,7 @@ class CommitsOldTermByCounting(Raft):
 
 
 class AppliesBeforeCommit(Raft):
-    """Violates §5.3: a node applies entries before they are committed."""
+    """Violates §5.3 of the Raft paper: a node applies entries before they are committed."""
 
     def append(self, entries: Sequence[Entry], out: Outbox) -> None:
         super().append(entries, out)
@@ -195,7 +195,7 @@ class AppliesBeforeCommit(Raft):
 
 
 class AppliesTwice(Raft):
-    """Violates §5.3: each entry is applied twice."""
+    """Violates §5.3 of the Raft paper: each entry is applied twice."""
 
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
         super().apply(index, entry, out)
@@ -213,20 +213,20 @@ class NoDeduplicationStore(KeyValueStore):
 
 
 class NoDuplicateDetection(Raft):
-    """Violates §8: a retried command is executed again."""
+    """Violates §8 of the Raft paper: a retried command is executed again."""
 
     machine: ClassVar[type[KeyValueStore]] = NoDeduplicationStore
 
 
 class ReadsLocalState(Raft):
-    """Violates §8: any node serves reads immediately from its local state."""
+    """Violates §8 of the Raft paper: any node serves reads immediately from its local state."""
 
     def on_read(self, sender: NodeId, message: Read, out: Outbox) -> None:
         out.send(sender, Answer(message.msg_id, self.store.get(message.key)))
 
 
 class ReadsCache(Raft):
-    """Violates §8: a leader serves reads from a cache that writes do not invalidate."""
+    """Violates §8 of the Raft paper: a leader serves reads from a cache that writes do not invalidate."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -237,7 +237,7 @@ class ReadsCache(Raft):
 
 
 class LeaderReadsWithoutQuorum(Raft):
-    """Violates thesis 6.4: a leader serves reads without confirming that it is still the leader."""
+    """Violates §6.4 of Ongaro's thesis: a leader serves reads without confirming that it is still the leader."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutCheckQuorum,)
 
@@ -249,13 +249,13 @@ class RepliesEarly(Raft):
     """Base class of the mutants that reply to a command before it is committed."""
 
     def reply_early(self, command: Command, out: Outbox) -> None:
-        expects = command.argument[0] if isinstance(command.argument, tuple) else None
-        result = self.store.get(command.key) == expects if command.action == "cas" else None
+        expected = command.argument[0] if isinstance(command.argument, tuple) else None
+        result = self.store.get(command.key) == expected if command.action == "cas" else None
         self.reply(self.log.last_index, self.log.last_term, command, Outcome(result), out)
 
 
 class AnswersBeforeCommit(RepliesEarly):
-    """Violates §5.3: the leader replies as soon as the command is in its own log."""
+    """Violates §5.3 of the Raft paper: the leader replies as soon as the command is in its own log."""
 
     def propose(self, entry: Entry, out: Outbox) -> None:
         super().propose(entry, out)
@@ -264,7 +264,7 @@ class AnswersBeforeCommit(RepliesEarly):
 
 
 class FollowerAccepts(RepliesEarly):
-    """Violates §8: a follower appends a command to its own log and acknowledges it."""
+    """Violates §8 of the Raft paper: a follower appends a command to its own log and acknowledges it."""
 
     def on_write(self, sender: NodeId, message: Write, out: Outbox) -> None:
         if self.role == LEADER:
@@ -286,20 +286,20 @@ class SessionlessStore(KeyValueStore):
 
 
 class SnapshotDropsSessions(Raft):
-    """Violates thesis 6.3: snapshots omit the sessions, so a command may be executed again."""
+    """Violates §6.3 of Ongaro's thesis: snapshots omit the sessions, so a command may be executed again."""
 
     machine: ClassVar[type[KeyValueStore]] = SessionlessStore
 
 
 class SnapshotDropsMembership(Raft):
-    """Violates §7: restoring a snapshot reverts to the initial configuration."""
+    """Violates §7 of the Raft paper: restoring a snapshot reverts to the initial configuration."""
 
     def configuration_of(self, snapshot: Snapshot) -> MembersFrom:  # noqa: ARG002  # the deliberate bug
         return MembersFrom(0, self.initial_members)
 
 
 class CompactsUncommitted(Raft):
-    """Violates §7: a snapshot includes uncommitted entries."""
+    """Violates §7 of the Raft paper: a snapshot includes uncommitted entries."""
 
     def compact(self, out: Outbox) -> None:
         Replicator.commit(self, self.log.last_index, out)
@@ -307,14 +307,14 @@ class CompactsUncommitted(Raft):
 
 
 class InstallsOldSnapshots(Raft):
-    """Violates §7: a delayed snapshot rolls a follower back."""
+    """Violates §7 of the Raft paper: a delayed snapshot rolls a follower back."""
 
     def is_newer(self, snapshot: Snapshot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class NeverInstallsSnapshots(Raft):
-    """Violates §7: a follower that needs compacted entries never gets a snapshot."""
+    """Violates §7 of the Raft paper: a follower that needs compacted entries never gets a snapshot."""
 
     def send_snapshot(self, peer: NodeId, out: Outbox) -> None:
         """Do nothing."""
@@ -324,7 +324,7 @@ class NeverInstallsSnapshots(Raft):
 
 
 class MembershipWithoutCommit(Raft):
-    """Violates thesis 4.1: a change starts before the previous one commits, so majorities may not overlap."""
+    """Violates §4.1 of Ongaro's thesis: a change starts before the last one commits, so majorities may not overlap."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutCheckQuorum,)
 
@@ -333,7 +333,7 @@ class MembershipWithoutCommit(Raft):
 
 
 class RemovedLeaderCountsItself(Raft):
-    """Violates thesis 4.2.2: a removed leader counts itself toward majorities."""
+    """Violates §4.2.2 of Ongaro's thesis: a removed leader counts itself toward majorities."""
 
     def counts_itself(self) -> bool:
         return True
@@ -342,4 +342,4 @@ class RemovedLeaderCountsItself(Raft):
 MASKS = (WithoutNoOp, WithoutPreVote, WithoutCheckQuorum, RecountsCommitment)
 """Correct variants of Raft, each without one rule that hides a mutant."""
 
-MUTANTS = mutants_in(globals(), Raft, but=(*MASKS, RepliesEarly))
+MUTANTS = mutants_in(globals(), Raft, exclude=(*MASKS, RepliesEarly))

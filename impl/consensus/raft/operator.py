@@ -1,4 +1,4 @@
-"""The client that changes the membership of a Raft cluster (thesis, chapter 4)."""
+"""The client that changes the membership of a Raft cluster (Ongaro's thesis, chapter 4)."""
 
 from __future__ import annotations
 

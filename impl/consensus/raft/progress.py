@@ -17,7 +17,7 @@ class FollowerProgress:
     Attributes:
         next_index: The index of the next entry to send.
         match_index: The last index at which the logs are known to match.
-        round: The latest round that the follower has acknowledged.
+        round: The latest leadership confirmation round (see `AppendEntries`) that the follower has acknowledged.
         is_probed: Whether only one message may be in flight.
         is_awaited: Whether a message is in flight whose reply will carry new information.
         in_flight: The last index of each pipelined message that is not yet acknowledged.

@@ -1,4 +1,4 @@
-"""The reference key-value store on Raft (§8; thesis, chapter 6).
+"""The reference key-value store on Raft (Raft paper, §8; Ongaro's thesis, chapter 6).
 
 The node is built from a chain of subclasses, one per module: durable state (`stable`), leader election (`election`),
 log replication (`replication`), log compaction (`snapshots`) and membership changes (`membership`).

@@ -1,4 +1,4 @@
-"""Raft log replication: the consistency check, backoff, pipelining and commitment (§5.3, §5.4.2)."""
+"""Raft log replication: the consistency check, backoff, pipelining and commitment (Raft paper, §5.3, §5.4.2)."""
 
 from __future__ import annotations
 
@@ -112,8 +112,8 @@ class Replicator(Voter, ABC):
         The limit is twice the maximum election timeout, because replies are late on a slow network and each election
         delays them further.
         """
-        heard = sum(each.silence <= self.silence_max for each in self.voters) + self.counts_itself()
-        return heard >= self.majority or not self.check_quorum
+        responsive = sum(each.silence <= self.silence_max for each in self.voters) + self.counts_itself()
+        return responsive >= self.majority or not self.check_quorum
 
     def probe(self, progress: FollowerProgress, next_index: int) -> None:
         """Stop pipelining, and probe from `next_index` (thesis, 10.2.2)."""
@@ -124,17 +124,17 @@ class Replicator(Voter, ABC):
     def send_entries(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
         """Send the next batch, with the index and term of the preceding entry (§5.3)."""
         log, first = self.log, progress.next_index
-        at = first - log.base
-        if at < 1 or first > log.last_index:
+        offset = first - log.base
+        if offset < 1 or first > log.last_index:
             self.send_heartbeat(peer, progress, out)
             return
-        entries = tuple(log.entries[at : at + self.batch_max])
+        entries = tuple(log.entries[offset : offset + self.batch_max])
         if not progress.is_probed:
             progress.next_index = first + len(entries)
             progress.in_flight.append(progress.next_index - 1)
         progress.is_awaited = True
-        term_before = log.entries[at - 1].term
-        out.send(peer, AppendEntries(self.term, first - 1, term_before, entries, self.commit_index, self.round))
+        prev_log_term = log.entries[offset - 1].term
+        out.send(peer, AppendEntries(self.term, first - 1, prev_log_term, entries, self.commit_index, self.round))
 
     def send_heartbeat(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
         """Send a heartbeat (§5.2), or a snapshot if the follower's next entry has been compacted.
@@ -142,15 +142,15 @@ class Replicator(Voter, ABC):
         Lost entries are resent only after the follower replies, because repeated retransmission would congest a slow
         link.
         """
-        last, at = progress.next_index - 1, progress.next_index - self.log.base
-        if at < 1:
+        last, offset = progress.next_index - 1, progress.next_index - self.log.base
+        if offset < 1:
             self.probe(progress, progress.next_index)
             progress.is_awaited = True
             self.send_snapshot(peer, out)
             return
         if progress.is_probed or progress.round < self.round:
             progress.is_awaited = True
-        term = self.log.entries[at - 1].term
+        term = self.log.entries[offset - 1].term
         out.send(peer, AppendEntries(self.term, last, term, (), self.commit_index, self.round))
 
     @abstractmethod
@@ -193,8 +193,10 @@ class Replicator(Voter, ABC):
 
     def is_consistent(self, message: AppendEntries) -> bool:
         """Return whether the log contains the preceding entry (§5.3). Entries in the snapshot always match."""
-        log, at = self.log, message.prev_log_index - self.log.base
-        return at < 0 or (message.prev_log_index <= log.last_index and log.entries[at].term == message.prev_log_term)
+        log, offset = self.log, message.prev_log_index - self.log.base
+        return offset < 0 or (
+            message.prev_log_index <= log.last_index and log.entries[offset].term == message.prev_log_term
+        )
 
     def last_possible_match(self, index: int) -> int:
         """Return the end of the log if it is too short, or else the last index before the conflicting term (§5.3)."""
@@ -254,9 +256,9 @@ class Replicator(Voter, ABC):
         if index > progress.match_index:
             is_new = True
             progress.match_index = index
-            under_way = progress.in_flight
-            while under_way and under_way[0] <= index:
-                under_way.popleft()
+            in_flight = progress.in_flight
+            while in_flight and in_flight[0] <= index:
+                in_flight.popleft()
             if progress.next_index <= index:
                 progress.next_index = index + 1
             self.advance_commit_index(out)
@@ -267,9 +269,9 @@ class Replicator(Voter, ABC):
 
         If it did not, the rejection is stale or the follower has lost entries, and only the next heartbeat retries.
         """
-        tried = progress.next_index
-        self.probe(progress, max(progress.match_index, min(index, tried - 1)) + 1)
-        return progress.next_index < tried
+        old_next_index = progress.next_index
+        self.probe(progress, max(progress.match_index, min(index, old_next_index - 1)) + 1)
+        return progress.next_index < old_next_index
 
     def advance_commit_index(self, out: Outbox) -> None:
         """Commit the highest index stored on a majority, if its entry is from the current term (§5.3, §5.4.2)."""

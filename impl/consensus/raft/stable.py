@@ -1,7 +1,7 @@
-"""A Raft node's durable state, and the configuration derived from it (figure 2; §6, §7; thesis, 4.1).
+"""A Raft node's durable state and configuration (Raft paper, figure 2, §6 and §7; Ongaro's thesis, 4.1).
 
-A crash may corrupt the key being written, so no live record is overwritten in place. Ballots and snapshots alternate
-between two keys, and a log index is erased before a new entry is written to it.
+A crash may corrupt the key being written, so no live record is overwritten in place. Ballots (records of the term and
+vote) and snapshots alternate between two keys, and a log index is erased before a new entry is written to it.
 """
 
 from __future__ import annotations
@@ -135,8 +135,8 @@ class Stable:
 
     def restored_snapshot(self, stored: Mapping[Key, Any]) -> tuple[Snapshot, int]:
         """Return the newest intact snapshot, or an empty one, and which of the two keys holds it (thesis, 5.1)."""
-        found = [(snapshot, turn) for turn in (0, 1) if (snapshot := stored.get(("snapshot", turn))) is not None]
-        return max(found, key=lambda each: each[0].index, default=(Snapshot(0, 0, 0, self.initial_members), 0))
+        copies = [(snapshot, copy) for copy in (0, 1) if (snapshot := stored.get(("snapshot", copy))) is not None]
+        return max(copies, key=lambda each: each[0].index, default=(Snapshot(0, 0, 0, self.initial_members), 0))
 
     def persist_snapshot(self, out: Outbox) -> None:
         """Make the snapshot durable before the log is compacted (thesis, 5.1)."""
@@ -162,16 +162,16 @@ class Stable:
         else:
             self.log = RaftEntries(index, snapshot.term)
             self.erase_rows([("log", row) for row in range(last, first - 1, -1)], out)
-        before = self.configurations[-1]
+        previous = self.configurations[-1]
         self.configurations = [self.configuration_of(snapshot), *later]
-        if self.configurations[-1] != before:
+        if self.configurations[-1] != previous:
             self.reconfigure(out)
 
 
 def newest_ballot(stored: Mapping[Key, Any]) -> Ballot:
     """Return the newest intact ballot, or the initial one."""
-    found = [ballot for turn in (0, 1) if (ballot := stored.get(("ballot", turn))) is not None]
-    return max(found, key=lambda ballot: ballot.number, default=Ballot(0, 0, None))
+    copies = [ballot for copy in (0, 1) if (ballot := stored.get(("ballot", copy))) is not None]
+    return max(copies, key=lambda ballot: ballot.number, default=Ballot(0, 0, None))
 
 
 def leftovers(stored: Mapping[Key, Any], log: RaftEntries) -> list[Key]:

@@ -24,14 +24,14 @@ class ChatNode(SequentialNode):
     async def handle(self, sender: NodeId, message: Message) -> None:
         match message:
             case Send():
-                posted = await self.send_message(message.text)
-                self.out.send(sender, Sent(message.msg_id, posted))
+                message_id = await self.send_message(message.text)
+                self.out.send(sender, Sent(message.msg_id, message_id))
             case GetMessages():
                 self.out.send(sender, Messages(message.msg_id, await self.get_messages()))
             case Replicate():
-                for copied in message.messages:
-                    self.out.note("arrived", copied.id)
-                    await self.add_replica(copied)
+                for replica in message.messages:
+                    self.out.note("arrived", replica.id)
+                    await self.add_replica(replica)
 
     async def send_message(self, content: str) -> str:
         """`SendMessage`, which does not support replies. It returns the message's ID instead of nil."""

@@ -78,14 +78,14 @@ class ChatNode:
 
     def on_send(self, client: NodeId, request: Send, out: Outbox) -> None:
         """Post a message once per request. It is replicated and acknowledged only after it is durable."""
-        msg_id, posted = self.sent.get(client, (0, ""))
-        if request.msg_id > msg_id:
+        last_msg_id, posted_id = self.sent.get(client, (0, ""))
+        if request.msg_id > last_msg_id:
             message = self.post(client, request, out)
-            for other in self.others:
-                out.send(other, Replicate((message,)))
-            posted = message.id
-        if request.msg_id >= msg_id:
-            out.send(client, Sent(request.msg_id, posted))
+            for peer in self.others:
+                out.send(peer, Replicate((message,)))
+            posted_id = message.id
+        if request.msg_id >= last_msg_id:
+            out.send(client, Sent(request.msg_id, posted_id))
 
     def post(self, client: NodeId, request: Send, out: Outbox) -> ChatMessage:
         """Create and persist a message whose clock covers itself and everything delivered here."""
@@ -181,9 +181,9 @@ class ChatNode:
 
     def on_summary(self, sender: NodeId, clock: Clock, out: Outbox) -> None:
         """Send a batch of the missing messages. They are in delivery order, so any prefix is deliverable."""
-        has = dict(clock)
-        lacking = [
-            message for message in self.shown if dict(message.clock)[message.sender] > has.get(message.sender, 0)
+        peer_clock = dict(clock)
+        missing = [
+            message for message in self.shown if dict(message.clock)[message.sender] > peer_clock.get(message.sender, 0)
         ]
-        if lacking:
-            out.send(sender, Replicate(tuple(lacking[: self.batch_max])))
+        if missing:
+            out.send(sender, Replicate(tuple(missing[: self.batch_max])))

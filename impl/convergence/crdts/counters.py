@@ -20,8 +20,8 @@ class PnCounter(Growing, frozen=True):
     def delta(self, update: Update) -> Self:
         node, amount = update.dot[0], self._amount(update)
         counts: dict[Any, Any] = dict(self.entries)
-        place = (node, amount < 0)
-        return type(self)(((place, counts.get(place, 0) + abs(amount)),))
+        key = (node, amount < 0)
+        return type(self)(((key, counts.get(key, 0) + abs(amount)),))
 
     @property
     def value(self) -> Value:

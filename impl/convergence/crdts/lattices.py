@@ -35,7 +35,9 @@ class Update(Message, frozen=True):
     Attributes:
         dot: The update's ID.
         time: A Lamport timestamp, greater than that of every update applied at its origin.
-        action, key, argument: The client's request.
+        action: The requested action.
+        key: The requested key or position, if the action has one.
+        argument: The requested value or element, if the action has one.
         observed: The dots of the entries that it replaces or removes, if the data type tracks them.
     """
 
@@ -59,8 +61,8 @@ class DataType(Message, frozen=True):
 
     def prepare(self, update: Update) -> Update | None:
         """Return the update with what it observes in this state, or None if it is not valid in this state."""
-        key, argument = self.actions.get(update.action, ((), ()))
-        return update if isinstance(update.key, key) and isinstance(update.argument, argument) else None
+        key_type, argument_type = self.actions.get(update.action, ((), ()))
+        return update if isinstance(update.key, key_type) and isinstance(update.argument, argument_type) else None
 
     def delta(self, update: Update) -> Self:
         """Return the effect of a prepared update, as a state to join with this one."""
@@ -130,7 +132,8 @@ class Observed(DataType, frozen=True):
     the causal context of Almeida et al.
 
     Attributes:
-        entries: A map from dots to (place, value). An update replaces the entries that it observes at its place.
+        entries: A map from dots to (place, value), where a place is a key or element. An update replaces the entries
+            that it observes at its place.
         seen: The contiguous part of the causal context.
         beyond: The seen dots after a gap. Only deltas have any.
     """
@@ -146,13 +149,15 @@ class Observed(DataType, frozen=True):
     def prepare(self, update: Update) -> Update | None:
         """Record the dots of the entries that the update replaces."""
         place = self.place(update)
-        held: Any = self.entries
-        return super().prepare(replace(update, observed=tuple(dot for dot, (where, _) in held if where == place)))
+        entries: Any = self.entries
+        return super().prepare(
+            replace(update, observed=tuple(dot for dot, (entry_place, _) in entries if entry_place == place))
+        )
 
     def delta(self, update: Update) -> Self:
         """Return the new entry (none for a remove), with the replaced dots in the causal context."""
-        made = () if update.action == "remove" else ((update.dot, (self.place(update), update.argument)),)
-        return type(self)(made, *_without_gaps((), (update.dot, *update.observed)))
+        added = () if update.action == "remove" else ((update.dot, (self.place(update), update.argument)),)
+        return type(self)(added, *_without_gaps((), (update.dot, *update.observed)))
 
     def join(self, other: Self) -> Self:
         """Keep the entries that both states have, and those that one has and the other has never seen."""

@@ -47,9 +47,9 @@ class AppliesTwice(Replica):
         return False
 
 
-def faulty(fault: type[DataType], *names: str) -> Mapping[str, type[DataType]]:
-    """Return the reference data types, with the methods of `fault` overriding those of the named ones."""
-    broken = {name: new_class(fault.__name__, (fault, TYPES[name]), {"frozen": True}) for name in names}
+def faulty(mixin: type[DataType], *names: str) -> Mapping[str, type[DataType]]:
+    """Return the reference data types, with the methods of `mixin` overriding those of the named ones."""
+    broken = {name: new_class(mixin.__name__, (mixin, TYPES[name]), {"frozen": True}) for name in names}
     return {**TYPES, **broken}
 
 

@@ -88,8 +88,8 @@ class Replica:
         self.turn = 0
         self.peer_clocks: dict[NodeId, Clock] = {}
         """The latest known clock of each peer."""
-        blank = Saved(self.types[context.settings["type"]]())
-        self.saved: Saved = max(context.stored.values(), key=lambda record: record.number, default=blank)
+        initial = Saved(self.types[context.settings["type"]]())
+        self.saved: Saved = max(context.stored.values(), key=lambda record: record.number, default=initial)
 
     # --- the Node interface
 
@@ -127,7 +127,7 @@ class Replica:
 
     def decide(self, client: NodeId, request: Change, out: Outbox) -> Dot:
         """Persist and broadcast the update, and return its dot. The dot's number is 0 if the update is invalid."""
-        saved, before = self.saved, self.saved.clock
+        saved, old_clock = self.saved, self.saved.clock
         update = saved.state.prepare(self.new_update(request))
         dot = update.dot if update else (self.id, 0)
         if update:
@@ -135,8 +135,8 @@ class Replica:
             change = update if self.delivery == "operation" else saved.state.delta(update)
             saved = self.apply_change(saved, change, (dot,))
         self.save(replace(saved, answers=largest(saved.answers, ((client, (request.msg_id, dot)),))), out)
-        for other in self.others if update else ():
-            out.send(other, self.changes_since(before))
+        for peer in self.others if update else ():
+            out.send(peer, self.changes_since(old_clock))
         return dot
 
     def new_update(self, request: Change) -> Update:
@@ -192,22 +192,22 @@ class Replica:
 
     def save(self, saved: Saved, out: Outbox) -> None:
         """Persist a new state, without the log entries that all peers have."""
-        before = self.saved.clock
-        while saved.log and all(covers(self.peer_clocks.get(other, ()), saved.log[0].until) for other in self.others):
+        old_clock = self.saved.clock
+        while saved.log and all(covers(self.peer_clocks.get(peer, ()), saved.log[0].until) for peer in self.others):
             saved = replace(saved, since=saved.log[0].until, log=saved.log[1:])
         self.saved = replace(saved, number=saved.number + 1)
         self.persist(out)
-        self.note_state(before, out)
+        self.note_state(old_clock, out)
 
     def persist(self, out: Outbox) -> None:
         """Write and sync the record. Records alternate between two keys, so a torn write leaves the previous one."""
         out.store(("saved", self.saved.number % 2), self.saved)
         out.sync()
 
-    def note_state(self, before: Clock, out: Outbox) -> None:
-        """Record the state, and the updates applied since `before`, in the trace."""
+    def note_state(self, old_clock: Clock, out: Outbox) -> None:
+        """Record the state, and the updates applied since `old_clock`, in the trace."""
         state = self.saved.state
-        out.note("merged", tuple(map(name_of, dots_between(before, self.saved.clock))))
+        out.note("merged", tuple(map(name_of, dots_between(old_clock, self.saved.clock))))
         out.note("state", astuple(state), {"value": state.value})
 
     # --- anti-entropy
@@ -220,9 +220,9 @@ class Replica:
 
     def on_summary(self, sender: NodeId, clock: Clock, out: Outbox) -> None:
         """Send what the peer is missing according to its latest known clock, because this summary may be stale."""
-        known = self.peer_clocks[sender] = largest(self.peer_clocks.get(sender, ()), clock)
-        if not covers(known, self.saved.clock):
-            out.send(sender, self.changes_since(known))
+        peer_clock = self.peer_clocks[sender] = largest(self.peer_clocks.get(sender, ()), clock)
+        if not covers(peer_clock, self.saved.clock):
+            out.send(sender, self.changes_since(peer_clock))
 
 
 def name_of(dot: Dot) -> str:
@@ -230,7 +230,7 @@ def name_of(dot: Dot) -> str:
     return f"{dot[0]}/{dot[1]}"
 
 
-def dots_between(before: Clock, after: Clock) -> Iterator[Dot]:
-    """Return the dots that are in `after` but not in `before`."""
-    numbers = dict(before)
-    return ((node, number) for node, last in after for number in range(numbers.get(node, 0) + 1, last + 1))
+def dots_between(old_clock: Clock, new_clock: Clock) -> Iterator[Dot]:
+    """Return the dots that are in `new_clock` but not in `old_clock`."""
+    numbers = dict(old_clock)
+    return ((node, number) for node, last in new_clock for number in range(numbers.get(node, 0) + 1, last + 1))

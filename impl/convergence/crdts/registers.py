@@ -24,8 +24,8 @@ class LwwMap(Growing, frozen=True):
     @property
     def value(self) -> Value:
         """The values by key."""
-        held: Any = self.entries
-        return {key: value for key, (_, value) in held if value is not None}
+        entries: Any = self.entries
+        return {key: value for key, (_, value) in entries if value is not None}
 
 
 class LwwRegister(LwwMap, frozen=True):
@@ -36,8 +36,8 @@ class LwwRegister(LwwMap, frozen=True):
     @property
     def value(self) -> Value:
         """The value; null before the first write."""
-        held: Any = self.entries
-        return held[0][1][1] if held else None
+        entries: Any = self.entries
+        return entries[0][1][1] if entries else None
 
 
 class OrMap(Observed, frozen=True):
@@ -48,11 +48,11 @@ class OrMap(Observed, frozen=True):
     @property
     def value(self) -> Value:
         """The concurrent values by key."""
-        held: Any = self.entries
-        found: dict[str, tuple[Value, ...]] = {}
-        for _, (key, value) in held:
-            found[key] = (*found.get(key, ()), value)
-        return found
+        entries: Any = self.entries
+        values: dict[str, tuple[Value, ...]] = {}
+        for _, (key, value) in entries:
+            values[key] = (*values.get(key, ()), value)
+        return values
 
 
 class MvRegister(OrMap, frozen=True):
@@ -63,5 +63,5 @@ class MvRegister(OrMap, frozen=True):
     @property
     def value(self) -> Value:
         """The concurrent values."""
-        held: Any = self.entries
-        return tuple(value for _, (_, value) in held)
+        entries: Any = self.entries
+        return tuple(value for _, (_, value) in entries)

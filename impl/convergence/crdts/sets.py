@@ -19,8 +19,8 @@ class TwoPhaseSet(Growing, frozen=True):
 
     def prepare(self, update: Update) -> Update | None:
         """Reject the removal of an absent element, which could otherwise never be added."""
-        is_there = update.action != "remove" or (update.argument, False) in self.entries
-        return super().prepare(update) if is_there else None
+        is_allowed = update.action != "remove" or (update.argument, False) in self.entries
+        return super().prepare(update) if is_allowed else None
 
     def delta(self, update: Update) -> Self:
         return type(self)(((update.argument, update.action == "remove"),))
@@ -53,5 +53,5 @@ class OrSet(Observed, frozen=True):
     @property
     def value(self) -> Value:
         """The elements, sorted."""
-        held: Any = self.entries
-        return tuple(sorted({element for _, (element, _) in held}))
+        entries: Any = self.entries
+        return tuple(sorted({element for _, (element, _) in entries}))

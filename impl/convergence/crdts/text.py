@@ -39,12 +39,14 @@ class Rga(Growing, frozen=True):
         prepared = super().prepare(update)
         if prepared is None or not isinstance(update.key, int) or update.key < 0:
             return None
-        shown = self.shown()
+        visible = self.shown()
         if update.action == "insert":
-            return replace(update, key=shown[min(update.key, len(shown)) - 1][0] if update.key and shown else START)
-        if update.key >= len(shown):
+            return replace(
+                update, key=visible[min(update.key, len(visible)) - 1][0] if update.key and visible else START
+            )
+        if update.key >= len(visible):
             return None
-        stamp, element = shown[update.key]
+        stamp, element = visible[update.key]
         return replace(update, key=stamp, argument=element)
 
     def delta(self, update: Update) -> Self:
@@ -63,22 +65,22 @@ class Rga(Growing, frozen=True):
         entries: dict[Any, Any] = dict(self.entries)
         children = self.children()
         stack = [*children.get(START, ())]
-        found = []
+        visible = []
         while stack:
             stamp = stack.pop()
             _, element, is_deleted = entries[stamp]
             if not is_deleted:
-                found.append((stamp, element))
+                visible.append((stamp, element))
             stack += children.get(stamp, ())
-        return found
+        return visible
 
     def children(self) -> Mapping[Stamp, list[Stamp]]:
         """Return the children of each element, in reverse display order."""
         entries: Any = self.entries
-        found: dict[Stamp, list[Stamp]] = {}
+        children: dict[Stamp, list[Stamp]] = {}
         for stamp, (left, _, _) in entries:
-            found.setdefault(left, []).append(stamp)
-        return found
+            children.setdefault(left, []).append(stamp)
+        return children
 
     @property
     def value(self) -> Value:

@@ -73,8 +73,8 @@ class ProductDatabase(SequentialNode):
             case Find():
                 self.out.send(sender, Answer(message.msg_id, self.products.get(message.key)))
             case FindAll():
-                found = (product for product in self.products.values() if message.query in product[1].lower())
-                self.out.send(sender, Answer(message.msg_id, tuple(found)))
+                matches = (product for product in self.products.values() if message.query in product[1].lower())
+                self.out.send(sender, Answer(message.msg_id, tuple(matches)))
 
     def acknowledge(self, sender: NodeId, message: Request) -> None:
         """Reply to a write. The master also records the acknowledgment, with index 0 because there is no log."""
@@ -125,9 +125,9 @@ class ProductCatalog(SequentialClient):
         async with self.mutex:
             reply = await self.call(self.master, Update(0, key, updates))
             if isinstance(reply, Answer):
-                found = await self.call(self.master, Find(0, key))
-                if isinstance(found, Answer):
-                    self.spawn(self.replicate_to_slaves, found.result)
+                lookup = await self.call(self.master, Find(0, key))
+                if isinstance(lookup, Answer):
+                    self.spawn(self.replicate_to_slaves, lookup.result)
         return reply
 
     async def replicate_to_slaves(self, product: Listed) -> None:
@@ -167,5 +167,5 @@ class ProductCatalog(SequentialClient):
 
 def without_id(reply: Reply) -> Reply:
     """Remove the ID from the product in a reply."""
-    found: Any = reply.result if isinstance(reply, Answer) else None
-    return reply if found is None else Answer(reply.in_reply_to, found[1:])
+    product: Any = reply.result if isinstance(reply, Answer) else None
+    return reply if product is None else Answer(reply.in_reply_to, product[1:])

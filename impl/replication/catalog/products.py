@@ -43,8 +43,8 @@ class Products(StateMachine):
 
     def search(self, word: Value) -> tuple[Listed, ...]:
         """Return the products whose names contain the word, ignoring case, sorted by ID."""
-        found = self.index.get(str(word).lower(), ())
-        return tuple(listed for listed in self.listing() if listed[0] in found)
+        keys = self.index.get(str(word).lower(), ())
+        return tuple(listed for listed in self.listing() if listed[0] in keys)
 
     def listing(self) -> tuple[Listed, ...]:
         """Return all products sorted by ID, so that equal catalogs give equal results."""

@@ -125,8 +125,8 @@ class UserProfileSystem(SequentialClient):
         user_id, _, name = str(invocation.key).partition(".")
         if invocation.action == "get":
             masters = (invocation.node,) if invocation.node else self.masters
-            found = await self.get_user(user_id, masters)
-            return "ok", dict(found.profile).get(name) if found else None
+            stored = await self.get_user(user_id, masters)
+            return "ok", dict(stored.profile).get(name) if stored else None
         user = await self.get_user(user_id, self.masters) or User(user_id)
         changed = replace(
             user,

@@ -82,8 +82,8 @@ class ProfileNode:
             self.store(profile, out, request=(client, request.msg_id))
             out.sync()
             self.note_state(profile, out)
-            for other in self.others:
-                out.send(other, Profiles((profile,)))
+            for peer in self.others:
+                out.send(peer, Profiles((profile,)))
         out.send(client, Done(request.msg_id))
 
     def is_repeated(self, client: NodeId, request: Put) -> bool:
@@ -105,22 +105,22 @@ class ProfileNode:
 
     def on_profiles(self, sender: NodeId, message: Profiles, out: Outbox) -> None:
         """Merge the received profiles, and reply with those for which the sender is behind."""
-        lacking = []
+        newer = []
         updated = []
-        for theirs in message.profiles:
-            mine = self.profile(theirs.user)
-            resolved = self.resolve(theirs, mine)
-            if resolved != mine:
+        for remote in message.profiles:
+            local = self.profile(remote.user)
+            resolved = self.resolve(remote, local)
+            if resolved != local:
                 self.store(resolved, out)
                 updated.append(resolved)
-            if resolved != theirs:
-                lacking.append(resolved)
+            if resolved != remote:
+                newer.append(resolved)
         if updated:
             out.sync()
         for profile in updated:
             self.note_state(profile, out)
-        if lacking and not message.is_answer:
-            out.send(sender, Profiles(tuple(lacking), is_answer=True))
+        if newer and not message.is_answer:
+            out.send(sender, Profiles(tuple(newer), is_answer=True))
 
     def repair(self, out: Outbox) -> None:
         """Run one anti-entropy round with the next peer, for the next batch of users."""
@@ -151,8 +151,8 @@ class ProfileNode:
 
     def store(self, profile: Profile, out: Outbox, *, request: tuple[NodeId, int] | None = None) -> None:
         """Write a profile to disk. The caller must sync before it becomes visible."""
-        known = self.entries.get(profile.user)
-        requests: Mapping[NodeId, int] = dict(known.requests) if known else {}
+        previous = self.entries.get(profile.user)
+        requests: Mapping[NodeId, int] = dict(previous.requests) if previous else {}
         if request is not None:
             others = [each for each in requests.items() if each[0] != request[0]]
             requests = dict([*others, request][-REQUESTS_MAX:])

@@ -20,12 +20,12 @@ ODD: Final = 0x9E3779B97F4A7C15
 def rendezvous(key: str, shards: Sequence[str]) -> str:
     """Return the shard with the highest weight for `key`."""
     hashed = _hash(key)
-    best, heaviest = shards[0], -1
+    best, best_weight = shards[0], -1
     for shard in shards:
         weight = (hashed ^ _hash_of_shard(shard)) * ODD & MASK
         weight = (weight ^ weight >> 32) * ODD & MASK
-        if weight > heaviest:
-            best, heaviest = shard, weight
+        if weight > best_weight:
+            best, best_weight = shard, weight
     return best
 
 

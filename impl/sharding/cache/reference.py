@@ -89,11 +89,11 @@ class CacheNode:
         """Execute a request at most once, if it is addressed to this view and incarnation."""
         if request.view > self.active:  # the client has learned that this view is active
             self.activate(request.view, out)
-        msg_id, value = self.last_results.get(client, (0, None))
-        if not self.is_addressed_here(request) or request.msg_id < msg_id:
+        last_msg_id, value = self.last_results.get(client, (0, None))
+        if not self.is_addressed_here(request) or request.msg_id < last_msg_id:
             out.send(client, self.elsewhere(request))
             return
-        if request.msg_id > msg_id:
+        if request.msg_id > last_msg_id:
             value = self.execute(request, out)
             self.last_results[client] = request.msg_id, value
         out.send(client, Held(request.msg_id, value))
@@ -137,12 +137,12 @@ class CacheNode:
 
     def on_resize(self, client: NodeId, request: Resize, out: Outbox) -> None:
         """Propose a view with the requested number of shards, and reply once it is active."""
-        _, known = self.waiting.get(client, (0, FIRST_VIEW))
+        _, view = self.waiting.get(client, (0, FIRST_VIEW))
         if client not in self.waiting or self.waiting[client][0] < request.msg_id:
             latest = max((self.active, *self.promised))
-            known = (latest[0] + 1, self.id, max(1, min(request.shards, len(self.nodes))))
-            self.waiting[client] = request.msg_id, known
-            self.promise(known, out)
+            view = (latest[0] + 1, self.id, max(1, min(request.shards, len(self.nodes))))
+            self.waiting[client] = request.msg_id, view
+            self.promise(view, out)
         self.reply_to_waiting(out)
 
     def promise(self, view: View, out: Outbox) -> None:

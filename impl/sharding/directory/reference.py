@@ -38,10 +38,10 @@ class Places(StateMachine):
     def execute(self, command: log.Command) -> Value:
         """Record a placement unless a later one is known, and return the reported key and placement."""
         match command.argument, self.get(command.key):
-            case (_, int(epoch)), (_, int(known)) if epoch <= known:
+            case (_, int(epoch)), (_, int(stored_epoch)) if epoch <= stored_epoch:
                 pass
-            case place, _:
-                self.data[command.key] = place
+            case placement, _:
+                self.data[command.key] = placement
         return command.key, command.argument
 
     def is_expired(self, session: LastCommand | None, command: log.Command) -> bool:  # noqa: ARG002  # an override
@@ -69,8 +69,8 @@ class ValueShard(ShardNode):
 
     def writes(self, key: int) -> Mapping[str, int]:
         """Return the number of each client's last write to `key`."""
-        known: Mapping[str, int] = self.held[key][1] if key in self.held else {}
-        return known
+        last_writes: Mapping[str, int] = self.held[key][1] if key in self.held else {}
+        return last_writes
 
     def execute(self, request: Ask) -> None:
         match request.argument:
@@ -125,27 +125,27 @@ class DirectoryNode(Raft):
 
     # --- reporting to the directory
 
-    def on_take(self, giver: NodeId, offer: Take, out: Outbox) -> None:
-        self.shard.on_take(giver, offer, out)
+    def on_take(self, source: NodeId, offer: Take, out: Outbox) -> None:
+        self.shard.on_take(source, offer, out)
         self.report_placements(out)
 
     def report_placements(self, out: Outbox) -> None:
         """Report the keys that have moved here to the directory, and retry until it acknowledges them."""
-        places = {span.first: (span.owner, span.epoch) for span in self.shard.map.spans if span.owner == self.id}
+        placements = {span.first: (span.owner, span.epoch) for span in self.shard.map.spans if span.owner == self.id}
         unconfirmed = {
-            key: place
-            for key, place in places.items()
-            if place not in {self.first_places[key], self.confirmed.get(key)}
+            key: placement
+            for key, placement in placements.items()
+            if placement not in {self.first_places[key], self.confirmed.get(key)}
         }
-        for key, place in unconfirmed.items():
-            out.send(self.leader or self.rng.choice(self.initial_members), log.Write(0, "place", key, place))
+        for key, placement in unconfirmed.items():
+            out.send(self.leader or self.rng.choice(self.initial_members), log.Write(0, "place", key, placement))
         if unconfirmed:
             out.set_timer("news", self.retry_ns)
 
     def on_confirmed(self, sender: NodeId, message: log.Answer, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         match message.result:
-            case (key, place):
-                self.confirmed[key] = place
+            case (key, placement):
+                self.confirmed[key] = placement
 
     def on_refusal(self, sender: NodeId, message: log.NotLeader, out: Outbox) -> None:
         """Ignore a redirect. The next retry may reach the leader."""

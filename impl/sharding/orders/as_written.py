@@ -26,11 +26,11 @@ class OrderShard(SequentialNode):
                 self.write_to_database()
                 self.out.send(sender, Answer(message.msg_id))
             case Ask(action="get", argument=str(order)):
-                _, found = self.orders.get(order, (0, None))
-                self.out.send(sender, Answer(message.msg_id, found))
+                _, stored_amount = self.orders.get(order, (0, None))
+                self.out.send(sender, Answer(message.msg_id, stored_amount))
             case Ask(action="list"):
-                mine = ((order, amount) for order, (user, amount) in self.orders.items() if user == message.key)
-                self.out.send(sender, Answer(message.msg_id, tuple(sorted(mine))))
+                user_orders = ((order, amount) for order, (user, amount) in self.orders.items() if user == message.key)
+                self.out.send(sender, Answer(message.msg_id, tuple(sorted(user_orders))))
 
     def write_to_database(self) -> None:
         """`writeToDatabase`: write nothing. The original only prints 'Writing order' and returns nil."""

@@ -54,16 +54,16 @@ class OrderClient(SequentialClient):
 
     async def scan(self, first: int, last: int) -> tuple[Outcome, Value]:
         """Return the orders of a range of users, querying one shard at a time."""
-        found: tuple[Value, ...] = ()
-        at, end = self.scan_bounds(first, last)
-        while at <= end:
-            match reply := await self.ask(Ask(0, "range", at, (first, last))):
-                case Answer(result=(tuple(orders), int(reached))):
-                    found += orders
-                    at = reached + 1
+        results: tuple[Value, ...] = ()
+        cursor, end = self.scan_bounds(first, last)
+        while cursor <= end:
+            match reply := await self.ask(Ask(0, "range", cursor, (first, last))):
+                case Answer(result=(tuple(orders), int(span_end))):
+                    results += orders
+                    cursor = span_end + 1
                 case _:
                     return outcome_of(reply)
-        return "ok", found
+        return "ok", results
 
     def scan_bounds(self, first: int, last: int) -> tuple[int, int]:
         """Return the first and last user that a range query visits."""

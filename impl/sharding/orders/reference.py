@@ -43,10 +43,10 @@ class OrderNode(ShardNode):
 
     def create(self, request: Ask, order: Order, out: Outbox) -> Reply:
         """Store a new order. Reject an existing ID if the amount differs."""
-        known = dict(self.orders_of(request.key)).get(order[0])
-        if known is None:
+        stored_amount = dict(self.orders_of(request.key)).get(order[0])
+        if stored_amount is None:
             self.commit(request, out)
-        elif known != order[1]:
+        elif stored_amount != order[1]:
             return Error(request.msg_id, Error.KEY_ALREADY_EXISTS, f"there is another order {order[0]}")
         return Answer(request.msg_id)
 

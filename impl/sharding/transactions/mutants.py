@@ -13,9 +13,9 @@ class IgnoresOneVote(TransactionNode):
     """The coordinator counts the last vote as a yes without checking it."""
 
     def on_voted(self, participant: NodeId, vote: Voted, out: Outbox) -> None:
-        ballot = self.ballots.get(vote.transaction)
-        if ballot is not None and len(ballot.votes) == len(ballot.shares) - 1:
-            vote = replace(vote, steps=ballot.shares[participant])
+        pending = self.ballots.get(vote.transaction)
+        if pending is not None and len(pending.votes) == len(pending.shares) - 1:
+            vote = replace(vote, steps=pending.shares[participant])
         super().on_voted(participant, vote, out)
 
 
@@ -29,9 +29,9 @@ class DecisionNotPersisted(TransactionNode):
 class AbortsAnyway(TransactionNode):
     """The coordinator aborts every transaction on three or more shards, regardless of the votes."""
 
-    def decision(self, ballot: OpenVote) -> Decision | None:
-        decision = super().decision(ballot)
-        return "abort" if decision == "commit" and len(ballot.shares) > 2 else decision
+    def decision(self, pending: OpenVote) -> Decision | None:
+        decision = super().decision(pending)
+        return "abort" if decision == "commit" and len(pending.shares) > 2 else decision
 
 
 class AbortsWhilePrepared(TransactionNode):

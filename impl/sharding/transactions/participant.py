@@ -37,8 +37,8 @@ class Participant:
 
     def on_start(self, out: Outbox) -> None:
         """Recover the state from disk."""
-        for place, value in self.context.stored.items():
-            match place, value:
+        for disk_key, value in self.context.stored.items():
+            match disk_key, value:
                 case ("row", int(key)), _:
                     self.rows[key] = value
                 case _, Prepare():
@@ -65,8 +65,8 @@ class Participant:
         transaction = request.transaction
         if self.is_new(transaction):
             self.vote(request, out)
-        found = self.read(request.steps) if transaction in self.prepared else None
-        out.send(coordinator, Voted(transaction, found))
+        results = self.read(request.steps) if transaction in self.prepared else None
+        out.send(coordinator, Voted(transaction, results))
 
     def is_new(self, transaction: Transaction) -> bool:
         """Return whether this node has voted neither on the transaction nor on a later one of its coordinator."""
@@ -94,21 +94,21 @@ class Participant:
     def is_free(self, steps: tuple[Step, ...]) -> bool:
         """Return whether the steps have no read-write or write-write conflict with a prepared transaction."""
         return not any(
-            mine == theirs and "w" in (action, other)
+            key == locked_key and "w" in (action, locked_action)
             for request in self.prepared.values()
-            for other, theirs, _ in request.steps
-            for action, mine, _ in steps
+            for locked_action, locked_key, _ in request.steps
+            for action, key, _ in steps
         )
 
     def read(self, steps: tuple[Step, ...]) -> tuple[Step, ...]:
         """Return the steps with their read results, which reflect the transaction's own earlier writes."""
         written: dict[int, Value] = {}
-        found: list[Step] = []
+        results: list[Step] = []
         for action, key, value in steps:
             if action == "w":
                 written[key] = value
-            found.append((action, key, written.get(key, self.rows.get(key))))
-        return tuple(found)
+            results.append((action, key, written.get(key, self.rows.get(key))))
+        return tuple(results)
 
     # --- the decision
 

@@ -98,11 +98,11 @@ class TransactionNode(Participant):
 
     def on_timer(self, name: str, out: Outbox) -> None:
         """Abort expired transactions, and retransmit vote requests and commit decisions."""
-        for transaction, ballot in list(self.ballots.items()):
-            if self.context.clock.monotonic_ns() >= ballot.deadline_ns:
+        for transaction, pending in list(self.ballots.items()):
+            if self.context.clock.monotonic_ns() >= pending.deadline_ns:
                 self.decide(transaction, "abort", out)
             else:
-                self.ask(transaction, ballot, out)
+                self.ask(transaction, pending, out)
         for transaction, participants in self.committed.items():
             for participant in participants:
                 out.send(participant, Decided(transaction, "commit"))
@@ -123,15 +123,15 @@ class TransactionNode(Participant):
 
     def on_execute(self, client: NodeId, request: Execute, out: Outbox) -> None:
         """Request votes from the affected shards, ignoring duplicate requests."""
-        ballot = self.ballots.get(request.transaction)
-        if ballot is None or ballot.request is not None:
+        pending = self.ballots.get(request.transaction)
+        if pending is None or pending.request is not None:
             return
-        ballot.client, ballot.request, ballot.deadline_ns = client, request, self.deadline_ns()
+        pending.client, pending.request, pending.deadline_ns = client, request, self.deadline_ns()
         for step in request.steps:
             shard = self.shard_of(step)
-            ballot.shares[shard] = (*ballot.shares.get(shard, ()), step)
-        out.note("enlisted", str(request.transaction), tuple(ballot.shares))
-        self.ask(request.transaction, ballot, out)
+            pending.shares[shard] = (*pending.shares.get(shard, ()), step)
+        out.note("enlisted", str(request.transaction), tuple(pending.shares))
+        self.ask(request.transaction, pending, out)
 
     def shard_of(self, step: Step) -> NodeId:
         """Return the owner of the step's key. Keys are assigned round-robin."""
@@ -139,55 +139,55 @@ class TransactionNode(Participant):
 
     # --- votes
 
-    def ask(self, transaction: Transaction, ballot: OpenVote, out: Outbox) -> None:
+    def ask(self, transaction: Transaction, pending: OpenVote, out: Outbox) -> None:
         """Send `Prepare` to the participants that have not voted."""
-        for participant, steps in ballot.shares.items():
-            if participant not in ballot.votes:
+        for participant, steps in pending.shares.items():
+            if participant not in pending.votes:
                 out.send(participant, Prepare(transaction, steps))
 
     def on_voted(self, participant: NodeId, vote: Voted, out: Outbox) -> None:
         """Count a vote, or resend the decision if there already is one."""
-        ballot = self.ballots.get(vote.transaction)
-        if ballot is None:
+        pending = self.ballots.get(vote.transaction)
+        if pending is None:
             self.send_decision(participant, vote.transaction, out)
             return
-        ballot.votes[participant] = vote.steps
-        decision = self.decision(ballot)
+        pending.votes[participant] = vote.steps
+        decision = self.decision(pending)
         if decision is not None:
             self.decide(vote.transaction, decision, out)
 
-    def decision(self, ballot: OpenVote) -> Decision | None:
+    def decision(self, pending: OpenVote) -> Decision | None:
         """Return "abort" if any vote is no, "commit" if all are yes, and None while votes are missing."""
-        if None in ballot.votes.values():
+        if None in pending.votes.values():
             return "abort"
-        return "commit" if len(ballot.votes) == len(ballot.shares) else None
+        return "commit" if len(pending.votes) == len(pending.shares) else None
 
     # --- decisions
 
     def decide(self, transaction: Transaction, decision: Decision, out: Outbox) -> None:
         """Record the decision, then notify the participants and the client."""
-        ballot = self.ballots.pop(transaction)
-        if ballot.request is None:
+        pending = self.ballots.pop(transaction)
+        if pending.request is None:
             return
         if decision == "commit":
-            self.committed[transaction] = tuple(ballot.shares)
+            self.committed[transaction] = tuple(pending.shares)
             self.persist_decision(transaction, out)
         out.note("concluded", str(transaction), decision)
-        for participant in ballot.shares:
+        for participant in pending.shares:
             out.send(participant, Decided(transaction, decision))
-        out.send(ballot.client, self.client_reply(ballot.request, ballot, decision))
+        out.send(pending.client, self.client_reply(pending.request, pending, decision))
 
     def persist_decision(self, transaction: Transaction, out: Outbox) -> None:
         """Make a commit durable before it is announced."""
         out.store(f"committed {transaction}", Committed(transaction, self.committed[transaction]))
         out.sync()
 
-    def client_reply(self, request: Execute, ballot: OpenVote, decision: Decision) -> Message:
+    def client_reply(self, request: Execute, pending: OpenVote, decision: Decision) -> Message:
         """Return the client's reply: an error, or all steps in order with their read results."""
         if decision == "abort":
             return Error(request.msg_id, Error.TXN_CONFLICT, "aborted: keys are in use, or a shard did not vote")
-        found = {shard: iter(steps or ()) for shard, steps in ballot.votes.items()}
-        return Executed(request.msg_id, tuple(next(found[self.shard_of(step)]) for step in request.steps))
+        results = {shard: iter(steps or ()) for shard, steps in pending.votes.items()}
+        return Executed(request.msg_id, tuple(next(results[self.shard_of(step)]) for step in request.steps))
 
     def send_decision(self, participant: NodeId, transaction: Transaction, out: Outbox) -> None:
         """Send the decision, if there is one. An unknown transaction was aborted or has finished everywhere."""
@@ -200,8 +200,8 @@ class TransactionNode(Participant):
 
     def on_done(self, participant: NodeId, transaction: Transaction, out: Outbox) -> None:
         """Forget a commit once all participants acknowledge it. If a crash restores it, they acknowledge it again."""
-        left = tuple(each for each in self.committed.get(transaction, ()) if each != participant)
-        if left:
-            self.committed[transaction] = left
+        remaining = tuple(each for each in self.committed.get(transaction, ()) if each != participant)
+        if remaining:
+            self.committed[transaction] = remaining
         elif self.committed.pop(transaction, None) is not None:
             out.erase(f"committed {transaction}")

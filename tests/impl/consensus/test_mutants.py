@@ -28,7 +28,7 @@ bench = import_module("raft_bench")
 @pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.__name__)
 def test_a_mutant_names_the_rule_that_it_breaks(mutant: type[Raft]) -> None:
     assert issubclass(mutant, Raft)
-    assert re.match(r"Violates ((thesis |§)[\d.]+|figure 2)[: ]", mutant.__doc__ or "")
+    assert re.match(r"Violates (§[\d.]+( \(figure 8\))?|figure 2) of (the Raft paper|Ongaro's thesis): ", mutant.__doc__ or "")
 
 
 @pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.__name__)
