@@ -26,20 +26,20 @@ from ...specs.objects.bank import Bank as BankModel
 from ..claim import Claim, Trials
 from ..consensus.risks import consensus_bound_ns, leader_crashes, longest_election_ns
 from ..parameters import LOG_SETTINGS, USUAL_FAULTS
-from .checkers.availability import SilentWithoutQuorum
+from .checkers.availability import UnavailableWithoutQuorum
 from .checkers.simultaneity import Conserved
 
-OPENING: Final = {"a": 10, "b": 10, "c": 10}
+INITIAL_BALANCES: Final = {"a": 10, "b": 10, "c": 10}
 """The initial balances."""
 UNKNOWN_ACCOUNT: Final = "x"
 """An account that does not exist."""
-BANK: Final = BankModel(Map(OPENING))
+BANK: Final = BankModel(Map(INITIAL_BALANCES))
 STEPS_MAX: Final = 200_000
 """Step limit of the linearizability search, a few seconds. Each pending transfer can double the search space."""
 
 
 def _transfer(rng: Rng, invalid_rate: float) -> dict[str, Any]:
-    accounts = (*OPENING, UNKNOWN_ACCOUNT) if rng.random() < invalid_rate else tuple(OPENING)
+    accounts = (*INITIAL_BALANCES, UNKNOWN_ACCOUNT) if rng.random() < invalid_rate else tuple(INITIAL_BALANCES)
     amount = rng.below(6) - 5 if rng.random() < invalid_rate else 1 + rng.below(12)
     return {"from": rng.choice(accounts), "to": rng.choice(accounts), "amount": amount}
 
@@ -65,7 +65,7 @@ def transfers(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     return [*planned, *final_reads(stage, (None,), "read")]
 
 
-SETTINGS: Final = {"accounts": OPENING, **LOG_SETTINGS, "recovery_ns": 4 * SECOND}
+SETTINGS: Final = {"accounts": INITIAL_BALANCES, **LOG_SETTINGS, "recovery_ns": 4 * SECOND}
 """The settings of Raft. The time bounds of all variants are derived from them."""
 
 WORKLOADS: Final = {"transfers": Usage(transfers, {"transfer": 2, "read": 2})}
@@ -105,10 +105,10 @@ def must_succeed(operation: Operation, _evidence: Evidence) -> bool:
 def overdrafts(evidence: Evidence) -> int:
     """Count the transfers whose amount is negative or exceeds every initial balance."""
     arguments: list[Any] = [each.argument for each in evidence.history.operations if each.action == "transfer"]
-    return sum(not 0 <= transfer["amount"] <= max(OPENING.values()) for transfer in arguments)
+    return sum(not 0 <= transfer["amount"] <= max(INITIAL_BALANCES.values()) for transfer in arguments)
 
 
-def lost_coordinators(evidence: Evidence) -> int:
+def coordinator_failures(evidence: Evidence) -> int:
     """Count coordinator failures: leader crashes or, in variants without a leader, transfers that timed out."""
     if evidence.trace.of_kind("leads"):
         return leader_crashes(evidence)
@@ -130,7 +130,14 @@ CLAIMS: Final = (
         statement="In every read, the balances add up to the initial total.",
         source=f"{GUIDE}: 'Perform transfer atomically'",
         by=trials(
-            on_history(Bank(accounts=tuple(OPENING), total=sum(OPENING.values()), may_be_negative=True, may_grow=True))
+            on_history(
+                Bank(
+                    accounts=tuple(INITIAL_BALANCES),
+                    total=sum(INITIAL_BALANCES.values()),
+                    may_be_negative=True,
+                    may_grow=True,
+                )
+            )
         ),
         must_kill=("credits-first",),
     ),
@@ -138,7 +145,7 @@ CLAIMS: Final = (
         id="bank.nonnegative",
         statement="No balance is ever negative.",
         source=f"{GUIDE}: 'insufficient funds'",
-        by=trials(on_history(Bank(accounts=tuple(OPENING), may_vary=True, may_grow=True))),
+        by=trials(on_history(Bank(accounts=tuple(INITIAL_BALANCES), may_vary=True, may_grow=True))),
         antecedent=overdrafts,
         must_kill=("no-funds-check",),
     ),
@@ -155,7 +162,7 @@ CLAIMS: Final = (
         statement="After the faults heal, each transfer is visible at all replicas or at none.",
         source=f"{GUIDE}: 'Check if all nodes have consistent data'",
         by=trials(Reconverges(bound=consensus_bound_ns, period=longest_election_ns)),
-        antecedent=lost_coordinators,
+        antecedent=coordinator_failures,
         bound=BOUND,
         must_kill=("forgets-decision",),
     ),
@@ -170,7 +177,7 @@ CLAIMS: Final = (
         id="bank.blocks_in_partition",
         statement="A transfer invoked during a partition is not acknowledged without a quorum.",
         source=f"{GUIDE}: 'If network partition occurs, the system becomes unavailable to maintain consistency'",
-        by=trials(SilentWithoutQuorum(actions=("transfer",)), workload="experiment", faults="partition"),
+        by=trials(UnavailableWithoutQuorum(actions=("transfer",)), workload="experiment", faults="partition"),
         must_kill=("commits-without-quorum",),
     ),
     _claim(
@@ -179,7 +186,7 @@ CLAIMS: Final = (
         statement="After the faults heal, transfers succeed again.",
         source=f"{GUIDE}: 'If network partition occurs, the system becomes unavailable'",
         by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=must_succeed)),
-        antecedent=lost_coordinators,
+        antecedent=coordinator_failures,
         bound=BOUND,
         must_kill=("never-unlocks",),
     ),

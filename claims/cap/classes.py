@@ -90,7 +90,7 @@ def find_violations(result: CapResult) -> dict[str, list[str]]:
     """Return an explanation for each property that a run violated. A timeout counts as unavailable, however early."""
     verdicts = (("consistency", result.consistency), ("availability", result.availability))
     violations = {name: list(verdict.anomaly.explanation) for name, verdict in verdicts if isinstance(verdict, Refuted)}
-    for request in result.answered.requests:
+    for request in result.request_table.requests:
         if request.outcome == "given-up":
             waited = milliseconds(request.waited_ns)
             explanation = f"A request for {request.node} timed out after {waited}: {request.operation}"

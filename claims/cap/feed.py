@@ -28,9 +28,9 @@ from ...impl.node import MS, Invocation, Rng
 from ...specs.objects import AppendList
 from ..claim import Claim, Trials
 from ..parameters import USUAL_FAULTS, setting
-from .checkers.copies import CopiesExpire
+from .checkers.copies import CacheExpiry
 from .classes import check_availability
-from .risks import acknowledged_in_cuts, crashes_after
+from .risks import acknowledged_in_partitions, crashes_after
 
 ANTI_ENTROPY_NS: Final = 50 * MS
 
@@ -165,7 +165,7 @@ def cache_ns(evidence: Evidence) -> int:
 
 def posts_in_cuts(evidence: Evidence) -> int:
     """Count the posts acknowledged during a partition."""
-    return acknowledged_in_cuts(evidence, "post")
+    return acknowledged_in_partitions(evidence, "post")
 
 
 def crashes_after_posts(evidence: Evidence) -> int:
@@ -178,7 +178,7 @@ trials: Final = partial(Trials, system="feed", workload="posting", faults="storm
 
 
 GUIDE: Final = "guide, 1, Social Media Feed"
-STORING: Final = ("reference", "as-meant")
+STORING_VARIANTS: Final = ("reference", "as-meant")
 """The variants that store posts. As written, no node ever stores one."""
 
 _claim: Final = partial(Claim, chapter="cap", variants=tuple(SYSTEM.variants))
@@ -215,7 +215,7 @@ CLAIMS: Final = (
         statement="A post can be lost if the only node that stores it crashes permanently.",
         source="a consequence of acknowledging before replicating; not stated in the guide",
         by=trials(check_survives_node_loss),
-        variants=STORING,
+        variants=STORING_VARIANTS,
     ),
     _claim(
         id="feed.differs",
@@ -223,14 +223,14 @@ CLAIMS: Final = (
         statement="Users can see different feeds.",
         source=f"{GUIDE}: 'Users might see slightly different feeds, but the system remains available'",
         by=trials(check_same_feeds),
-        variants=STORING,
+        variants=STORING_VARIANTS,
     ),
     _claim(
         id="feed.cache_bound",
         statement="A cached feed that is served when no node responds is at most five minutes old.",
         source=f"{GUIDE}, `GetUserFeed`: '5*time.Minute'",
         by=trials(
-            CopiesExpire(bound=cache_ns),
+            CacheExpiry(bound=cache_ns),
             workload="reading",
             faults="crash",
             settings={"retry_ns": 10 * MS, "health_ns": 10 * MS},

@@ -7,7 +7,7 @@ from ...histories.event import Kind
 from ...histories.evidence import Evidence
 
 
-def acknowledged_in_cuts(evidence: Evidence, action: str) -> int:
+def acknowledged_in_partitions(evidence: Evidence, action: str) -> int:
     """Count the operations with this action that were acknowledged during a partition."""
     history = evidence.history
     times = [op.completed_ns for op in history.operations if op.action == action and op.outcome is Kind.OK]

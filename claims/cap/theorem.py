@@ -10,7 +10,7 @@ from ...checkers.linearizability import Linearizable
 from ...checkers.verdict import Anomaly, Refuted, Verdict, all_of, on_history
 from ...specs.objects import AppendList, KeyValue
 from ..claim import Claim, Derived, Trials
-from .checkers.availability import SilentWithoutQuorum
+from .checkers.availability import UnavailableWithoutQuorum
 from .checkers.simultaneity import Simultaneous
 from .classes import check_availability, check_sacrifices_one, classes_of
 
@@ -66,7 +66,7 @@ CLAIMS: Final = (
         id="cap.consistency_rejects",
         statement="During a partition, a CP system completes no operation on a side without a quorum.",
         source=f"{GUIDE}: 'Consistency: Reject requests to maintain data consistency'",
-        by=_experiment(SilentWithoutQuorum(), system="bank"),
+        by=_experiment(UnavailableWithoutQuorum(), system="bank"),
         variants=("reference", "as-written", "as-meant"),
         must_kill=("commits-without-quorum",),
     ),

@@ -45,7 +45,7 @@ BURST_NS: Final = 20 * MS
 """The window in which all clients make their first proposal."""
 
 
-def decree(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+def plan_proposals(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Plan a workload in which clients propose distinct values and ask which value was chosen.
 
     A run has only one decision, so the first proposals start at a random time in the fault phase, all within
@@ -68,7 +68,7 @@ def decree(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     return [*planned, *final_reads(stage, (None,), "learn")]
 
 
-def duel(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+def plan_duel(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Plan two simultaneous proposals at two different nodes, and no other operations."""
     proposers = rng.shuffled(stage.nodes)[:2]
     return [
@@ -100,7 +100,7 @@ SYSTEM: Final = System(
         "reference": Variant(
             nodes=Paxos,
             client=PaxosClient,
-            workloads={"decree": Usage(decree), "duel": Usage(duel)},
+            workloads={"decree": Usage(plan_proposals), "duel": Usage(plan_duel)},
             mutants=MUTANTS,
             settings=SETTINGS,
             ranges={"back_off_ns": back_off_ns},

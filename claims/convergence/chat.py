@@ -37,7 +37,7 @@ RECOVERY_NS: Final = 4 * SECOND
 """Time from the heal to the quiet phase. It exceeds the delivery bound and the time needed to detect a stuck run."""
 
 
-def conversation(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+def plan_conversation(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Plan a workload in which clients post messages, reply to messages they have read, and read.
 
     Message texts are unique. Each client is pinned to one node, and every node is read once at the end.
@@ -71,7 +71,7 @@ SYSTEM: Final = System(
         "reference": Variant(
             nodes=ChatNode,
             client=ChatClient,
-            workloads={"conversation": Usage(conversation, {"send": 3, "read": 1})},
+            workloads={"conversation": Usage(plan_conversation, {"send": 3, "read": 1})},
             mutants=MUTANTS,
             settings=SETTINGS,
             ranges={
@@ -82,7 +82,7 @@ SYSTEM: Final = System(
         "as-written": Variant(
             nodes=ChatNodeAsWritten,
             client=ChatClient,
-            workloads={"conversation": Usage(conversation, {"send": 3, "read": 1})},
+            workloads={"conversation": Usage(plan_conversation, {"send": 3, "read": 1})},
             settings={**SETTINGS, "retry_ns": 0},
         ),
     },
@@ -113,7 +113,7 @@ trials: Final = partial(Trials, system="chat", workload="conversation", faults="
 
 
 GUIDE: Final = "guide, 5, Vector Clocks"
-CAUSAL: Final = "Birman, Schiper and Stephenson, Lightweight causal and atomic group multicast"
+CAUSAL_PAPER: Final = "Birman, Schiper and Stephenson, Lightweight causal and atomic group multicast"
 
 _claim: Final = partial(Claim, chapter="convergence")
 
@@ -129,7 +129,7 @@ CLAIMS: Final = (
     _claim(
         id="chat.causal_order",
         statement="Causal delivery: no node delivers a message, such as a reply, before one that happened before it.",
-        source=f"{CAUSAL}, section 2; not stated in the guide",
+        source=f"{CAUSAL_PAPER}, section 2; not stated in the guide",
         by=trials(on_trace(CausallyDelivered())),
         antecedent=out_of_order_arrivals,
     ),
@@ -146,7 +146,7 @@ CLAIMS: Final = (
         id="chat.concurrent_order",
         kind="sometimes",
         statement="Two nodes can deliver concurrent messages in different orders.",
-        source=f"{CAUSAL}, section 2: causal order leaves concurrent messages unordered; not stated in the guide",
+        source=f"{CAUSAL_PAPER}, section 2: causal order leaves concurrent messages unordered; not stated in the guide",
         by=trials(on_trace(TotalOrder())),
     ),
     _claim(
@@ -159,7 +159,7 @@ CLAIMS: Final = (
     _claim(
         id="chat.refines",
         statement="Refinement: the trace of posts and deliveries is a behavior of the causal broadcast specification.",
-        source=f"{CAUSAL}, section 5.1; not stated in the guide",
+        source=f"{CAUSAL_PAPER}, section 5.1; not stated in the guide",
         by=trials(Refines(CAUSAL_BROADCAST)),
         antecedent=dependent_messages,
         variants=("reference",),

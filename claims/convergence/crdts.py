@@ -69,7 +69,7 @@ BURST_NS: Final = 20 * MS
 """The window that contains all operations of one round."""
 
 
-def rounds(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+def plan_rounds(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Plan rounds in which all clients update or read one object at about the same time, each at its own replica.
 
     The last round is just before the heal, and every replica is read at the end. A sixth of the usual number of
@@ -96,7 +96,7 @@ SYSTEM: Final = System(
         "reference": Variant(
             nodes=Replica,
             client=ObjectClient,
-            workloads={"rounds": Usage(rounds, dict.fromkeys(UPDATES[:4], 0))},
+            workloads={"rounds": Usage(plan_rounds, dict.fromkeys(UPDATES[:4], 0))},
             mutants=MUTANTS,
             settings={
                 "type": "lww-register",
@@ -125,9 +125,9 @@ def data_type_of(evidence: Evidence) -> type[DataType]:
     return data_type
 
 
-STUDY: Final = "Shapiro and others, A comprehensive study of convergent and commutative replicated data types"
-DELTAS: Final = "Almeida, Shoker and Baquero, Delta state replicated data types"
-LISTS: Final = "Attiya and others, Specification and complexity of collaborative text editing"
+CRDT_PAPER: Final = "Shapiro and others, A comprehensive study of convergent and commutative replicated data types"
+DELTA_PAPER: Final = "Almeida, Shoker and Baquero, Delta state replicated data types"
+LIST_PAPER: Final = "Attiya and others, Specification and complexity of collaborative text editing"
 GUIDE: Final = "guide, 5, takeaways: 'conflict-free replicated data types'"
 
 
@@ -136,28 +136,28 @@ class CrdtDescription(NamedTuple):
 
     Attributes:
         name: The conventional name, such as "OR-set".
-        shows: What a read returns, as a phrase for the claim's statement.
+        read_semantics: What a read returns, as a phrase for the claim's statement.
         specification: The checker for those read semantics.
-        killers: The mutants that the semantics claim must refute.
+        must_kill: The mutants that the semantics claim must refute.
         source: The paper that defines the data type.
     """
 
     name: str
-    shows: str
+    read_semantics: str
     specification: CrdtChecker
-    killers: tuple[str, ...]
-    source: str = STUDY
+    must_kill: tuple[str, ...]
+    source: str = CRDT_PAPER
 
 
-LATEST: Final = "the value with the largest timestamp; a new timestamp exceeds all that its replica has observed"
-CURRENT: Final = "the values that no other delivered update observed"
-COUNTER_KILLERS: Final = ("merge-adds", "applies-twice", "ignores-gaps")
-LWW_KILLERS: Final = ("tie-by-arrival", "lagging-clock")
+LWW_SEMANTICS: Final = "the value with the largest timestamp; a new timestamp exceeds all that its replica has observed"
+MULTI_VALUE_SEMANTICS: Final = "the values that no other delivered update observed"
+COUNTER_MUTANTS: Final = ("merge-adds", "applies-twice", "ignores-gaps")
+LWW_MUTANTS: Final = ("tie-by-arrival", "lagging-clock")
 
 TYPES: Final[Mapping[str, CrdtDescription]] = {
-    "g-counter": CrdtDescription("G-counter", "the sum of all increments", CounterSum(), COUNTER_KILLERS),
+    "g-counter": CrdtDescription("G-counter", "the sum of all increments", CounterSum(), COUNTER_MUTANTS),
     "pn-counter": CrdtDescription(
-        "PN-counter", "the sum of all increments and decrements", CounterSum(), COUNTER_KILLERS
+        "PN-counter", "the sum of all increments and decrements", CounterSum(), COUNTER_MUTANTS
     ),
     "g-set": CrdtDescription("G-set", "all added elements", AddWins(), ("merge-replaces",)),
     "2p-set": CrdtDescription(
@@ -172,24 +172,24 @@ TYPES: Final[Mapping[str, CrdtDescription]] = {
         ObservedRemove(),
         ("remove-forgets-observed", "removes-what-is-not-there"),
     ),
-    "lww-register": CrdtDescription("LWW-register", LATEST, LastWriterWins(), LWW_KILLERS),
-    "mv-register": CrdtDescription("MV-register", CURRENT, MultiValue(), ("drops-siblings",)),
+    "lww-register": CrdtDescription("LWW-register", LWW_SEMANTICS, LastWriterWins(), LWW_MUTANTS),
+    "mv-register": CrdtDescription("MV-register", MULTI_VALUE_SEMANTICS, MultiValue(), ("drops-siblings",)),
     "lww-map": CrdtDescription(
-        "LWW-map", f"each key with {LATEST}", EachKey(of=LastWriterWins(write="put")), LWW_KILLERS
+        "LWW-map", f"each key with {LWW_SEMANTICS}", EachKey(of=LastWriterWins(write="put")), LWW_MUTANTS
     ),
     "or-map": CrdtDescription(
         "OR-map",
-        f"each key with {CURRENT}; a put wins over a concurrent remove",
+        f"each key with {MULTI_VALUE_SEMANTICS}; a put wins over a concurrent remove",
         EachKey(of=MultiValue(write="put")),
         ("drops-siblings", "remove-forgets-observed"),
-        DELTAS,
+        DELTA_PAPER,
     ),
     "rga": CrdtDescription(
         "RGA",
         "the elements inserted and not deleted, each at its insertion position, in one order for all replicas (the strong list specification)",
         StrongList(),
         ("index-insert", "inserts-behind", "merge-revives"),
-        LISTS,
+        LIST_PAPER,
     ),
 }
 
@@ -202,29 +202,29 @@ def claims_about(type_name: str, crdt: CrdtDescription) -> Iterator[Claim]:
     yield claim(
         id=f"crdt.{type_name}.laws",
         statement=f"{crdt.name}: merge is commutative, associative and idempotent, and states only grow.",
-        source=f"{STUDY}, 2.3.1, monotonic semilattices; {GUIDE}",
+        source=f"{CRDT_PAPER}, 2.3.1, monotonic semilattices; {GUIDE}",
         by=trials(SemilatticeLaws(data_type_of)),
         must_kill=("merge-replaces",),
     )
     yield claim(
         id=f"crdt.{type_name}.convergent",
         statement=f"{crdt.name}: replicas that have delivered the same updates have the same state (strong convergence).",
-        source=f"{STUDY}, 2.3, convergence; {GUIDE}",
+        source=f"{CRDT_PAPER}, 2.3, convergence; {GUIDE}",
         by=trials(on_trace(StronglyConvergent())),
         must_kill=("merge-replaces",),
     )
     yield claim(
         id=f"crdt.{type_name}.semantics",
-        statement=f"{crdt.name}: given the updates delivered at a replica, a read returns {crdt.shows}.",
+        statement=f"{crdt.name}: given the updates delivered at a replica, a read returns {crdt.read_semantics}.",
         source=crdt.source,
         by=trials(MatchesSpecification(crdt.specification)),
-        must_kill=crdt.killers,
+        must_kill=crdt.must_kill,
     )
     yield claim(
         id=f"crdt.{type_name}.delivers",
         kind="eventually",
         statement=f"{crdt.name}: every replica eventually delivers every acknowledged update.",
-        source=f"{STUDY}, 2.3, convergence; {GUIDE}",
+        source=f"{CRDT_PAPER}, 2.3, convergence; {GUIDE}",
         by=trials(MergedEverywhere(bound_ns=BOUND_NS, updates=UPDATES, name_of=attrgetter("result"))),
         antecedent=updates_missing_at_heal,
         bound="5 anti-entropy periods plus 2 maximum message delays after the heal",

@@ -51,7 +51,7 @@ SYSTEM: Final = System(
         "reference": _variant(
             nodes=Catalog,
             client=CatalogClient,
-            workloads={"shopping": Shopping(), "browsing": Shopping(roams=True, minimum={})},
+            workloads={"shopping": Shopping(), "browsing": Shopping(client_chooses_node=True, minimum={})},
             mutants=MUTANTS,
             ranges={
                 "snapshot_every": lambda rng: rng.choice((0, 20, 5)),
@@ -63,7 +63,7 @@ SYSTEM: Final = System(
             client=ProductCatalog,
             workloads={
                 "shopping": Shopping(actions=("add", "update", "get", "search")),
-                "browsing": Shopping(actions=("add", "update", "get", "search"), roams=True, minimum={}),
+                "browsing": Shopping(actions=("add", "update", "get", "search"), client_chooses_node=True, minimum={}),
             },
             front="both",
         ),
@@ -108,7 +108,7 @@ def crash_trials(checker: RunChecker) -> Trials:
     return trials(checker, workload="browsing", faults="crash", settings=settings)
 
 
-MISSING_REFUSED: Final = RefusesUnknown(
+REJECTS_UNKNOWN_PRODUCTS: Final = RefusesUnknown(
     makes=frozenset({"add"}), changes=frozenset({"update", "remove"}), refusal=NOT_FOUND
 )
 
@@ -173,7 +173,7 @@ CLAIMS: Final = (
         id="catalog.update_missing",
         statement="Updating a nonexistent product returns an error and does not crash the client.",
         source=f"{GUIDE}, `UpdateProduct`, which returns an error; the guide does not say when",
-        by=trials(all_of(on_history(MISSING_REFUSED), ClientsSurvive())),
+        by=trials(all_of(on_history(REJECTS_UNKNOWN_PRODUCTS), ClientsSurvive())),
         must_kill=("answers-nil",),
     ),
     _claim(

@@ -157,7 +157,7 @@ trials: Final = partial(Trials, system="profiles", workload="edits", faults="sto
 """The default trials. Most profile claims share their runs."""
 
 
-SKEWED: Final = trials(
+SKEW_TRIALS: Final = trials(
     on_history(NewestWins()),
     workload="one-field",
     faults="partition,clock-offset",
@@ -231,6 +231,6 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Clock skew can make an older write win over a newer one.",
         source=f"{GUIDE}: 'user1.LastModified.After(user2.LastModified)'; not stated in the guide",
-        by=SKEWED,
+        by=SKEW_TRIALS,
     ),
 )

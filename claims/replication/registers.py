@@ -56,11 +56,13 @@ def check_bounded_staleness(evidence: Evidence) -> Verdict:
 def registers(history: History, field: int) -> History:
     """Return a put/get register history of one field of each product, omitting products that are ever removed."""
     removed = {operation.key for operation in history.operations if operation.action == "remove"}
-    relevant = [each for each in history.operations if each.key not in removed and _concerns(each, field)]
-    return History.of_events([_translated(event, field) for event in history.only(relevant)], header=history.header)
+    relevant = [each for each in history.operations if each.key not in removed and _accesses_field(each, field)]
+    return History.of_events(
+        [_to_register_event(event, field) for event in history.only(relevant)], header=history.header
+    )
 
 
-def _concerns(operation: Operation, field: int) -> bool:
+def _accesses_field(operation: Operation, field: int) -> bool:
     """Return whether the operation reads the field or may have written it."""
     argument: Any = operation.argument
     match operation.action:
@@ -71,7 +73,7 @@ def _concerns(operation: Operation, field: int) -> bool:
     return False
 
 
-def _translated(event: Event, field: int) -> Event:
+def _to_register_event(event: Event, field: int) -> Event:
     value: Any = event.value
     if event.action == "get":
         is_found = event.kind is Kind.OK and value is not None

@@ -12,7 +12,7 @@ from ...harness.workloads import RARELY_TO_OFTEN, drawn, places, spread
 from ...impl.node import Rng
 
 WORDS: Final = ("Laptop", "Mouse", "Phone")
-UNKNOWN: Final = "p0"
+UNKNOWN_PRODUCT: Final = "p0"
 """A product id that is never added."""
 FIXED_WEIGHTS: Final = {"add": 1.0, "get": 2.0, "search": 1.0}
 """Fixed weights of the actions that are frequent in every run."""
@@ -22,19 +22,19 @@ FIXED_WEIGHTS: Final = {"add": 1.0, "get": 2.0, "search": 1.0}
 class Shopping:
     """A workload that adds, updates, removes and gets a few products, and searches for a word in their names.
 
-    Written prices and stock counts are unique. Some operations name a nonexistent product. Unless clients roam, each
-    search directly follows a get at the same node. If the settings include `max_staleness_ns`, half of the gets pass
-    it as their staleness bound.
+    Written prices and stock counts are unique. Some operations name a nonexistent product. If the plan picks nodes,
+    each search directly follows a get at the same node. If the settings include `max_staleness_ns`, half of the gets
+    pass it as their staleness bound.
 
     Attributes:
         actions: The actions that the variant supports.
-        roams: If true, the client chooses the node. Otherwise the plan chooses it (see `workloads.places`).
+        client_chooses_node: Whether the client, not the plan, chooses the node for each operation.
         after_heal: The number of adds, and of updates, that each client issues soon after the heal.
         minimum: The number of operations per action that must succeed under faults; see `system.Workload`.
     """
 
     actions: tuple[str, ...] = ("add", "update", "remove", "get", "search")
-    roams: bool = False
+    client_chooses_node: bool = False
     after_heal: int = 1
     minimum: Mapping[str, int] = field(default_factory=lambda: {"add": 1, "get": 2})
 
@@ -53,8 +53,8 @@ class Shopping:
         for client in range(stage.clients):
             next_node = places(stage, rng)
             for at_ns in spread(rng, 1 + stage.intensity // 2, stage.begin_ns, stage.heal_ns):
-                action, node = drawn(rng, weights), "" if self.roams else next_node()
-                if action == "search" and not self.roams:
+                action, node = drawn(rng, weights), "" if self.client_chooses_node else next_node()
+                if action == "search" and not self.client_chooses_node:
                     node = node or rng.choice(stage.nodes)
                     plan(client, at_ns, "get", node)
                 plan(client, at_ns, action, node)
@@ -71,10 +71,10 @@ class Shopping:
             case "add":
                 return rng.choice(("p1", "p2", "p3")), (word, 100 * number, number)
             case "update":
-                return rng.choice((UNKNOWN, "p1", "p2", "p3")), (rng.choice((None, word)), None, number)
+                return rng.choice((UNKNOWN_PRODUCT, "p1", "p2", "p3")), (rng.choice((None, word)), None, number)
             case "remove":
                 return "p3", None
             case "search":
                 return word.lower(), None
         staleness_ns = stage.settings.get("max_staleness_ns")
-        return rng.choice((UNKNOWN, "p1", "p1", "p2", "p3")), rng.choice((None, staleness_ns))
+        return rng.choice((UNKNOWN_PRODUCT, "p1", "p1", "p2", "p3")), rng.choice((None, staleness_ns))

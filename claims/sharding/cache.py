@@ -119,7 +119,7 @@ def check_lossy_map(evidence: Evidence) -> Verdict:
     return Linearizable(LossyMap()).check(history)
 
 
-def disturbances(evidence: Evidence) -> int:
+def entry_losses(evidence: Evidence) -> int:
     """Count the crashes, evictions and dropped entries."""
     return len(evidence.trace.of_kind("crash", "evicted", "dropped"))
 
@@ -231,7 +231,7 @@ CLAIMS: Final = (
         "gets for recently set keys hit.",
         source="what is expected of a cache; not stated in the guide",
         by=trials(all_of(check_lossy_map, check_hit_rate)),
-        antecedent=disturbances,
+        antecedent=entry_losses,
         must_kill=("serves-stale-after-delete", "asks-nobody"),
     ),
 )

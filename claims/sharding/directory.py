@@ -24,7 +24,7 @@ from ..parameters import LOG_SETTINGS, USUAL_FAULTS
 from .risks import check_fault_isolation, migrations, requests_during_outage
 
 
-def moving_keys(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+def plan_moving_keys(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Plan a workload that gets and puts a few keys and moves them between nodes, then reads each key.
 
     Values are unique.
@@ -51,7 +51,7 @@ SYSTEM: Final = System(
             runs=40,
             nodes=DirectoryNode,
             client=DirectoryClient,
-            workloads={"travellers": Usage(moving_keys, {"get": 1, "put": 1})},
+            workloads={"travellers": Usage(plan_moving_keys, {"get": 1, "put": 1})},
             mutants=MUTANTS,
             settings={
                 "copies": None,

@@ -154,7 +154,7 @@ trials: Final = partial(Trials, system="orders", workload="customers", faults="s
 """The default trials. Claims about response times override `faults`, because they need a reliable network."""
 
 
-CREATED: Final[Mapping[str, Any]] = {"adds": ("create",), "read": "list"}
+SET_ACTIONS: Final[Mapping[str, Any]] = {"adds": ("create",), "read": "list"}
 GUIDE: Final = "guide, 4, Range-Based Sharding"
 
 _claim: Final = partial(Claim, chapter="sharding")
@@ -202,7 +202,7 @@ CLAIMS: Final = (
         id="orders.rebalance_loses_nothing",
         statement="Splitting, merging and moving ranges neither loses nor duplicates an acknowledged order.",
         source=f"{GUIDE}: 'Difficult to rebalance data'; not stated in the guide",
-        by=trials(all_of(on_history(Set(**CREATED)), on_history(DuplicateFree(**CREATED)))),
+        by=trials(all_of(on_history(Set(**SET_ACTIONS)), on_history(DuplicateFree(**SET_ACTIONS)))),
         antecedent=migrations,
         variants=("reference",),
         must_kill=("moves-without-fence",),
@@ -219,7 +219,7 @@ CLAIMS: Final = (
         id="orders.durable",
         statement="Durability: an acknowledged order survives a crash and restart.",
         source=f"{GUIDE}, `writeToDatabase`",
-        by=trials(on_history(Set(**CREATED)), faults="crash"),
+        by=trials(on_history(Set(**SET_ACTIONS)), faults="crash"),
         antecedent=crashes_after_creation,
         must_kill=("no-sync",),
     ),

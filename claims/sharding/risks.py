@@ -9,10 +9,10 @@ from ...checkers.verdict import Verdict
 from ...histories.event import Event, Kind
 from ...histories.evidence import Evidence
 from ...histories.history import History
-from ...impl.sharding.spans import SpanMap, first_spans
+from ...impl.sharding.spans import SpanMap, initial_spans
 from ..cap.checkers.availability import Availability
 from ..parameters import client_timeout_ns, setting
-from .checkers.blocking import in_doubt
+from .checkers.blocking import uncertainty_periods
 from .checkers.placement import before_migration
 
 
@@ -42,9 +42,9 @@ def requests_during_outage(evidence: Evidence) -> int:
 
 def crashes_while_in_doubt(evidence: Evidence) -> int:
     """Count the crashes that occurred while some participant was in doubt."""
-    periods = in_doubt(evidence.trace)
+    periods = uncertainty_periods(evidence.trace)
     return sum(
-        any(period.vote.time <= crash.time < period.known_ns for period in periods)
+        any(period.vote.time <= crash.time < period.end_ns for period in periods)
         for crash in evidence.trace.of_kind("crash")
     )
 
@@ -60,7 +60,7 @@ def check_fault_isolation(evidence: Evidence) -> Verdict:
     A key is checked only until it first migrates. After that, a client may have to contact its previous owner.
     """
     nodes = evidence.trace.nodes
-    shards = SpanMap(first_spans(nodes, setting(evidence, "span_size")))
+    shards = SpanMap(initial_spans(nodes, setting(evidence, "span_size")))
 
     def with_owner(event: Event) -> Event:
         if not event.is_client or not isinstance(event.key, int):

@@ -27,7 +27,7 @@ from .checkers.commitment import CommitAgreement, CommitsIfAllAgree, CommitsUnan
 from .risks import crashes_while_in_doubt, no_votes
 
 
-def transactions(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+def plan_transactions(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Plan transactions that read and write several keys, usually on different shards.
 
     Written values are unique.
@@ -53,7 +53,7 @@ SYSTEM: Final = System(
         "reference": Variant(
             nodes=TransactionNode,
             client=TransactionClient,
-            workloads={"transactions": Usage(transactions, {"txn": 2})},
+            workloads={"transactions": Usage(plan_transactions, {"txn": 2})},
             mutants=MUTANTS,
             settings=SETTINGS,
             runs=40,
@@ -92,7 +92,7 @@ trials: Final = partial(Trials, system="transactions", workload="transactions", 
 
 
 GUIDE: Final = "guide, 4, Sharding: 'maintaining ACID across shards'"
-BOOK: Final = "Bernstein, Hadzilacos and Goodman, 'Concurrency Control and Recovery in Database Systems', 7.3"
+BERNSTEIN_BOOK: Final = "Bernstein, Hadzilacos and Goodman, 'Concurrency Control and Recovery in Database Systems', 7.3"
 
 _claim: Final = partial(Claim, chapter="sharding", variants=("reference",))
 
@@ -108,7 +108,7 @@ CLAIMS: Final = (
     _claim(
         id="txn.ac1",
         statement="AC1 (agreement): all shards that decide a transaction reach the same decision.",
-        source=f"{GUIDE}; {BOOK}, AC1",
+        source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC1",
         by=trials(on_trace(CommitAgreement())),
         antecedent=crashes_while_in_doubt,
         must_kill=("decision-not-persisted", "aborts-while-prepared"),
@@ -116,7 +116,7 @@ CLAIMS: Final = (
     _claim(
         id="txn.ac2",
         statement="AC2 (irrevocability): no shard reverses its decision on a transaction.",
-        source=f"{GUIDE}; {BOOK}, AC2",
+        source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC2",
         by=trials(on_trace(IrrevocableDecision())),
         antecedent=crashes_while_in_doubt,
         must_kill=("decision-not-persisted", "acknowledges-before-sync", "votes-on-copies"),
@@ -124,7 +124,7 @@ CLAIMS: Final = (
     _claim(
         id="txn.ac3",
         statement="AC3 (commit validity): a transaction commits only if all participants voted yes.",
-        source=f"{GUIDE}; {BOOK}, AC3",
+        source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC3",
         by=trials(on_trace(CommitsUnanimously())),
         antecedent=no_votes,
         must_kill=("ignores-one-vote",),
@@ -133,7 +133,7 @@ CLAIMS: Final = (
         id="txn.ac4",
         statement="AC4 (non-triviality): a transaction commits if all participants vote yes and there is no failure "
         "or timeout.",
-        source=f"{GUIDE}; {BOOK}, AC4",
+        source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC4",
         by=trials(commits_if_all_agree),
         must_kill=("aborts-anyway",),
     ),
@@ -142,7 +142,7 @@ CLAIMS: Final = (
         kind="eventually",
         statement="AC5 (termination): once all failures are repaired, every participant that voted yes learns the "
         "decision.",
-        source=f"{GUIDE}; {BOOK}, AC5",
+        source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC5",
         by=trials(CommitTermination(bound=decision_ns, period=retry_ns)),
         bound="the coordinator's vote timeout, two retry intervals and one round trip",
         must_kill=("never-asks", "vote-not-persisted"),
@@ -159,7 +159,7 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Two-phase commit is blocking: after a coordinator crash, prepared participants can be left waiting "
         "with their locks held.",
-        source=f"{BOOK} and 7.4; not stated in the guide",
+        source=f"{BERNSTEIN_BOOK} and 7.4; not stated in the guide",
         by=trials(NonBlocking(bound=round_trip_ns), faults="crash", blames=frozenset({"crash"})),
     ),
 )

@@ -45,9 +45,9 @@ class StoreClient(RetryingClient):
         """Continue after opening a session, or complete the operation."""
         if isinstance(message, Opened):
             self.since = message.since
-            self.ask(self.first_request(), out)
+            self.start_request(self.first_request(), out)
             return
-        self.end(out)
+        self.finish_request(out)
         match message:
             case Answer():
                 self.target = sender

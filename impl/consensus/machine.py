@@ -43,7 +43,7 @@ class StateMachine(ABC):
         self.data: dict[Value, Any] = {}
         self.sessions: dict[NodeId, LastCommand] = {}  # least recently used first
         self.sessions_max = sessions_max
-        self.forgotten_index = 0
+        self.evicted_index = 0
 
     @abstractmethod
     def is_valid(self, action: str, argument: Value) -> bool:
@@ -60,7 +60,7 @@ class StateMachine(ABC):
     def image(self) -> StoreImage:
         """Return a snapshot of the data, the sessions and the eviction index (§7; thesis, 6.3)."""
         sessions = tuple((client, *session) for client, session in self.sessions.items())
-        return StoreImage(tuple(self.data.items()), sessions, self.forgotten_index)
+        return StoreImage(tuple(self.data.items()), sessions, self.evicted_index)
 
     def load(self, image: StoreImage) -> None:
         """Restore the state from a snapshot (§7)."""
@@ -68,7 +68,7 @@ class StateMachine(ABC):
         self.sessions = {
             client: LastCommand(msg_id, log_index, result) for client, msg_id, log_index, result in image.sessions
         }
-        self.forgotten_index = image.forgotten_index
+        self.evicted_index = image.forgotten_index
 
     def apply(self, index: int, command: Command) -> Outcome:
         """Apply the command at a log index, unless it is a duplicate or its session has expired."""
@@ -85,7 +85,7 @@ class StateMachine(ABC):
 
     def is_expired(self, session: LastCommand | None, command: Command) -> bool:
         """Return whether the command has no session and its client may not be new (thesis, 6.3)."""
-        return session is None and command.since < self.forgotten_index
+        return session is None and command.since < self.evicted_index
 
     def is_duplicate(self, session: LastCommand, command: Command) -> bool:
         """Return whether the command's serial number was already executed (§8)."""
@@ -95,7 +95,7 @@ class StateMachine(ABC):
         """Evict sessions in log order, so that all nodes agree on when each one expires (thesis, 6.3)."""
         while len(self.sessions) > self.sessions_max:
             session = self.sessions.pop(next(iter(self.sessions)))
-            self.forgotten_index = max(self.forgotten_index, session.log_index)
+            self.evicted_index = max(self.evicted_index, session.log_index)
 
 
 class KeyValueStore(StateMachine):

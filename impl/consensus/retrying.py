@@ -23,13 +23,13 @@ class RetryingClient(ABC):
         self.msg_id = 0
         self.invocation = Invocation("")
         self.request: Request | None = None
-        self.hints_left = 0
+        self.redirects_left = 0
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
         """Start with the invocation's node, or else with the last target."""
         self.invocation = invocation
         self.set_target(invocation.node or self.target)
-        self.ask(self.first_request(), out)
+        self.start_request(self.first_request(), out)
 
     @abstractmethod
     def first_request(self) -> Request:
@@ -39,10 +39,10 @@ class RetryingClient(ABC):
         self.msg_id += 1
         return self.msg_id
 
-    def ask(self, request: Request, out: ClientOutbox) -> None:
+    def start_request(self, request: Request, out: ClientOutbox) -> None:
         """Start a new request."""
         self.request = request
-        self.hints_left = len(self.nodes)
+        self.redirects_left = len(self.nodes)
         self.send(out)
 
     def send(self, out: ClientOutbox) -> None:
@@ -74,7 +74,7 @@ class RetryingClient(ABC):
         if name == "silence":
             self.on_timeout(self.request)
         self.try_next_node()
-        self.hints_left = len(self.nodes)
+        self.redirects_left = len(self.nodes)
         self.send(out)
 
     def on_timeout(self, request: Request) -> None:  # noqa: B027  # an optional hook
@@ -87,14 +87,14 @@ class RetryingClient(ABC):
         if not isinstance(message, NotLeader):
             self.on_reply(sender, message, out)
         elif sender == self.target:
-            self.follow_hint(message.leader, out)
+            self.follow_redirect(message.leader, out)
 
-    def follow_hint(self, leader: NodeId | None, out: ClientOutbox) -> None:
+    def follow_redirect(self, leader: NodeId | None, out: ClientOutbox) -> None:
         """Follow a redirect (§8). Pause if it names no leader or if there were too many redirects."""
-        if leader is None or leader == self.target or not self.hints_left:
+        if leader is None or leader == self.target or not self.redirects_left:
             self.pause(out)
             return
-        self.hints_left -= 1
+        self.redirects_left -= 1
         self.set_target(leader)
         self.send(out)
 
@@ -102,7 +102,7 @@ class RetryingClient(ABC):
     def on_reply(self, sender: NodeId, message: Reply, out: ClientOutbox) -> None:
         """Handle a reply to the current request that is not a redirect."""
 
-    def end(self, out: ClientOutbox) -> None:
+    def finish_request(self, out: ClientOutbox) -> None:
         """Clear the current request and its timers."""
         self.request = None
         out.cancel_timer("silence")

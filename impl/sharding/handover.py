@@ -15,7 +15,7 @@ from typing import Any
 
 from ..node import Context, Error, Message, NodeId, Outbox, Reply, Value
 from .messages import Answer, Ask, Elsewhere, Moving, Span, Take, Taken, span_fields
-from .spans import SpanMap, first_spans
+from .spans import SpanMap, initial_spans
 
 
 class ShardNode(ABC):
@@ -28,22 +28,22 @@ class ShardNode(ABC):
 
     Attributes:
         map: The last known owner of every key.
-        held: The stored values by key.
-        leaving: The spans being migrated, by the log position of their move request.
-        length: The length of the log.
+        data: The stored values by key.
+        migrating: The spans being migrated, by the log position of their move request.
+        log_length: The length of the log.
     """
 
     def __init__(self, context: Context) -> None:
         self.context = context
         self.id = context.id
-        self.map = SpanMap(self.first_spans())
-        self.held: dict[int, Any] = {}
-        self.leaving: dict[int, Span] = {}
-        self.length = 0
+        self.map = SpanMap(self.initial_spans())
+        self.data: dict[int, Any] = {}
+        self.migrating: dict[int, Span] = {}
+        self.log_length = 0
 
-    def first_spans(self) -> list[Span]:
+    def initial_spans(self) -> list[Span]:
         """Return the initial assignment of keys to nodes."""
-        return first_spans(self.context.peers, self.context.settings["span_size"])
+        return initial_spans(self.context.peers, self.context.settings["span_size"])
 
     # --- methods to override
 
@@ -56,16 +56,16 @@ class ShardNode(ABC):
         """Apply a logged request to the stored values."""
 
     @abstractmethod
-    def is_done(self, request: Ask) -> bool:
+    def is_applied(self, request: Ask) -> bool:
         """Return whether the request is a duplicate of a write that is already applied."""
 
     # --- the Node interface
 
     def on_start(self, out: Outbox) -> None:
         """Replay the log, and resume any migrations."""
-        while isinstance(change := self.context.stored.get(("shard", self.length)), Message):
+        while isinstance(change := self.context.stored.get(("shard", self.log_length)), Message):
             self.apply(change)
-        for span in self.leaving.values():
+        for span in self.migrating.values():
             out.note("moving", *span_fields(span))
         self.hand_over(out)
 
@@ -85,7 +85,7 @@ class ShardNode(ABC):
 
     def commit(self, change: Message, out: Outbox) -> None:
         """Log, sync and apply a change."""
-        out.store(("shard", self.length), change)
+        out.store(("shard", self.log_length), change)
         self.sync(out)
         self.apply(change)
 
@@ -96,18 +96,18 @@ class ShardNode(ABC):
         """Apply a logged change to the in-memory state."""
         match change:
             case Ask(action="move", key=first, argument=(int(last), str(to))):
-                span = self.departing(first, last, to)
+                span = self.span_to_move(first, last, to)
                 if span.owner != self.id:
-                    self.leaving[self.length] = span
-                self.map.learn(span)
+                    self.migrating[self.log_length] = span
+                self.map.update(span)
             case Ask():
                 self.execute(change)
             case Take():
-                self.map.learn(change.span)
-                self.held.update(change.contents)
+                self.map.update(change.span)
+                self.data.update(change.contents)
             case Taken():
-                self.forget(self.leaving.pop(change.in_reply_to))
-        self.length += 1
+                self.delete_span(self.migrating.pop(change.in_reply_to))
+        self.log_length += 1
 
     # --- requests
 
@@ -116,19 +116,19 @@ class ShardNode(ABC):
         span = self.map.of(request.key)
         if self.may_serve(request, span):
             out.send(client, self.move(request, out) if request.action == "move" else self.serve(request, out))
-        elif span in self.leaving.values():
+        elif span in self.migrating.values():
             self.refuse(client, request, out)
         else:
             out.send(client, Elsewhere(request.msg_id, span))
 
     def may_serve(self, request: Ask, span: Span) -> bool:
-        """Return whether this node owns the key in the request's epoch. A leaving key serves only duplicate writes."""
-        if span in self.leaving.values():
-            return self.is_done(request)
+        """Return whether this node owns the key in the request's epoch. A migrating key allows only duplicates."""
+        if span in self.migrating.values():
+            return self.is_applied(request)
         return (span.owner, span.epoch) == (self.id, request.epoch)
 
     def refuse(self, client: NodeId, request: Ask, out: Outbox) -> None:
-        """Reject a request for a leaving key, which the new owner may or may not have yet."""
+        """Reject a request for a migrating key, which the new owner may or may not have yet."""
         out.send(client, Moving(request.msg_id, self.map.of(request.key)))
 
     # --- moving
@@ -147,7 +147,7 @@ class ShardNode(ABC):
         self.hand_over(out)
         return Moving(request.msg_id, span)
 
-    def departing(self, first: int, last: int, to: NodeId) -> Span:
+    def span_to_move(self, first: int, last: int, to: NodeId) -> Span:
         """Return the span of this node's keys that a move affects, with an epoch above all their earlier ones."""
         epoch, end = 0, first - 1
         while end < last and (span := self.map.of(end + 1)).owner == self.id:
@@ -155,15 +155,15 @@ class ShardNode(ABC):
         return Span(first, end, to, epoch + 1)
 
     def hand_over(self, out: Outbox) -> None:
-        """Send all leaving spans, and schedule a retransmission."""
-        for position, span in self.leaving.items():
+        """Send all migrating spans, and schedule a retransmission."""
+        for position, span in self.migrating.items():
             out.send(span.owner, Take(position, span, self.contents(span)))
-        if self.leaving:
+        if self.migrating:
             out.set_timer("hand-over", self.context.settings["retry_ns"])
 
     def contents(self, span: Span) -> tuple[tuple[int, Value], ...]:
         """Return the stored (key, value) pairs of a span."""
-        return tuple((key, self.held[key]) for key in sorted(self.held) if span.first <= key <= span.last)
+        return tuple((key, self.data[key]) for key in sorted(self.data) if span.first <= key <= span.last)
 
     def on_take(self, source: NodeId, offer: Take, out: Outbox) -> None:
         """Accept a span once. Its epoch identifies a duplicate, even if the span has since moved on."""
@@ -173,13 +173,13 @@ class ShardNode(ABC):
 
     def on_taken(self, taken: Taken, out: Outbox) -> None:
         """Finish a migration that the new owner has acknowledged. Clients are redirected from now on."""
-        span = self.leaving.get(taken.in_reply_to)
+        span = self.migrating.get(taken.in_reply_to)
         if span is not None:
             self.commit(taken, out)
             out.note("moved", *span_fields(span))
 
-    def forget(self, span: Span) -> None:
+    def delete_span(self, span: Span) -> None:
         """Delete the values of a migrated span, except for keys that have since moved back."""
         for key, _ in self.contents(span):
             if self.map.of(key).epoch == span.epoch:
-                del self.held[key]
+                del self.data[key]

@@ -99,16 +99,16 @@ class Availability:
         explanation = (
             f"{during} request for live node {request.node} {outcome[request.outcome]}:",
             f"  {operation}",
-            f"It was invoked at {milliseconds(operation.invoked_ns or 0)}{self._where(request, table)}.",
+            f"It was invoked at {milliseconds(operation.invoked_ns or 0)}{self._describe_partition(request, table)}.",
             RULE,
         )
         return Anomaly(request.outcome, explanation, operations=(operation,))
 
     @staticmethod
-    def _where(request: NodeRequest, table: RequestTable) -> str:
+    def _describe_partition(request: NodeRequest, table: RequestTable) -> str:
         if request.cut is None:
             return ", when there was no partition"
-        return f". {_isolation(request, table.cuts[request.cut])}"
+        return f". {_describe_isolation(request, table.cuts[request.cut])}"
 
 
 Preserved: TypeAlias = Literal["consistency", "availability", "both", "neither", "undecided"]
@@ -119,25 +119,25 @@ class CapResult:
     """The CAP properties that a system preserved in one history.
 
     Attributes:
-        kept: `consistency` (CP), `availability` (AP), `neither`, `undecided`, or `both`, which requires a history
+        preserved: `consistency` (CP), `availability` (AP), `neither`, `undecided`, or `both`, which requires a history
             without a partition.
         reason: Why it is undecided, if it is.
         consistency: The linearizability verdict.
         availability: The availability verdict. If there was a partition, it covers only the requests made during one.
-        answered: The outcome of each request, by side of the partition.
+        request_table: The outcome of each request, by side of the partition.
     """
 
-    kept: Preserved
+    preserved: Preserved
     reason: str
     consistency: Verdict
     availability: Verdict
-    answered: RequestTable
+    request_table: RequestTable
 
     @property
     def name(self) -> str:
-        """`CP` or `AP` if that applies and there was a partition; otherwise the value of `kept`."""
+        """`CP` or `AP` if that applies and there was a partition; otherwise the value of `preserved`."""
         short = {"consistency": "CP", "availability": "AP"}
-        return short.get(self.kept, self.kept) if self.answered.cuts else self.kept
+        return short.get(self.preserved, self.preserved) if self.request_table.cuts else self.preserved
 
 
 def cap(
@@ -161,7 +161,9 @@ def cap(
     preserved, reason = _classify(
         consistency, availability, has_partition=has_partition, has_known_sides=bool(table.cuts)
     )
-    return CapResult(kept=preserved, reason=reason, consistency=consistency, availability=availability, answered=table)
+    return CapResult(
+        preserved=preserved, reason=reason, consistency=consistency, availability=availability, request_table=table
+    )
 
 
 def _classify(
@@ -194,7 +196,7 @@ QUORUM_RULE: Final = (
 
 
 @dataclass(frozen=True, kw_only=True)
-class SilentWithoutQuorum:
+class UnavailableWithoutQuorum:
     """Checks that no node completes an operation with `ok` while a partition separates it from a majority.
 
     Only operations invoked during the partition count. The partition must be total and symmetric, with each client on
@@ -230,14 +232,16 @@ class SilentWithoutQuorum:
         return Upheld(operations=len(minority_requests), **details)
 
 
-def reach(request: NodeRequest) -> str:
+def describe_reachability(request: NodeRequest) -> str:
     """Describe a node's side of the partition, as in `n2 could reach only n1 and n3`."""
     others = [node for node in request.side if node != request.node]
     return f"{request.node} could reach {'only ' + ' and '.join(others) if others else 'no other node'}"
 
 
-def _isolation(request: NodeRequest, partition: Partition) -> str:
-    return f"From {milliseconds(partition.begin_ns)} to {milliseconds(partition.end_ns)}, {reach(request)}"
+def _describe_isolation(request: NodeRequest, partition: Partition) -> str:
+    return (
+        f"From {milliseconds(partition.begin_ns)} to {milliseconds(partition.end_ns)}, {describe_reachability(request)}"
+    )
 
 
 def _explain_no_quorum(request: NodeRequest, node_count: int, partition: Partition) -> Anomaly:
@@ -245,7 +249,7 @@ def _explain_no_quorum(request: NodeRequest, node_count: int, partition: Partiti
     explanation = (
         f"During a partition, {request.node} served a request without a quorum (its side had {side}):",
         f"  {operation}",
-        f"It completed at {milliseconds(operation.completed_ns or 0)}. {_isolation(request, partition)}.",
+        f"It completed at {milliseconds(operation.completed_ns or 0)}. {_describe_isolation(request, partition)}.",
         QUORUM_RULE,
     )
     return Anomaly("answered-without-quorum", explanation, operations=(operation,))

@@ -16,7 +16,7 @@ RULE: Final = "A cache entry must not be served after it expires."
 
 
 @dataclass(frozen=True, kw_only=True)
-class CopiesExpire:
+class CacheExpiry:
     """Checks the time between caching a value (note `copied`) and serving it (note `recalled`).
 
     Attributes:

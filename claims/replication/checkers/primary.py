@@ -59,42 +59,44 @@ class ConsistentPrefix(SafetyProperty):
 
     def _begin(self) -> None:
         self._primaries = Primaries()
-        self._past: list[Note] = []  # the states of the primaries, in order
-        self._places: dict[Hashable, list[int]] = {}  # the positions of each state in that list
-        self._at: dict[str, int] = {}  # the position that each node has reached
-        self._before: dict[str, Note] = {}
+        self._primary_states: list[Note] = []  # the states of the primaries, in order
+        self._positions: dict[Hashable, list[int]] = {}  # the positions of each state in that list
+        self._position_by_node: dict[str, int] = {}  # the position that each node has reached
+        self._last_note: dict[str, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Record a primary's state, or look up a replica's state among those recorded."""
         self._primaries.observe(note)
         if note.kind in LIFECYCLE:
-            self._at.pop(note.node, None)
-            self._before.pop(note.node, None)
+            self._position_by_node.pop(note.node, None)
+            self._last_note.pop(note.node, None)
         if note.kind != "state":
             return None
         state = identity(note.fact("digest"))
-        if note.node in self._primaries or not self._past:
-            self._places.setdefault(state, []).append(len(self._past))
-            self._past.append(note)
-        return self._follow(note, self._places.get(state, []))
+        if note.node in self._primaries or not self._primary_states:
+            self._positions.setdefault(state, []).append(len(self._primary_states))
+            self._primary_states.append(note)
+        return self._match_state(note, self._positions.get(state, []))
 
-    def _follow(self, note: Note, positions: list[int]) -> Anomaly | None:
+    def _match_state(self, note: Note, positions: list[int]) -> Anomaly | None:
         """Match the state greedily to its earliest position that is not before the replica's previous match."""
         self.judged += 1
-        index = bisect_left(positions, self._at.get(note.node, 0))
+        index = bisect_left(positions, self._position_by_node.get(note.node, 0))
         if index == len(positions):
             return self._explain(note, positions)
-        self._at[note.node] = positions[index]
-        self._before[note.node] = note
+        self._position_by_node[note.node] = positions[index]
+        self._last_note[note.node] = note
         return None
 
     def _explain(self, note: Note, positions: list[int]) -> Anomaly:
-        previous = [self._before[note.node]] if note.node in self._before else []
+        previous = [self._last_note[note.node]] if note.node in self._last_note else []
         if positions:
             headline = f"{note.node} returns to an earlier state of the primary:"
-            return anomaly_from_notes("goes-back", headline, self._past[positions[-1]], *previous, note, because=RULE)
+            return anomaly_from_notes(
+                "goes-back", headline, self._primary_states[positions[-1]], *previous, note, because=RULE
+            )
         headline = f"{note.node} is in a state that no primary has been in:"
-        return anomaly_from_notes("no-past-state", headline, *self._past[-1:], *previous, note, because=RULE)
+        return anomaly_from_notes("no-past-state", headline, *self._primary_states[-1:], *previous, note, because=RULE)
 
 
 class _State(NamedTuple):
@@ -177,17 +179,18 @@ class HandledLocally:
         }
         for operation, node in requests:
             if operation.outcome is Kind.FAIL:
-                return Refuted(_elsewhere("refused", operation, node, f"{node} rejected it"), **details)
+                return Refuted(_explain_not_local("refused", operation, node, f"{node} rejected it"), **details)
             if operation.outcome is Kind.OK and operation.node != node:
                 return Refuted(
-                    _elsewhere("taken-elsewhere", operation, node, f"{operation.node} responded instead"), **details
+                    _explain_not_local("taken-elsewhere", operation, node, f"{operation.node} responded instead"),
+                    **details,
                 )
         if all(operation.is_pending for operation, _ in requests):
             return Undecided("no operation sent to a specific node completed", is_vacuous=True, **details)
         return Upheld(**details)
 
 
-def _elsewhere(kind: str, operation: Operation, node: str, outcome: str) -> Anomaly:
+def _explain_not_local(kind: str, operation: Operation, node: str, outcome: str) -> Anomaly:
     return Anomaly(
         kind=kind,
         explanation=(f"This operation was sent to {node}:", f"  {operation}", outcome),

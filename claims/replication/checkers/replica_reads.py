@@ -39,7 +39,7 @@ class AvailableWithoutPrimary:
         """Return Refuted for the first operation that does not succeed in time."""
         bound_ns, until_ns = nanoseconds(self.bound, evidence), Timeline(evidence).ended_ns
         checked = 0
-        for operation, crash in self._required(evidence, bound_ns):
+        for operation, crash in self._required_operations(evidence, bound_ns):
             waited_ns = min(operation.completed_ns or until_ns, until_ns) - (operation.invoked_ns or 0)
             succeeded = operation.outcome is Kind.OK and waited_ns <= bound_ns
             checked += succeeded
@@ -58,7 +58,7 @@ class AvailableWithoutPrimary:
             return Undecided(reason, is_vacuous=True, checker=self.name, method="response times")
         return Upheld(checker=self.name, method="response times", operations=checked, evidence={"bound_ns": bound_ns})
 
-    def _required(self, evidence: Evidence, bound_ns: int) -> Iterator[tuple[Operation, Note]]:
+    def _required_operations(self, evidence: Evidence, bound_ns: int) -> Iterator[tuple[Operation, Note]]:
         """Yield each operation invoked during a primary outage, with the crash, if a majority was up for the whole bound."""
         trace = evidence.trace
         outages, down = list(_outages(trace)), Timeline(evidence).down
@@ -103,7 +103,7 @@ class SearchMatchesGet:
         checked = 0
         for search, get in _pairs(evidence):
             checked += 1
-            mismatch = _difference(search, get)
+            mismatch = _describe_mismatch(search, get)
             if mismatch:
                 first, second = sorted((search, get), key=lambda operation: operation.began)
                 explanation = (
@@ -121,7 +121,7 @@ class SearchMatchesGet:
 
 def _pairs(evidence: Evidence) -> Iterator[tuple[Operation, Operation]]:
     """Yield each search with an adjacent get, if one node served both and its state did not change meanwhile."""
-    changes = _changes(evidence.trace)
+    changes = _state_change_times(evidence.trace)
     for session in by_session(evidence.history.operations):
         for first, second in pairwise(session):
             times = changes.get(first.node or "", [])
@@ -135,7 +135,7 @@ def _pairs(evidence: Evidence) -> Iterator[tuple[Operation, Operation]]:
                 yield (first, second) if first.action == "search" else (second, first)
 
 
-def _changes(trace: Trace) -> dict[str, list[int]]:
+def _state_change_times(trace: Trace) -> dict[str, list[int]]:
     """Return the times at which each node's state changed."""
     times: dict[str, list[int]] = {}
     for note in trace.of_kind("state", *LIFECYCLE):
@@ -143,7 +143,7 @@ def _changes(trace: Trace) -> dict[str, list[int]]:
     return times
 
 
-def _difference(search: Operation, get: Operation) -> str:
+def _describe_mismatch(search: Operation, get: Operation) -> str:
     """Describe how the two results disagree, or return "" if they agree."""
     word, key, item = str(search.key), to_json(get.key), get.result
     results: Any = search.result

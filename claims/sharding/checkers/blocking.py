@@ -14,29 +14,29 @@ from ....histories.trace import Note, Trace
 from ....histories.values import Value
 
 
-class InDoubt(NamedTuple):
+class UncertaintyPeriod(NamedTuple):
     """A participant's uncertainty period: from its yes vote until it learns the decision (None if it never does)."""
 
     vote: Note
-    conclusion: Note | None
+    decision: Note | None
 
     @property
-    def known_ns(self) -> int:
+    def end_ns(self) -> int:
         """The time at which the participant learns the decision, or `FOREVER` if it never does."""
-        return self.conclusion.time if self.conclusion else FOREVER
+        return self.decision.time if self.decision else FOREVER
 
 
-def in_doubt(trace: Trace) -> list[InDoubt]:
+def uncertainty_periods(trace: Trace) -> list[UncertaintyPeriod]:
     """Return all uncertainty periods, ordered by the time of the vote."""
     open_votes: dict[tuple[str, Value], Note] = {}
-    periods: list[InDoubt] = []
+    periods: list[UncertaintyPeriod] = []
     for note in trace.of_kind("prepared", "concluded"):
         vote_key = note.node, note.fact("transaction")
         if note.kind == "concluded" and vote_key in open_votes:
-            periods.append(InDoubt(open_votes.pop(vote_key), note))
+            periods.append(UncertaintyPeriod(open_votes.pop(vote_key), note))
         elif note.kind == "prepared" and note.fact("vote") == "yes":
             open_votes.setdefault(vote_key, note)
-    periods += [InDoubt(vote, None) for vote in open_votes.values()]
+    periods += [UncertaintyPeriod(vote, None) for vote in open_votes.values()]
     return sorted(periods, key=lambda period: period.vote.time)
 
 
@@ -55,15 +55,15 @@ class CommitTermination(BoundedLiveness):
         heal_ns = Timeline(evidence).heal_ns
         if heal_ns is None:
             return Undecided("nothing to check: the history has no heal phase", checker=self.name, method=METHOD)
-        open_periods = [period for period in in_doubt(evidence.trace) if period.known_ns > heal_ns]
+        open_periods = [period for period in uncertainty_periods(evidence.trace) if period.end_ns > heal_ns]
         if not open_periods:
             reason = "nothing to check: no participant was in doubt after the heal"
             return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
-        longest = max(open_periods, key=lambda period: period.known_ns - max(heal_ns, period.vote.time))
+        longest = max(open_periods, key=lambda period: period.end_ns - max(heal_ns, period.vote.time))
         since_ns = max(heal_ns, longest.vote.time)
         deadline = self.deadline(evidence, since_ns)
         expectation = f"a decision on {longest.vote.fact('transaction')} at {longest.vote.node}"
-        return deadline.noted(expectation, longest.conclusion, longest.vote)
+        return deadline.noted(expectation, longest.decision, longest.vote)
 
 
 class NonBlocking:
@@ -89,8 +89,8 @@ class NonBlocking:
             if outage_end_ns - crash.time <= bound_ns:
                 continue
             checked += 1
-            if period.known_ns > outage_end_ns:
-                anomaly = _blocked(period.vote, crash, outage_end_ns, bound_ns)
+            if period.end_ns > outage_end_ns:
+                anomaly = _explain_blocking(period.vote, crash, outage_end_ns, bound_ns)
                 return Refuted(anomaly, checker=self.name, method=METHOD, evidence={"bound_ns": bound_ns})
         if not checked:
             reason = (
@@ -100,15 +100,15 @@ class NonBlocking:
         return Upheld(checker=self.name, method=METHOD, evidence={"bound_ns": bound_ns, "judged": checked})
 
 
-def _coordinator_outages(evidence: Evidence) -> Iterator[tuple[InDoubt, Note, int]]:
+def _coordinator_outages(evidence: Evidence) -> Iterator[tuple[UncertaintyPeriod, Note, int]]:
     """Yield (uncertainty period, coordinator crash, end of outage) for participants that stay up through the outage."""
     trace, timeline = evidence.trace, Timeline(evidence)
     coordinators = {note.fact("transaction"): note.node for note in trace.of_kind("enlisted")}
     crashes, down = trace.of_kind("crash"), timeline.down
-    for period in in_doubt(trace):
+    for period in uncertainty_periods(trace):
         begin_ns, coordinator = period.vote.time, coordinators.get(period.vote.fact("transaction"))
         crash = next(
-            (each for each in crashes if each.node == coordinator and begin_ns < each.time < period.known_ns), None
+            (each for each in crashes if each.node == coordinator and begin_ns < each.time < period.end_ns), None
         )
         if crash is None:
             continue
@@ -117,7 +117,7 @@ def _coordinator_outages(evidence: Evidence) -> Iterator[tuple[InDoubt, Note, in
             yield period, crash, outage_end_ns
 
 
-def _blocked(vote: Note, crash: Note, outage_end_ns: int, bound_ns: int) -> Anomaly:
+def _explain_blocking(vote: Note, crash: Note, outage_end_ns: int, bound_ns: int) -> Anomaly:
     explanation = (
         f"{vote.node} votes yes on {vote.fact('transaction')}, and then the coordinator crashes:",
         quote(vote),

@@ -48,11 +48,11 @@ class Expires:
                 write = sets.get((identity(operation.key), identity(operation.result)))
                 age_ns = 0 if write is None else operation.invoked_ns - (write.completed_ns or 0)
                 if write is not None and age_ns > self.ttl_ns:
-                    return Refuted(self._expired(write, operation, age_ns), checker="expires", operations=expired_gets)
+                    return Refuted(self._explain(write, operation, age_ns), checker="expires", operations=expired_gets)
         vacuous_reason = "" if expired_gets else "no get requested an expired value"
         return conclude(vacuous=vacuous_reason, checker="expires", operations=expired_gets)
 
-    def _expired(self, write: Operation, get: Operation, age_ns: int) -> Anomaly:
+    def _explain(self, write: Operation, get: Operation, age_ns: int) -> Anomaly:
         explanation = (
             f"{write} completed at {milliseconds(write.completed_ns or 0)}, with a TTL of {milliseconds(self.ttl_ns)}",
             f"{get} was invoked {milliseconds(age_ns)} later",
@@ -123,14 +123,14 @@ class CacheProperty(SafetyProperty):
     required_notes = ("evicted",)
 
     def _begin(self) -> None:
-        self._held: dict[str, dict[Hashable, Note]] = {}
+        self._entries: dict[str, dict[Hashable, Note]] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Check the note against the shard's current entries, then apply it."""
         if note.kind in LIFECYCLE:
-            self._held.pop(note.node, None)
+            self._entries.pop(note.node, None)
             return None
-        entries = self._held.setdefault(note.node, {})
+        entries = self._entries.setdefault(note.node, {})
         anomaly = self.check_note(note, entries)
         entries.pop(identity(note.fact("key")), None)
         if note.kind in {"cached", "used"}:

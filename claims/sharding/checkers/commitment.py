@@ -72,7 +72,7 @@ class CommitsUnanimously(SafetyProperty):
     observed_notes = frozenset({"prepared", "concluded"})
 
     def _begin(self) -> None:
-        self._refused: dict[Value, Note] = {}
+        self._no_votes: dict[Value, Note] = {}
         self._committed: dict[Value, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
@@ -84,10 +84,10 @@ class CommitsUnanimously(SafetyProperty):
             vote: Note | None = note
             commit = self._committed.get(transaction)
             if value == "no":
-                self._refused.setdefault(transaction, note)
+                self._no_votes.setdefault(transaction, note)
         elif value == "commit":
             self.judged += 1
-            vote, commit = self._refused.get(transaction), self._committed.setdefault(transaction, note)
+            vote, commit = self._no_votes.get(transaction), self._committed.setdefault(transaction, note)
         else:
             return None
         if vote is None or commit is None:
@@ -123,25 +123,25 @@ class CommitsIfAllAgree(SafetyProperty):
         super().__init__()
 
     def _begin(self) -> None:
-        self._asked: dict[Value, Note] = {}
-        self._agreed: dict[Value, dict[str, Note]] = {}
+        self._vote_requests: dict[Value, Note] = {}
+        self._yes_votes: dict[Value, dict[str, Note]] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Compare decisions with votes. A crash exempts all transactions in progress."""
         match note.kind, note.facts:
             case "crash", _:
-                self._asked.clear()
+                self._vote_requests.clear()
             case "enlisted", (transaction, _):
-                self._asked[transaction] = note
+                self._vote_requests[transaction] = note
             case "prepared", (transaction, "yes"):
-                self._agreed.setdefault(transaction, {})[note.node] = note
+                self._yes_votes.setdefault(transaction, {})[note.node] = note
             case "concluded", (transaction, decision):
                 return self._check_decision(transaction, decision, note)
         return None
 
     def _check_decision(self, transaction: Value, decision: Value, note: Note) -> Anomaly | None:
-        request = self._asked.pop(transaction, None)
-        votes = self._agreed.pop(transaction, {})
+        request = self._vote_requests.pop(transaction, None)
+        votes = self._yes_votes.pop(transaction, {})
         if request is None or note.time - request.time >= self._timeout_ns:
             return None
         participants = request.fact("participants")

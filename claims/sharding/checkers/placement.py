@@ -50,16 +50,16 @@ class Migration(NamedTuple):
     until_ns: int
     sources: frozenset[str]
 
-    def concerns(self, operation: Operation) -> bool:
+    def affects(self, operation: Operation) -> bool:
         """Return whether the operation was invoked on one of these keys during the migration."""
-        return _is_about(operation, self.note) and self.note.time <= (operation.invoked_ns or 0) < self.until_ns
+        return _is_in_range(operation, self.note) and self.note.time <= (operation.invoked_ns or 0) < self.until_ns
 
 
 def _migrations(evidence: Evidence) -> Iterator[Migration]:
     notes = evidence.trace.of_kind("moving", "moved", "crash")
     for index, note in enumerate(notes):
         if note.kind == "moving":
-            ends = (each.time for each in notes[index + 1 :] if each.node == note.node and _ends(each, note))
+            ends = (each.time for each in notes[index + 1 :] if each.node == note.node and _ends_migration(each, note))
             sources = (each.node for each in notes[: index + 1] if each.kind == "moving" and _overlap(each, note))
             yield Migration(note, next(ends, Timeline(evidence).ended_ns), frozenset(sources))
 
@@ -71,16 +71,16 @@ def before_migration(evidence: Evidence) -> History:
         operation
         for operation in evidence.history.operations
         if operation.key is None
-        or any(_is_about(operation, note) and note.time <= (operation.completed_ns or note.time) for note in moving)
+        or any(_is_in_range(operation, note) and note.time <= (operation.completed_ns or note.time) for note in moving)
     )
 
 
-def _is_about(operation: Operation, moving: Note) -> bool:
+def _is_in_range(operation: Operation, moving: Note) -> bool:
     key = operation.key
     return isinstance(key, int) and number(moving, "first") <= key <= number(moving, "last")
 
 
-def _ends(note: Note, moving: Note) -> bool:
+def _ends_migration(note: Note, moving: Note) -> bool:
     return note.kind == "crash" or (note.kind == "moved" and note.facts == moving.facts)
 
 
@@ -111,7 +111,7 @@ class AvailableDuringMigration:
         bound_ns = nanoseconds(self.bound, evidence)
         operations = evidence.history.operations
         requests = [
-            (migration, each) for migration in _migrations(evidence) for each in operations if migration.concerns(each)
+            (migration, each) for migration in _migrations(evidence) for each in operations if migration.affects(each)
         ]
         down = Timeline(evidence).down
         details: dict[str, Any] = {"checker": self.name, "method": "response times", "operations": len(requests)}
@@ -121,13 +121,13 @@ class AvailableDuringMigration:
             is_late = operation.completed_ns is None or operation.completed_ns >= due_ns
             is_exempt = any(is_during(operation, down[node]) for node in migration.sources)
             if is_late and migration.until_ns >= due_ns and not is_exempt:
-                return Refuted(self._blocked(migration, operation, bound_ns), **details)
+                return Refuted(self._explain(migration, operation, bound_ns), **details)
         return conclude(
             vacuous="" if requests else "nothing to check: no operation was invoked on a migrating key", **details
         )
 
     @staticmethod
-    def _blocked(migration: Migration, operation: Operation, bound_ns: int) -> Anomaly:
+    def _explain(migration: Migration, operation: Operation, bound_ns: int) -> Anomaly:
         invoked_ns = operation.invoked_ns or 0
         explanation = (
             f"{migration.note.node} was up and migrating keys until {milliseconds(migration.until_ns)}:",

@@ -7,7 +7,7 @@ from typing import ClassVar
 from ...consensus.machine import StateMachine
 from ...consensus.raft.messages import Entry
 from ...consensus.raft.mutants import NeverTimesOut, ReadsLocalState
-from ...consensus.raft.stable import MembersFrom
+from ...consensus.raft.stable import Configuration
 from ...mutants import mutants_in
 from ...node import Context, Outbox
 from .reference import Ledger, ReplicatedBank
@@ -48,13 +48,13 @@ class DeferredCreditLedger(Ledger):
 
     def __init__(self, sessions_max: int) -> None:
         super().__init__(sessions_max)
-        self.late: list[tuple[str, int]] = []
+        self.deferred_credits: list[tuple[str, int]] = []
 
     def move(self, source: str, target: str, amount: int) -> None:
-        while self.late:
-            self.add(*self.late.pop())
+        while self.deferred_credits:
+            self.add(*self.deferred_credits.pop())
         self.add(source, -amount)
-        self.late.append((target, amount))
+        self.deferred_credits.append((target, amount))
 
 
 class AppliesInTwoSteps(ReplicatedBank):
@@ -82,7 +82,7 @@ class ReadsAnyReplica(ReadsLocalState, ReplicatedBank):
 class CommitsWithoutQuorum(ReplicatedBank):
     """Treats a single node as a quorum."""
 
-    def use_configuration(self, configuration: MembersFrom) -> None:
+    def use_configuration(self, configuration: Configuration) -> None:
         super().use_configuration(configuration)
         self.majority = 1
 

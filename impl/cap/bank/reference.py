@@ -59,12 +59,12 @@ class ReplicatedBank(Raft):
     machine: ClassVar[type[StateMachine]] = Ledger
 
     def __init__(self, context: Context) -> None:
-        self.opening = StoreImage(tuple(sorted(context.settings["accounts"].items())))
+        self.initial_image = StoreImage(tuple(sorted(context.settings["accounts"].items())))
         super().__init__(context)
 
     def load(self, image: StoreImage) -> None:
         """Load a snapshot, or the opening balances if the snapshot has no accounts."""
-        super().load(image if image.data else self.opening)
+        super().load(image if image.data else self.initial_image)
 
     # --- overrides that record the balances in the trace
 

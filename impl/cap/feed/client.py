@@ -30,7 +30,7 @@ class FeedClient:
         self.retry_ns: int = context.settings["retry_ns"]
         self.cache_ns: int = context.settings["cache_ns"]
         self.copies_max: int = context.settings["copies_max"]
-        self.copies: dict[str, CachedFeed] = {}
+        self.cache: dict[str, CachedFeed] = {}
         self.nodes: list[NodeId] = []
         self.msg_id = 0
         self.user = ""
@@ -72,10 +72,10 @@ class FeedClient:
         """Retry, or complete a read from the cache if all nodes have been tried."""
         if self.request is None:
             return
-        cached = self.copies.get(self.user)
+        cached = self.cache.get(self.user)
         if isinstance(self.request, GetFeed) and self.attempts >= len(self.nodes) and cached and self.is_fresh(cached):
             out.note("recalled", self.user)
-            self.end(cached.texts, out)
+            self.complete(cached.texts, out)
         else:
             self.attempt(self.request, out)
 
@@ -85,26 +85,26 @@ class FeedClient:
             return
         match message:
             case Added():
-                self.copies.pop(self.user, None)
-                self.end(None, out)
+                self.cache.pop(self.user, None)
+                self.complete(None, out)
             case Feed(posts=posts):
                 texts = tuple(post.text for post in posts)
-                self.copy(texts, out)
-                self.end(texts, out)
+                self.cache_feed(texts, out)
+                self.complete(texts, out)
 
-    def end(self, result: Value, out: ClientOutbox) -> None:
+    def complete(self, result: Value, out: ClientOutbox) -> None:
         self.request = None
         out.cancel_timer("silence")
         out.complete("ok", result)
 
     # --- the cache
 
-    def copy(self, texts: tuple[str, ...], out: ClientOutbox) -> None:
+    def cache_feed(self, texts: tuple[str, ...], out: ClientOutbox) -> None:
         """Cache the fetched feed, and evict the oldest entry if the cache is full."""
-        self.copies.pop(self.user, None)
-        self.copies[self.user] = CachedFeed(texts, self.context.clock.monotonic_ns())
-        if len(self.copies) > self.copies_max:
-            del self.copies[next(iter(self.copies))]
+        self.cache.pop(self.user, None)
+        self.cache[self.user] = CachedFeed(texts, self.context.clock.monotonic_ns())
+        if len(self.cache) > self.copies_max:
+            del self.cache[next(iter(self.cache))]
         out.note("copied", self.user)
 
     def is_fresh(self, cached: CachedFeed) -> bool:

@@ -13,11 +13,11 @@ class WaitsForMajority(FeedNode):
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
-        self.open: list[tuple[NodeId, int, int]] = []
+        self.unacknowledged: list[tuple[NodeId, int, int]] = []
         self.peer_counts: dict[NodeId, int] = {}
 
     def acknowledge(self, client: NodeId, request: AddPost, out: Outbox) -> None:
-        self.open.append((client, request.msg_id, self.counts.get(self.context.id, 0)))
+        self.unacknowledged.append((client, request.msg_id, self.counts.get(self.context.id, 0)))
         self.acknowledge_replicated(out)
 
     def on_summary(self, sender: NodeId, counts: Counts, out: Outbox) -> None:
@@ -26,16 +26,16 @@ class WaitsForMajority(FeedNode):
         self.acknowledge_replicated(out)
 
     def acknowledge_replicated(self, out: Outbox) -> None:
-        for client, msg_id, number in list(self.open):
+        for client, msg_id, number in list(self.unacknowledged):
             if 2 * (1 + sum(count >= number for count in self.peer_counts.values())) > len(self.context.peers):
-                self.open.remove((client, msg_id, number))
+                self.unacknowledged.remove((client, msg_id, number))
                 out.send(client, Added(msg_id))
 
 
 class NoAntiEntropy(FeedNode):
     """Never replicates its posts."""
 
-    def repair(self, out: Outbox) -> None:
+    def run_anti_entropy(self, out: Outbox) -> None:
         """Do nothing."""
 
 
@@ -45,9 +45,9 @@ class AcknowledgesBeforeSync(FeedNode):
     def sync(self, out: Outbox) -> None:
         """Do nothing."""
 
-    def repair(self, out: Outbox) -> None:
+    def run_anti_entropy(self, out: Outbox) -> None:
         out.sync()
-        super().repair(out)
+        super().run_anti_entropy(out)
 
 
 class ReadsOldSnapshot(FeedNode):
@@ -57,9 +57,9 @@ class ReadsOldSnapshot(FeedNode):
         super().__init__(context)
         self.snapshot: dict[str, tuple[Post, ...]] = {}
 
-    def repair(self, out: Outbox) -> None:
+    def run_anti_entropy(self, out: Outbox) -> None:
         self.snapshot = {user: super(ReadsOldSnapshot, self).feed(user) for user in self.feeds}
-        super().repair(out)
+        super().run_anti_entropy(out)
 
     def feed(self, user: str) -> tuple[Post, ...]:
         return self.snapshot.get(user, ())

@@ -24,7 +24,7 @@ class FeedNode:
         self.others = tuple(peer for peer in context.peers if peer != context.id)
         self.period_ns: int = context.settings["anti_entropy_ns"]
         self.batch_max: int = context.settings["batch_max"]
-        self.turn = 0
+        self.round = 0
         self.log: list[Entry] = []
         self.counts: dict[NodeId, int] = {}
         self.feeds: dict[str, dict[str, Post]] = {}
@@ -51,7 +51,7 @@ class FeedNode:
 
     def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         out.set_timer("anti-entropy", self.period_ns)
-        self.repair(out)
+        self.run_anti_entropy(out)
 
     # --- clients
 
@@ -89,13 +89,13 @@ class FeedNode:
 
     # --- anti-entropy
 
-    def repair(self, out: Outbox) -> None:
+    def run_anti_entropy(self, out: Outbox) -> None:
         """Run one anti-entropy round with the next peer."""
         if self.others:
-            self.ask(self.others[self.turn % len(self.others)], out)
-            self.turn += 1
+            self.send_summary(self.others[self.round % len(self.others)], out)
+            self.round += 1
 
-    def ask(self, peer: NodeId, out: Outbox) -> None:
+    def send_summary(self, peer: NodeId, out: Outbox) -> None:
         out.send(peer, Summary(tuple(sorted(self.counts.items()))))
 
     def on_summary(self, sender: NodeId, counts: Counts, out: Outbox) -> None:
@@ -114,4 +114,4 @@ class FeedNode:
         if len(self.log) > old_length:
             self.sync(out)
         if len(self.log) - old_length >= self.batch_max:
-            self.ask(sender, out)
+            self.send_summary(sender, out)

@@ -32,15 +32,15 @@ class Acceptor(Generic[V]):
         self.majority = len(context.peers) // 2 + 1
         self.rng = context.rng
         self.accepted: dict[int, V] = {}
-        self.leftovers: list[Key] = []
-        self.written: dict[Key, int] = {}  # which of its two keys each record was last written to
-        self.promised = self.restored_promise(context.stored)
+        self.stale_keys: list[Key] = []
+        self.last_copy: dict[Key, int] = {}  # which of its two keys each record was last written to
+        self.promised = self.restore_promise(context.stored)
         self.restore_acceptances(context.stored)
         self.highest = self.promised[0]
 
     def on_start(self, out: Outbox) -> None:
         """Record the recovered state in the trace, and finish any erasures that a crash interrupted."""
-        for key in self.leftovers:
+        for key in self.stale_keys:
             out.erase(key)
         for slot in sorted(self.accepted):
             self.note_acceptance(self.accepted[slot], out)
@@ -122,10 +122,10 @@ class Acceptor(Generic[V]):
     def note_acceptance(self, vote: V, out: Outbox) -> None:
         out.note("accepted", vote.slot, vote.ballot, vote.note_value)
 
-    def forget_acceptance(self, slot: int, out: Outbox) -> None:
+    def discard_acceptance(self, slot: int, out: Outbox) -> None:
         """Discard the acceptance of a slot that a snapshot now covers."""
         self.accepted.pop(slot, None)
-        if self.written.pop((ACCEPTED, slot), None) is not None:
+        if self.last_copy.pop((ACCEPTED, slot), None) is not None:
             out.erase((ACCEPTED, 2 * slot))
             out.erase((ACCEPTED, 2 * slot + 1))
 
@@ -133,17 +133,17 @@ class Acceptor(Generic[V]):
 
     def next_key(self, record: Key) -> int:
         """Return which of a record's two keys to write next, alternating between 0 and 1."""
-        copy = 1 - self.written.get(record, 1)
-        self.written[record] = copy
+        copy = 1 - self.last_copy.get(record, 1)
+        self.last_copy[record] = copy
         return copy
 
-    def restored_promise(self, stored: Mapping[Key, Any]) -> Ballot:
+    def restore_promise(self, stored: Mapping[Key, Any]) -> Ballot:
         """Recover the promise from stable storage (§2.5)."""
         copies = {copy: stored[PROMISED, copy] for copy in (0, 1) if (PROMISED, copy) in stored}
         if not copies:
             return NO_BALLOT
-        self.written[PROMISED] = max(copies, key=copies.__getitem__)
-        number, node = copies[self.written[PROMISED]]
+        self.last_copy[PROMISED] = max(copies, key=copies.__getitem__)
+        number, node = copies[self.last_copy[PROMISED]]
         return (number, node)
 
     def restore_acceptances(self, stored: Mapping[Key, Any]) -> None:
@@ -152,10 +152,10 @@ class Acceptor(Generic[V]):
             if key[0] != ACCEPTED:
                 continue
             if vote.slot <= self.snapshot_slot:
-                self.leftovers.append(key)
+                self.stale_keys.append(key)
             elif self.is_higher(vote):
                 self.accepted[vote.slot] = vote
-                self.written[ACCEPTED, vote.slot] = int(key[1]) % 2
+                self.last_copy[ACCEPTED, vote.slot] = int(key[1]) % 2
 
     def is_higher(self, vote: V) -> bool:
         """Return whether the proposal has a higher ballot than the one accepted for its slot."""

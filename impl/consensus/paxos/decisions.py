@@ -21,7 +21,7 @@ class Decider(Candidate, ABC):
         applied: The last slot applied. All slots up to it are decided.
         chosen: Decided slots above `applied`, which wait for earlier gaps to be filled.
         log: Applied slots that no snapshot covers, for learners that missed them.
-        open: For each slot that the leader has proposed, the acceptors that have accepted it.
+        open_slots: For each slot that the leader has proposed, the acceptors that have accepted it.
         commands: Commands that wait for space in the window.
         barrier: The last slot that an earlier leader may have used. Reads wait until it is applied.
         round: The number of the latest heartbeat round that confirms leadership for reads.
@@ -38,7 +38,7 @@ class Decider(Candidate, ABC):
         self.applied = self.snapshot_slot
         self.chosen: dict[int, Entry] = {}
         self.log: dict[int, Entry] = {}
-        self.open: dict[int, dict[NodeId, None]] = {}
+        self.open_slots: dict[int, dict[NodeId, None]] = {}
         self.commands: deque[Command] = deque()
         self.next_slot = 1
         self.barrier = 0
@@ -81,37 +81,37 @@ class Decider(Candidate, ABC):
         return accepted[slot].command if slot in accepted else None
 
     def step_down(self, out: Outbox) -> None:
-        self.open.clear()
+        self.open_slots.clear()
         self.commands.clear()
         out.cancel_timer("heartbeat")
         super().step_down(out)
 
-    def offer(self, command: Command, out: Outbox) -> None:
+    def enqueue(self, command: Command, out: Outbox) -> None:
         """Queue a command for the next free slot (§3)."""
         self.commands.append(command)
         self.fill_window(out)
 
     def fill_window(self, out: Outbox) -> None:
         """Propose as many queued commands as the window allows (§3)."""
-        count = min(self.window - len(self.open), len(self.commands))
+        count = min(self.window - len(self.open_slots), len(self.commands))
         if count > 0:
             first, self.next_slot = self.next_slot, self.next_slot + count
             self.propose([self.commands.popleft() for _ in range(count)], first, out)
 
     def propose(self, commands: Sequence[Command | None], first: int, out: Outbox) -> None:
         """Run phase 2a for consecutive slots from `first`, accepting them locally first (§3)."""
-        entries = tuple(Entry(slot, self.current, command) for slot, command in enumerate(commands, first))
+        entries = tuple(Entry(slot, self.current_ballot, command) for slot, command in enumerate(commands, first))
         for entry in entries:
             out.note("proposed", entry.note_value)
         self.accept(entries, out)
         for entry in entries:
-            self.open[entry.slot] = {self.id: None}
+            self.open_slots[entry.slot] = {self.id: None}
         for offset in range(0, len(entries), self.batch_max):
             self.send_all(entries[offset : offset + self.batch_max], out)
-        self.count([entry.slot for entry in entries], out)
+        self.count_acceptances([entry.slot for entry in entries], out)
 
     def send_all(self, entries: tuple[Entry, ...], out: Outbox) -> None:
-        request = AcceptAll(self.current, entries, self.applied, self.round)
+        request = AcceptAll(self.current_ballot, entries, self.applied, self.round)
         for peer in self.others:
             out.send(peer, request)
 
@@ -122,8 +122,8 @@ class Decider(Candidate, ABC):
     def on_heartbeat(self, out: Outbox) -> None:
         """Send heartbeats, and retransmit open slots to the acceptors that have not accepted them (§2.1, §2.4)."""
         for peer in self.others:
-            missing = [self.accepted[slot] for slot, voters in self.open.items() if peer not in voters]
-            out.send(peer, AcceptAll(self.current, tuple(missing[: self.batch_max]), self.applied, self.round))
+            missing = [self.accepted[slot] for slot, voters in self.open_slots.items() if peer not in voters]
+            out.send(peer, AcceptAll(self.current_ballot, tuple(missing[: self.batch_max]), self.applied, self.round))
         out.set_timer("heartbeat", self.heartbeat_ns)
 
     # --- an acceptor replies
@@ -153,15 +153,15 @@ class Decider(Candidate, ABC):
             return
         self.rounds[sender] = max(self.rounds[sender], message.round)
         for slot in message.slots:
-            if slot in self.open:
-                self.open[slot][sender] = None
-        self.count(message.slots, out)
+            if slot in self.open_slots:
+                self.open_slots[slot][sender] = None
+        self.count_acceptances(message.slots, out)
 
-    def count(self, slots: Sequence[int], out: Outbox) -> None:
+    def count_acceptances(self, slots: Sequence[int], out: Outbox) -> None:
         """Decide each slot that a majority has accepted at this ballot, independently of earlier slots (§2.2)."""
         for slot in slots:
-            if slot in self.open and self.is_chosen(self.open[slot]):
-                del self.open[slot]
+            if slot in self.open_slots and self.is_chosen(self.open_slots[slot]):
+                del self.open_slots[slot]
                 self.decide(self.accepted[slot], out)
         self.apply_ready(out)
         if self.commands:
@@ -229,7 +229,7 @@ class Decider(Candidate, ABC):
             self.install(message.snapshot, out)
         for entry in message.entries:
             if entry.slot > self.applied and entry.slot not in self.chosen:
-                self.open.pop(entry.slot, None)
+                self.open_slots.pop(entry.slot, None)
                 self.decide(entry, out)
         self.apply_ready(out)
         if self.applied < message.decided and self.role == FOLLOWER:
@@ -241,4 +241,4 @@ class Decider(Candidate, ABC):
         self.next_slot = max(self.next_slot, snapshot.slot + 1)
         self.log.clear()
         self.chosen = {slot: entry for slot, entry in self.chosen.items() if slot > snapshot.slot}
-        self.open = {slot: voters for slot, voters in self.open.items() if slot > snapshot.slot}
+        self.open_slots = {slot: voters for slot, voters in self.open_slots.items() if slot > snapshot.slot}

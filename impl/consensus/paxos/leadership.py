@@ -33,7 +33,7 @@ class Candidate(Acceptor[Entry], ABC):
         self.backoff_ns = self.timeout_ns
         self.role = FOLLOWER
         self.leader: NodeId | None = None
-        self.current: Ballot = NO_BALLOT
+        self.current_ballot: Ballot = NO_BALLOT
         self.promises: dict[NodeId, tuple[Entry, ...]] = {}
         self.handlers: dict[type[Message], Callable[[NodeId, Any, Outbox], None]] = {
             PrepareAll: self.on_prepare,
@@ -87,8 +87,8 @@ class Candidate(Acceptor[Entry], ABC):
 
     def begin_ballot(self, out: Outbox) -> None:
         """Run phase 1a with a new ballot, promising it locally first (§3)."""
-        self.current = self.next_ballot()
-        self.promise(self.current, out)
+        self.current_ballot = self.next_ballot()
+        self.promise(self.current_ballot, out)
         self.role, self.leader = CANDIDATE, None
         self.promises = {self.id: self.accepted_from(self.next_slot_to_learn)}
         self.increase_backoff()
@@ -100,7 +100,7 @@ class Candidate(Acceptor[Entry], ABC):
         """Send `PrepareAll` to the acceptors that have not promised, until the ballot ends (§2.1)."""
         if self.role != CANDIDATE:
             return
-        request = PrepareAll(self.current, self.next_slot_to_learn)
+        request = PrepareAll(self.current_ballot, self.next_slot_to_learn)
         for peer in self.others:
             if peer not in self.promises:
                 out.send(peer, request)
@@ -131,14 +131,14 @@ class Candidate(Acceptor[Entry], ABC):
             self.count_promises(out)
 
     def is_current(self, ballot: Ballot) -> bool:
-        return ballot == self.current
+        return ballot == self.current_ballot
 
     def count_promises(self, out: Outbox) -> None:
         """Become the leader if a majority has promised (§3)."""
         if len(self.promises) >= self.majority:
             self.role, self.leader = LEADER, self.id
             out.cancel_timer("election")
-            out.note("leads", self.current[0])
+            out.note("leads", self.current_ballot[0])
             self.take_over(out)
 
     def highest_accepted(self) -> dict[int, Entry]:
@@ -159,12 +159,12 @@ class Candidate(Acceptor[Entry], ABC):
     def on_refused(self, sender: NodeId, message: Refused, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         """Abandon the ballot if an acceptor has promised a higher one (§2.2)."""
         self.observe_ballot(message.promised)
-        if self.role != FOLLOWER and message.ballot == self.current:
+        if self.role != FOLLOWER and message.ballot == self.current_ballot:
             self.step_down(out)
 
     def yield_to(self, ballot: Ballot, out: Outbox) -> None:
         """Step down if `ballot` is higher than this node's (§2.2)."""
-        if self.role != FOLLOWER and ballot > self.current:
+        if self.role != FOLLOWER and ballot > self.current_ballot:
             self.step_down(out)
 
     def step_down(self, out: Outbox) -> None:

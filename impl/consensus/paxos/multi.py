@@ -65,11 +65,11 @@ class MultiPaxos(Service, Decider):
         if self.role != LEADER or len(self.commands) >= self.waiting_max:
             self.refuse(sender, message.msg_id, out)
         else:
-            self.offer(as_command(sender, message), out)
+            self.enqueue(as_command(sender, message), out)
 
     def apply(self, entry: Entry, out: Outbox) -> None:
         """Execute a decided command. The leader that proposed it replies to the client (§3)."""
-        should_reply = self.role == LEADER and entry.ballot == self.current
+        should_reply = self.role == LEADER and entry.ballot == self.current_ballot
         self.execute(entry.slot, NO_TERM, entry.command, out, should_reply=should_reply)
         if self.applied - self.snapshot_slot >= self.snapshot_every:
             self.compact(Snapshot(self.applied, self.store.image()), "compacted", out)
@@ -126,8 +126,8 @@ class MultiPaxos(Service, Decider):
         """Recover the newer of the two snapshots, then the acceptances above it."""
         copies = {copy: stored[SNAPSHOT, copy] for copy in (0, 1) if (SNAPSHOT, copy) in stored}
         if copies:
-            self.written[SNAPSHOT] = max(copies, key=lambda copy: copies[copy].slot)
-            self.snapshot = copies[self.written[SNAPSHOT]]
+            self.last_copy[SNAPSHOT] = max(copies, key=lambda copy: copies[copy].slot)
+            self.snapshot = copies[self.last_copy[SNAPSHOT]]
         super().restore_acceptances(stored)
 
     def compact(self, snapshot: Snapshot, note: str, out: Outbox) -> None:
@@ -135,7 +135,7 @@ class MultiPaxos(Service, Decider):
         out.store((SNAPSHOT, self.next_key(SNAPSHOT)), snapshot)
         self.snapshot = snapshot
         for slot in [slot for slot in sorted(self.accepted) if slot <= snapshot.slot]:
-            self.forget_acceptance(slot, out)
+            self.discard_acceptance(slot, out)
         out.sync()
         for slot in [slot for slot in self.log if slot <= snapshot.slot]:
             del self.log[slot]

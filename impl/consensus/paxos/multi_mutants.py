@@ -28,7 +28,7 @@ class IgnoresAcceptedValue(MultiPaxos):
 
 
 class SmallestAcceptedValue(MultiPaxos):
-    """Violates P2c of Paxos Made Simple: a new leader picks the accepted command with the lowest ballot in each slot."""
+    """Violates P2c of Paxos Made Simple: a new leader picks the accepted command with the lowest ballot per slot."""
 
     def has_higher_ballot(self, entry: Entry, other: Entry) -> bool:
         return entry.ballot < other.ballot
@@ -100,8 +100,8 @@ class NoDuplicateDetection(MultiPaxos):
 class AnswersBeforeDecided(MultiPaxos):
     """Violates §3 of Paxos Made Simple: the leader replies as soon as it has proposed the command."""
 
-    def offer(self, command: Command, out: Outbox) -> None:
-        super().offer(command, out)
+    def enqueue(self, command: Command, out: Outbox) -> None:
+        super().enqueue(command, out)
         expected = command.argument[0] if isinstance(command.argument, tuple) else None
         result = self.store.get(command.key) == expected if command.action == "cas" else None
         self.reply(self.next_slot - 1, NO_TERM, command, Outcome(result), out)

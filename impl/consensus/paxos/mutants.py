@@ -27,7 +27,7 @@ class IgnoresAcceptedValue(Paxos):
     """Violates P2c of Paxos Made Simple: a proposer proposes its own value, ignoring accepted values."""
 
     def value_to_propose(self) -> Value:
-        return super().value_to_propose() if self.own is None else self.own.value
+        return super().value_to_propose() if self.own_proposal is None else self.own_proposal.value
 
 
 class ProposesNull(Paxos):

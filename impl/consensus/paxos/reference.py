@@ -46,11 +46,11 @@ class Paxos(Acceptor[Proposal]):
         self.back_off_ns: int = settings["back_off_ns"]
         self.back_off_max_ns: int = settings["back_off_max_ns"]
         self.back_off_range_ns = self.back_off_ns
-        self.own: Proposal | None = None
+        self.own_proposal: Proposal | None = None
         self.decided: Proposal | None = None
         self.waiting: dict[NodeId, int] = {}
         self.phase = IDLE
-        self.current: Ballot = NO_BALLOT
+        self.current_ballot: Ballot = NO_BALLOT
         self.proposal: Proposal | None = None
         self.promises: dict[NodeId, Proposal | None] = {}
         self.acceptances: dict[NodeId, None] = {}
@@ -83,8 +83,8 @@ class Paxos(Acceptor[Proposal]):
             out.send(sender, Answer(message.msg_id, self.decided.value))
             return
         self.waiting[sender] = message.msg_id
-        if self.own is None:
-            self.own = Proposal(DECREE, NO_BALLOT, message.value)
+        if self.own_proposal is None:
+            self.own_proposal = Proposal(DECREE, NO_BALLOT, message.value)
             out.note("proposed", message.value)
             self.begin_ballot(out)
 
@@ -98,8 +98,8 @@ class Paxos(Acceptor[Proposal]):
         """Run phase 1a with a new ballot, promising it locally first (§2.2)."""
         if self.decided is not None:
             return
-        self.current = self.next_ballot()
-        self.promise(self.current, out)
+        self.current_ballot = self.next_ballot()
+        self.promise(self.current_ballot, out)
         self.phase = PREPARING
         self.promises = {self.id: self.accepted.get(DECREE)}
         self.send_requests(out)
@@ -109,7 +109,7 @@ class Paxos(Acceptor[Proposal]):
         """Send the current phase's request to the acceptors that have not replied, until the ballot ends (§2.1)."""
         if self.phase == IDLE:
             return
-        request: Message = Prepare(self.current)
+        request: Message = Prepare(self.current_ballot)
         replied: dict[NodeId, Any] = self.promises
         if self.phase == PROPOSING and self.proposal is not None:
             request, replied = Accept(self.proposal), self.acceptances
@@ -136,7 +136,7 @@ class Paxos(Acceptor[Proposal]):
             self.count_promises(out)
 
     def is_current(self, ballot: Ballot) -> bool:
-        return ballot == self.current
+        return ballot == self.current_ballot
 
     def count_promises(self, out: Outbox) -> None:
         """Start phase 2 if a majority has promised (§2.2)."""
@@ -148,7 +148,7 @@ class Paxos(Acceptor[Proposal]):
     def propose(self, out: Outbox) -> None:
         """Run phase 2a, accepting the proposal locally first (§2.2)."""
         self.phase = PROPOSING
-        self.proposal = Proposal(DECREE, self.current, self.value_to_propose())
+        self.proposal = Proposal(DECREE, self.current_ballot, self.value_to_propose())
         self.acceptances = {self.id: None}
         self.accept((self.proposal,), out)
         self.send_requests(out)
@@ -159,8 +159,8 @@ class Paxos(Acceptor[Proposal]):
         proposals = [accepted for accepted in self.promises.values() if accepted is not None]
         if proposals:
             return self.highest_accepted(proposals).value
-        assert self.own is not None
-        return self.own.value
+        assert self.own_proposal is not None
+        return self.own_proposal.value
 
     def highest_accepted(self, proposals: list[Proposal]) -> Proposal:
         return max(proposals, key=lambda accepted: accepted.ballot)
@@ -204,7 +204,7 @@ class Paxos(Acceptor[Proposal]):
 
     def yield_to(self, ballot: Ballot, out: Outbox) -> None:
         """Abandon the current ballot for a higher one (§2.2), or restart the backoff if already waiting (§2.4)."""
-        if self.own is None or ballot <= self.current:
+        if self.own_proposal is None or ballot <= self.current_ballot:
             return
         if self.phase != IDLE:
             self.abandon(out)

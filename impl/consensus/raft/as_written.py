@@ -111,7 +111,7 @@ class DistributedKVStore(SequentialNode):
 
     async def start(self) -> None:
         """`startRaft`: spawn the heartbeat ticker, and run the election timer."""
-        self.spawn(self.beat)
+        self.spawn(self.run_heartbeats)
         while True:
             idle_ns = self.context.clock.monotonic_ns() - self.last_heard
             if idle_ns < self.election_timeout:
@@ -119,7 +119,7 @@ class DistributedKVStore(SequentialNode):
             else:
                 self.start_election()
 
-    async def beat(self) -> None:
+    async def run_heartbeats(self) -> None:
         """Run the ticker of `startRaft`: a leader sends heartbeats and resets its own election timer."""
         while True:
             await self.sleep(self.heartbeat_interval)

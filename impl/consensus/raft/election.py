@@ -66,7 +66,7 @@ class Voter(Stable):
 
     # --- terms
 
-    def adopt(self, term: int, out: Outbox) -> None:
+    def adopt_term(self, term: int, out: Outbox) -> None:
         """Adopt a higher term and become a follower (§5.1)."""
         self.term, self.voted = term, None
         self.persist_ballot(out)
@@ -195,7 +195,7 @@ class Voter(Stable):
     def on_pre_vote(self, sender: NodeId, message: PreVote, out: Outbox) -> None:
         """Collect pre-votes for the next term, or adopt the sender's higher term (thesis, 9.6)."""
         if message.term > self.term:
-            self.adopt(message.term, out)
+            self.adopt_term(message.term, out)
         elif self.role == PRE_CANDIDATE and message.asked == self.term + 1:
             self.replied.add(sender)
             if message.granted:
@@ -216,7 +216,7 @@ class Voter(Stable):
         if self.is_disruptive(message):
             return
         if message.term > self.term:
-            self.adopt(message.term, out)
+            self.adopt_term(message.term, out)
         granted = message.term == self.term and self.can_vote_for(sender) and self.is_up_to_date(message)
         if granted:
             self.vote_for(sender, out)
@@ -240,7 +240,7 @@ class Voter(Stable):
     def on_vote(self, sender: NodeId, message: Vote, out: Outbox) -> None:
         """Collect the votes of the current term (§5.2)."""
         if message.term > self.term:
-            self.adopt(message.term, out)
+            self.adopt_term(message.term, out)
         elif self.votes and self.is_current(message):
             if self.role == CANDIDATE:
                 self.replied.add(sender)

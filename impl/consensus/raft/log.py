@@ -30,7 +30,7 @@ class RaftEntries:
         """The term of the last entry."""
         return self.entries[-1].term
 
-    def holds(self, index: int, term: int) -> bool:
+    def has_entry(self, index: int, term: int) -> bool:
         """Return whether the entry at `index`, which may be the snapshot's last, has this term."""
         return self.base <= index <= self.last_index and self.entries[index - self.base].term == term
 

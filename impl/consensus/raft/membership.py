@@ -24,16 +24,16 @@ class CatchUp:
 
     Attributes:
         node: The node's name.
-        goal: The last log index when the current round began. The round ends when the node reaches it.
-        beats: The duration of the current round in heartbeats.
+        target_index: The last log index when the current round began. The round ends when the node reaches it.
+        heartbeats: The duration of the current round in heartbeats.
         rounds: The number of completed rounds.
     """
 
-    __slots__ = ("beats", "goal", "node", "rounds")
+    __slots__ = ("heartbeats", "node", "rounds", "target_index")
 
     def __init__(self, node: NodeId, goal: int) -> None:
-        self.node, self.goal = node, goal
-        self.beats = self.rounds = 0
+        self.node, self.target_index = node, goal
+        self.heartbeats = self.rounds = 0
 
 
 class Reconfigurer(Compactor, ABC):
@@ -44,7 +44,7 @@ class Reconfigurer(Compactor, ABC):
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
-        self.newcomer: CatchUp | None = None
+        self.catch_up: CatchUp | None = None
         self.operators: dict[NodeId, int] = {}
         self.handlers[Change] = self.on_change
 
@@ -66,7 +66,7 @@ class Reconfigurer(Compactor, ABC):
             out.send(sender, Error(message.msg_id, Error.PRECONDITION_FAILED, "the last member cannot leave"))
         else:
             self.operators = {sender: message.msg_id}
-            self.begin(message, out)
+            self.begin_change(message, out)
             self.reply_to_operators(out)
 
     @abstractmethod
@@ -75,8 +75,8 @@ class Reconfigurer(Compactor, ABC):
 
     def is_in_progress(self, message: Change) -> bool:
         """Return whether the change is already in the log, committed or not, or its node is catching up."""
-        if self.newcomer is not None:
-            return message.action == JOIN and message.node == self.newcomer.node
+        if self.catch_up is not None:
+            return message.action == JOIN and message.node == self.catch_up.node
         return (message.action == JOIN) == (message.node in self.members)
 
     def may_change(self) -> bool:
@@ -85,16 +85,16 @@ class Reconfigurer(Compactor, ABC):
         Majorities overlap only if the configurations differ by one node, and a new leader's latest configuration may
         have been replaced on other nodes. The second rule was found to be missing in 2015.
         """
-        return self.newcomer is None and self.is_configuration_committed() and self.commit_index >= self.no_op_index
+        return self.catch_up is None and self.is_configuration_committed() and self.commit_index >= self.no_op_index
 
     def is_configuration_committed(self) -> bool:
         """Return whether the current configuration is committed."""
         return self.configurations[-1].log_index <= self.commit_index
 
-    def begin(self, message: Change, out: Outbox) -> None:
+    def begin_change(self, message: Change, out: Outbox) -> None:
         """Start the catch-up of a joining node, or append a configuration without a leaving one (thesis, 4.2.1)."""
         if message.action == JOIN:
-            self.newcomer = CatchUp(message.node, self.log.last_index)
+            self.catch_up = CatchUp(message.node, self.log.last_index)
             self.update_followers()
             self.send_entries(message.node, self.progress[message.node], out)
         else:
@@ -108,35 +108,35 @@ class Reconfigurer(Compactor, ABC):
 
     def followers(self) -> Sequence[NodeId]:
         """Include a node that is catching up (thesis, 4.2.1)."""
-        return self.others if self.newcomer is None else (*self.others, self.newcomer.node)
+        return self.others if self.catch_up is None else (*self.others, self.catch_up.node)
 
     def on_heartbeat(self, out: Outbox) -> None:
         """Check the joining node's progress, and abort the change if it is unresponsive (thesis, 4.2.1)."""
         super().on_heartbeat(out)
-        catch_up = self.newcomer
+        catch_up = self.catch_up
         if catch_up is None:
             return
-        catch_up.beats += 1
+        catch_up.heartbeats += 1
         progress = self.progress[catch_up.node]
-        if progress.match_index >= catch_up.goal:
+        if progress.match_index >= catch_up.target_index:
             self.end_round(catch_up, out)
-        elif progress.silence > self.silence_max:
+        elif progress.missed_heartbeats > self.missed_heartbeats_max:
             self.abort_change(out)
 
     def end_round(self, catch_up: CatchUp, out: Outbox) -> None:
         """Add the node if it finished this round within an election timeout, or else retry or abort (thesis, 4.2.1)."""
         catch_up.rounds += 1
-        if catch_up.beats * self.heartbeat_ns <= self.timeout_ns:
-            self.newcomer = None
+        if catch_up.heartbeats * self.heartbeat_ns <= self.timeout_ns:
+            self.catch_up = None
             self.change_to((*self.members, catch_up.node), out)
         elif catch_up.rounds < ROUNDS_MAX:
-            catch_up.goal, catch_up.beats = self.log.last_index, 0
+            catch_up.target_index, catch_up.heartbeats = self.log.last_index, 0
         else:
             self.abort_change(out)
 
     def abort_change(self, out: Outbox) -> None:
         """Abort the change because the joining node is unavailable or too slow (thesis, 4.2.1)."""
-        self.newcomer = None
+        self.catch_up = None
         self.update_followers()
         for operator, msg_id in self.operators.items():
             out.send(operator, Error(msg_id, Error.TEMPORARILY_UNAVAILABLE, "the node does not keep up"))
@@ -156,13 +156,13 @@ class Reconfigurer(Compactor, ABC):
 
     def reply_to_operators(self, out: Outbox) -> None:
         """Reply to the waiting operators if the change is committed."""
-        if self.newcomer is None and self.is_configuration_committed():
+        if self.catch_up is None and self.is_configuration_committed():
             for operator, msg_id in self.operators.items():
                 out.send(operator, Answer(msg_id))
             self.operators.clear()
 
     def step_down(self, out: Outbox) -> None:
         """Drop the change in progress. Its operators retry at other nodes (§5.1)."""
-        self.newcomer = None
+        self.catch_up = None
         self.operators.clear()
         super().step_down(out)

@@ -19,7 +19,7 @@ from .messages import AppendEntries, Ballot, Entry, RequestPreVote, RequestVote,
 from .progress import FollowerProgress, PendingRead
 from .reference import Raft
 from .replication import Replicator
-from .stable import MembersFrom
+from .stable import Configuration
 
 # --- masks
 
@@ -153,7 +153,7 @@ class NoRetransmission(Raft):
         """Do nothing."""
 
     def send_entries(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
-        progress.is_probed = False
+        progress.is_probing = False
         super().send_entries(peer, progress, out)
         progress.in_flight.clear()
 
@@ -294,8 +294,8 @@ class SnapshotDropsSessions(Raft):
 class SnapshotDropsMembership(Raft):
     """Violates §7 of the Raft paper: restoring a snapshot reverts to the initial configuration."""
 
-    def configuration_of(self, snapshot: Snapshot) -> MembersFrom:  # noqa: ARG002  # the deliberate bug
-        return MembersFrom(0, self.initial_members)
+    def configuration_of(self, snapshot: Snapshot) -> Configuration:  # noqa: ARG002  # the deliberate bug
+        return Configuration(0, self.initial_members)
 
 
 class CompactsUncommitted(Raft):

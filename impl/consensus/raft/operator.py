@@ -20,11 +20,11 @@ class RaftOperator(RetryingClient):
     def on_reply(self, sender: NodeId, message: Reply, out: ClientOutbox) -> None:
         match message:
             case Answer():
-                self.end(out)
+                self.finish_request(out)
                 self.set_target(sender)
                 out.complete("ok")
             case Error(code=Error.TEMPORARILY_UNAVAILABLE):
                 self.pause(out)
             case _:
-                self.end(out)
+                self.finish_request(out)
                 out.complete("fail", getattr(message, "text", None))

@@ -18,22 +18,30 @@ class FollowerProgress:
         next_index: The index of the next entry to send.
         match_index: The last index at which the logs are known to match.
         round: The latest leadership confirmation round (see `AppendEntries`) that the follower has acknowledged.
-        is_probed: Whether only one message may be in flight.
-        is_awaited: Whether a message is in flight whose reply will carry new information.
+        is_probing: Whether only one message may be in flight.
+        is_awaiting_reply: Whether a message is in flight whose reply will carry new information.
         in_flight: The last index of each pipelined message that is not yet acknowledged.
-        silence: The number of heartbeats since the follower's last reply.
+        missed_heartbeats: The number of heartbeats since the follower's last reply.
     """
 
-    __slots__ = ("in_flight", "is_awaited", "is_probed", "match_index", "next_index", "round", "silence")
+    __slots__ = (
+        "in_flight",
+        "is_awaiting_reply",
+        "is_probing",
+        "match_index",
+        "missed_heartbeats",
+        "next_index",
+        "round",
+    )
 
     def __init__(self, next_index: int) -> None:
         self.next_index = next_index
         self.match_index = 0
         self.round = 0
-        self.is_probed = True
-        self.is_awaited = False
+        self.is_probing = True
+        self.is_awaiting_reply = False
         self.in_flight: deque[int] = deque()
-        self.silence = 0
+        self.missed_heartbeats = 0
 
 
 class PendingRead(NamedTuple):

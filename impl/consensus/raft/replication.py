@@ -24,7 +24,7 @@ class Replicator(Voter, ABC):
         settings = context.settings
         self.batch_max: int = settings.get("batch_max", 64)
         self.window: int = settings.get("window", 8)
-        self.silence_max = 2 * settings["election_max_ns"] // self.heartbeat_ns
+        self.missed_heartbeats_max = 2 * settings["election_max_ns"] // self.heartbeat_ns
         self.last_applied = self.commit_index
         self.round = 0
         self.no_op_index = 0
@@ -83,23 +83,23 @@ class Replicator(Voter, ABC):
 
     def replicate_to(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
         """Send the entries that the follower is missing, or a heartbeat if a round waits for it (thesis, 10.2.2)."""
-        while progress.next_index <= self.log.last_index and self.has_room(progress):
+        while progress.next_index <= self.log.last_index and self.has_window_capacity(progress):
             self.send_entries(peer, progress, out)
-        if progress.round < self.round and not progress.is_awaited:
+        if progress.round < self.round and not progress.is_awaiting_reply:
             self.send_entries(peer, progress, out)
 
-    def has_room(self, progress: FollowerProgress) -> bool:
+    def has_window_capacity(self, progress: FollowerProgress) -> bool:
         """Return whether another message with entries may be in flight (thesis, 10.2.2)."""
-        return not progress.is_awaited if progress.is_probed else len(progress.in_flight) < self.window
+        return not progress.is_awaiting_reply if progress.is_probing else len(progress.in_flight) < self.window
 
     def on_heartbeat(self, out: Outbox) -> None:
         """Send heartbeats, probe unresponsive followers, and step down if there is no quorum (§5.2)."""
         is_any_silent = False
         for peer, progress in self.progress.items():
-            progress.silence += 1
-            if progress.silence > 1:
+            progress.missed_heartbeats += 1
+            if progress.missed_heartbeats > 1:
                 is_any_silent = True
-                if not progress.is_probed:
+                if not progress.is_probing:
                     self.probe(progress, progress.match_index + 1)
             self.send_heartbeat(peer, progress, out)
         out.set_timer("heartbeat", self.heartbeat_ns)
@@ -112,13 +112,15 @@ class Replicator(Voter, ABC):
         The limit is twice the maximum election timeout, because replies are late on a slow network and each election
         delays them further.
         """
-        responsive = sum(each.silence <= self.silence_max for each in self.voters) + self.counts_itself()
+        responsive = (
+            sum(each.missed_heartbeats <= self.missed_heartbeats_max for each in self.voters) + self.counts_itself()
+        )
         return responsive >= self.majority or not self.check_quorum
 
     def probe(self, progress: FollowerProgress, next_index: int) -> None:
         """Stop pipelining, and probe from `next_index` (thesis, 10.2.2)."""
         progress.next_index = next_index
-        progress.is_probed = True
+        progress.is_probing = True
         progress.in_flight.clear()
 
     def send_entries(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
@@ -129,10 +131,10 @@ class Replicator(Voter, ABC):
             self.send_heartbeat(peer, progress, out)
             return
         entries = tuple(log.entries[offset : offset + self.batch_max])
-        if not progress.is_probed:
+        if not progress.is_probing:
             progress.next_index = first + len(entries)
             progress.in_flight.append(progress.next_index - 1)
-        progress.is_awaited = True
+        progress.is_awaiting_reply = True
         prev_log_term = log.entries[offset - 1].term
         out.send(peer, AppendEntries(self.term, first - 1, prev_log_term, entries, self.commit_index, self.round))
 
@@ -145,11 +147,11 @@ class Replicator(Voter, ABC):
         last, offset = progress.next_index - 1, progress.next_index - self.log.base
         if offset < 1:
             self.probe(progress, progress.next_index)
-            progress.is_awaited = True
+            progress.is_awaiting_reply = True
             self.send_snapshot(peer, out)
             return
-        if progress.is_probed or progress.round < self.round:
-            progress.is_awaited = True
+        if progress.is_probing or progress.round < self.round:
+            progress.is_awaiting_reply = True
         term = self.log.entries[offset - 1].term
         out.send(peer, AppendEntries(self.term, last, term, (), self.commit_index, self.round))
 
@@ -183,7 +185,7 @@ class Replicator(Voter, ABC):
     def follow(self, leader: NodeId, term: int, out: Outbox) -> None:
         """Recognize the leader of `term`, and restart the timer with the minimum election timeout (§5.2)."""
         if term > self.term:
-            self.adopt(term, out)
+            self.adopt_term(term, out)
         elif self.role != FOLLOWER:
             self.step_down(out)
         if self.leader is None:
@@ -225,11 +227,11 @@ class Replicator(Voter, ABC):
     def on_appended(self, sender: NodeId, message: Appended, out: Outbox) -> None:
         """Update the follower's progress, then back off or send more entries (§5.3)."""
         if message.term > self.term:
-            self.adopt(message.term, out)
+            self.adopt_term(message.term, out)
         progress = self.progress.get(sender)
         if self.role != LEADER or message.term < self.term or progress is None:
             return
-        progress.silence = 0
+        progress.missed_heartbeats = 0
         is_new = message.round > progress.round
         if is_new:
             progress.round = message.round
@@ -240,7 +242,7 @@ class Replicator(Voter, ABC):
         ):
             is_new = True
         if is_new:
-            progress.is_awaited = False
+            progress.is_awaiting_reply = False
             if self.role == LEADER and (progress.next_index <= self.log.last_index or progress.round < self.round):
                 self.replicate_to(sender, progress, out)
             if self.reads:
@@ -252,7 +254,7 @@ class Replicator(Voter, ABC):
         A delayed or duplicate reply must not trigger another message, or messages would multiply on a network that
         duplicates them.
         """
-        is_new, progress.is_probed = progress.is_probed, False
+        is_new, progress.is_probing = progress.is_probing, False
         if index > progress.match_index:
             is_new = True
             progress.match_index = index

@@ -1,4 +1,4 @@
-"""Raft log compaction (Raft paper, §7): each node takes snapshots, and the leader sends its own to lagging followers."""
+"""Raft log compaction (Raft paper, §7): each node takes snapshots, and the leader sends them to lagging followers."""
 
 from __future__ import annotations
 

@@ -14,7 +14,7 @@ from .log import RaftEntries
 from .messages import Ballot, Entry, Snapshot
 
 
-class MembersFrom(NamedTuple):
+class Configuration(NamedTuple):
     """The configuration from the entry at `log_index` on. Index 0 is the initial configuration."""
 
     log_index: int
@@ -34,9 +34,9 @@ class Stable:
         self.term = self.ballot.term
         self.voted = self.ballot.voted
         self.initial_members = context.peers
-        self.snapshot, self.turn = self.restored_snapshot(stored)
-        self.log = self.restored_log(stored)
-        self.leftovers = leftovers(stored, self.log)
+        self.snapshot, self.snapshot_copy = self.restore_snapshot(stored)
+        self.log = self.restore_log(stored)
+        self.stale_keys = find_stale_keys(stored, self.log)
         self.configurations = [self.configuration_of(self.snapshot)]
         for index in range(self.log.base + 1, self.log.last_index + 1):
             self.record_configuration(index, self.log[index].members)
@@ -44,8 +44,8 @@ class Stable:
 
     def on_start(self, out: Outbox) -> None:
         """Record the recovered state in the trace, and finish any erasures that a crash interrupted."""
-        if self.leftovers:
-            self.erase_rows(self.leftovers, out)
+        if self.stale_keys:
+            self.erase_rows(self.stale_keys, out)
         if self.ballot.number:
             out.note("restored", self.term, self.voted, self.log.last_index, self.snapshot.index)
         out.note("configured", *self.configurations[-1])
@@ -64,7 +64,7 @@ class Stable:
 
     # --- the log
 
-    def restored_log(self, stored: Mapping[Key, Any]) -> RaftEntries:
+    def restore_log(self, stored: Mapping[Key, Any]) -> RaftEntries:
         """Recover the log (figure 2). Entries after the snapshot are kept only if they continue from it (§7)."""
         snapshot = self.snapshot
         log = RaftEntries(snapshot.index, snapshot.term)
@@ -110,38 +110,38 @@ class Stable:
     def record_configuration(self, index: int, members: tuple[NodeId, ...] | None) -> None:
         """Record an entry's configuration, if it has one (thesis, 4.1)."""
         if members is not None:
-            self.configurations.append(MembersFrom(index, members))
+            self.configurations.append(Configuration(index, members))
 
     def reconfigure(self, out: Outbox) -> None:
         """Use the latest configuration in the log, whether or not it is committed (thesis, 4.1)."""
         self.use_configuration(self.configurations[-1])
         out.note("configured", *self.configurations[-1])
 
-    def use_configuration(self, configuration: MembersFrom) -> None:
+    def use_configuration(self, configuration: Configuration) -> None:
         """Require a majority of these members for elections and commitment (thesis, 4.1)."""
         self.members = configuration.members
         self.is_member = self.id in self.members
         self.others = tuple(member for member in self.members if member != self.id)
         self.majority = len(self.members) // 2 + 1
 
-    def configuration_at(self, index: int) -> MembersFrom:
+    def configuration_at(self, index: int) -> Configuration:
         return next(each for each in reversed(self.configurations) if each.log_index <= index)
 
-    def configuration_of(self, snapshot: Snapshot) -> MembersFrom:
+    def configuration_of(self, snapshot: Snapshot) -> Configuration:
         """Return the latest configuration that the snapshot covers (§7)."""
-        return MembersFrom(snapshot.members_index, snapshot.members)
+        return Configuration(snapshot.members_index, snapshot.members)
 
     # --- snapshots
 
-    def restored_snapshot(self, stored: Mapping[Key, Any]) -> tuple[Snapshot, int]:
+    def restore_snapshot(self, stored: Mapping[Key, Any]) -> tuple[Snapshot, int]:
         """Return the newest intact snapshot, or an empty one, and which of the two keys holds it (thesis, 5.1)."""
         copies = [(snapshot, copy) for copy in (0, 1) if (snapshot := stored.get(("snapshot", copy))) is not None]
         return max(copies, key=lambda each: each[0].index, default=(Snapshot(0, 0, 0, self.initial_members), 0))
 
     def persist_snapshot(self, out: Outbox) -> None:
         """Make the snapshot durable before the log is compacted (thesis, 5.1)."""
-        self.turn = 1 - self.turn
-        out.store(("snapshot", self.turn), self.snapshot)
+        self.snapshot_copy = 1 - self.snapshot_copy
+        out.store(("snapshot", self.snapshot_copy), self.snapshot)
         out.sync()
 
     def replace_with_snapshot(self, snapshot: Snapshot, out: Outbox) -> None:
@@ -153,8 +153,8 @@ class Stable:
         self.snapshot = snapshot
         self.persist_snapshot(out)
         first, last, index = self.log.base + 1, self.log.last_index, snapshot.index
-        later: list[MembersFrom] = []
-        if self.log.holds(index, snapshot.term):
+        later: list[Configuration] = []
+        if self.log.has_entry(index, snapshot.term):
             self.log.compact(index)
             for row in range(first, index + 1):
                 out.erase(("log", row))
@@ -174,7 +174,7 @@ def newest_ballot(stored: Mapping[Key, Any]) -> Ballot:
     return max(copies, key=lambda ballot: ballot.number, default=Ballot(0, 0, None))
 
 
-def leftovers(stored: Mapping[Key, Any], log: RaftEntries) -> list[Key]:
+def find_stale_keys(stored: Mapping[Key, Any], log: RaftEntries) -> list[Key]:
     """Return the log rows on disk that are not part of `log`, last first."""
     rows = sorted((key for key in stored if isinstance(key, tuple) and key[0] == "log"), reverse=True)
     return [row for row in rows if not log.base < row[1] <= log.last_index]

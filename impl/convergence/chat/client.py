@@ -22,7 +22,7 @@ class ChatClient:
         self.msg_id = 0
         self.request: Request | None = None
         self.attempts = 0
-        self.read_last: str | None = None
+        self.last_read_id: str | None = None
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
         self.home = invocation.node or self.home or self.rng.choice(self.nodes)
@@ -40,7 +40,7 @@ class ChatClient:
             case "send", str(text):
                 return Send(self.msg_id, text)
             case "reply", str(text):
-                return Send(self.msg_id, text, self.read_last)
+                return Send(self.msg_id, text, self.last_read_id)
             case "read", _:
                 return GetMessages(self.msg_id)
         return None
@@ -64,7 +64,7 @@ class ChatClient:
             case Sent():
                 out.complete("ok")
             case Messages(messages=messages):
-                self.read_last = messages[-1].id if messages else None
+                self.last_read_id = messages[-1].id if messages else None
                 out.complete("ok", tuple(message.text for message in messages))
             case Error() if message.definite and self.attempts == 1:
                 out.complete("fail", message.text)

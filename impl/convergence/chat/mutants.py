@@ -25,14 +25,14 @@ class ShowsOnArrival(ChatNode):
 class NoRetry(ChatNode):
     """Sends each message to each node once, without anti-entropy."""
 
-    def repair(self, out: Outbox) -> None:
+    def run_anti_entropy(self, out: Outbox) -> None:
         """Do nothing."""
 
 
 class NoDeduplication(ChatNode):
     """Delivers every duplicate of a message."""
 
-    def is_known(self, message: ChatMessage) -> bool:  # noqa: ARG002  # the deliberate bug
+    def is_duplicate(self, message: ChatMessage) -> bool:  # noqa: ARG002  # the deliberate bug
         return False
 
 

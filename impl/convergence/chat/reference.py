@@ -42,19 +42,19 @@ class ChatNode:
         self.period_ns: int = context.settings["anti_entropy_ns"]
         self.waiting_max: int = context.settings["waiting_max"]
         self.batch_max: int = context.settings["batch_max"]
-        self.turn = 0
+        self.round = 0
         self.clock: dict[NodeId, int] = {}
-        self.shown: list[ChatMessage] = []
+        self.delivered: list[ChatMessage] = []
         self.ids: set[str] = set()
         self.waiting: dict[str, ChatMessage] = {}
-        self.sent: dict[NodeId, tuple[int, str]] = {}
+        self.last_posts: dict[NodeId, tuple[int, str]] = {}
         """For each client, the IDs of its last posting request and of that message. Clients are sequential."""
 
     # --- the Node interface
 
     def on_start(self, out: Outbox) -> None:
         """Recover the log from disk, and start anti-entropy at a random offset."""
-        while isinstance(entry := self.context.stored.get(("log", len(self.shown))), Entry):
+        while isinstance(entry := self.context.stored.get(("log", len(self.delivered))), Entry):
             self.add(entry)
             self.note_delivery(entry.message, out)
         out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
@@ -64,7 +64,7 @@ class ChatNode:
             case Send():
                 self.on_send(sender, message, out)
             case GetMessages():
-                out.send(sender, Messages(message.msg_id, tuple(self.shown)))
+                out.send(sender, Messages(message.msg_id, tuple(self.delivered)))
             case Replicate():
                 self.on_replicate(sender, message.messages, out)
             case Summary():
@@ -72,13 +72,13 @@ class ChatNode:
 
     def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         out.set_timer("anti-entropy", self.period_ns)
-        self.repair(out)
+        self.run_anti_entropy(out)
 
     # --- posting
 
     def on_send(self, client: NodeId, request: Send, out: Outbox) -> None:
         """Post a message once per request. It is replicated and acknowledged only after it is durable."""
-        last_msg_id, posted_id = self.sent.get(client, (0, ""))
+        last_msg_id, posted_id = self.last_posts.get(client, (0, ""))
         if request.msg_id > last_msg_id:
             message = self.post(client, request, out)
             for peer in self.others:
@@ -121,7 +121,7 @@ class ChatNode:
 
     def buffer(self, message: ChatMessage) -> None:
         """Buffer a message, unless it is already delivered or the buffer is full."""
-        if not self.is_known(message) and (len(self.waiting) < self.waiting_max or self.is_ready(message)):
+        if not self.is_duplicate(message) and (len(self.waiting) < self.waiting_max or self.is_ready(message)):
             self.waiting[message.id] = message
 
     def deliver_ready(self, out: Outbox) -> list[ChatMessage]:
@@ -133,7 +133,7 @@ class ChatNode:
             delivered.append(message)
         return delivered
 
-    def is_known(self, message: ChatMessage) -> bool:
+    def is_duplicate(self, message: ChatMessage) -> bool:
         return message.id in self.ids
 
     def is_ready(self, message: ChatMessage) -> bool:
@@ -151,17 +151,17 @@ class ChatNode:
 
     def append(self, entry: Entry, out: Outbox) -> None:
         """Append an entry to the log. The caller must sync before the message becomes visible."""
-        out.store(("log", len(self.shown)), entry)
+        out.store(("log", len(self.delivered)), entry)
         self.add(entry)
 
     def add(self, entry: Entry) -> None:
         """Add an entry to the in-memory state."""
         message = entry.message
-        self.shown.append(message)
+        self.delivered.append(message)
         self.ids.add(message.id)
         self.merge(message)
         if entry.client:
-            self.sent[entry.client] = (entry.msg_id, message.id)
+            self.last_posts[entry.client] = (entry.msg_id, message.id)
 
     def note_delivery(self, message: ChatMessage, out: Outbox) -> None:
         """Record the delivery in the trace. Each restart repeats this, because a crash may precede the note."""
@@ -173,17 +173,19 @@ class ChatNode:
 
     # --- anti-entropy
 
-    def repair(self, out: Outbox) -> None:
+    def run_anti_entropy(self, out: Outbox) -> None:
         """Run one anti-entropy round with the next peer."""
         if self.others:
-            out.send(self.others[self.turn % len(self.others)], Summary(to_wire(self.clock)))
-            self.turn += 1
+            out.send(self.others[self.round % len(self.others)], Summary(to_wire(self.clock)))
+            self.round += 1
 
     def on_summary(self, sender: NodeId, clock: Clock, out: Outbox) -> None:
         """Send a batch of the missing messages. They are in delivery order, so any prefix is deliverable."""
         peer_clock = dict(clock)
         missing = [
-            message for message in self.shown if dict(message.clock)[message.sender] > peer_clock.get(message.sender, 0)
+            message
+            for message in self.delivered
+            if dict(message.clock)[message.sender] > peer_clock.get(message.sender, 0)
         ]
         if missing:
             out.send(sender, Replicate(tuple(missing[: self.batch_max])))

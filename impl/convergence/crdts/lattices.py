@@ -85,11 +85,11 @@ class DataType(Message, frozen=True):
 # --- maps of values that only grow
 
 
-def _itself(value: Any) -> Any:
+def _identity(value: Any) -> Any:
     return value
 
 
-def largest(one: Any, other: Any, rank: Callable[[Any], Any] = _itself) -> Any:
+def pointwise_max(one: Any, other: Any, rank: Callable[[Any], Any] = _identity) -> Any:
     """Merge two maps, keeping the higher-ranked value of each key. This joins clocks and `Growing` states."""
     entries = dict(one)
     for key, value in other:
@@ -114,7 +114,7 @@ class Growing(DataType, frozen=True):
     entries: Entries = ()
 
     def join(self, other: Self) -> Self:
-        return type(self)(largest(self.entries, other.entries, self.rank))
+        return type(self)(pointwise_max(self.entries, other.entries, self.rank))
 
     @staticmethod
     def rank(value: Any) -> Any:
@@ -157,7 +157,7 @@ class Observed(DataType, frozen=True):
     def delta(self, update: Update) -> Self:
         """Return the new entry (none for a remove), with the replaced dots in the causal context."""
         added = () if update.action == "remove" else ((update.dot, (self.place(update), update.argument)),)
-        return type(self)(added, *_without_gaps((), (update.dot, *update.observed)))
+        return type(self)(added, *_compact_context((), (update.dot, *update.observed)))
 
     def join(self, other: Self) -> Self:
         """Keep the entries that both states have, and those that one has and the other has never seen."""
@@ -168,14 +168,14 @@ class Observed(DataType, frozen=True):
             for dot, entry in (mine | theirs).items()
             if (dot in mine or not self.has_seen(dot)) and (dot in theirs or not other.has_seen(dot))
         ]
-        seen = largest(self.seen, other.seen)
-        return type(self)(tuple(sorted(entries, key=_key)), *_without_gaps(seen, (*self.beyond, *other.beyond)))
+        seen = pointwise_max(self.seen, other.seen)
+        return type(self)(tuple(sorted(entries, key=_key)), *_compact_context(seen, (*self.beyond, *other.beyond)))
 
     def has_seen(self, dot: Dot) -> bool:
         return dot in self.beyond or covers(self.seen, (dot,))
 
 
-def _without_gaps(seen: Clock, dots: Iterable[Dot]) -> tuple[Clock, tuple[Dot, ...]]:
+def _compact_context(seen: Clock, dots: Iterable[Dot]) -> tuple[Clock, tuple[Dot, ...]]:
     """Extend the clock with the contiguous dots, and return it with the remaining dots."""
     numbers, beyond = dict(seen), []
     for node, number in sorted(set(dots)):

@@ -22,7 +22,7 @@ from .text import Rga, Stamp
 class NoAntiEntropy(Replica):
     """Sends each update to each replica once, without anti-entropy."""
 
-    def repair(self, out: Outbox) -> None:
+    def run_anti_entropy(self, out: Outbox) -> None:
         """Do nothing."""
 
 
@@ -43,11 +43,11 @@ class IgnoresGaps(Replica):
 class AppliesTwice(Replica):
     """Applies an update again each time that it arrives together with new ones."""
 
-    def is_known(self, update: Update, clock: Clock) -> bool:  # noqa: ARG002  # the deliberate bug
+    def is_duplicate(self, update: Update, clock: Clock) -> bool:  # noqa: ARG002  # the deliberate bug
         return False
 
 
-def faulty(mixin: type[DataType], *names: str) -> Mapping[str, type[DataType]]:
+def override_types(mixin: type[DataType], *names: str) -> Mapping[str, type[DataType]]:
     """Return the reference data types, with the methods of `mixin` overriding those of the named ones."""
     broken = {name: new_class(mixin.__name__, (mixin, TYPES[name]), {"frozen": True}) for name in names}
     return {**TYPES, **broken}
@@ -61,7 +61,7 @@ class _Replaced(DataType, frozen=True):
 class MergeReplaces(Replica):
     """Replaces its state with the received one instead of joining them."""
 
-    types = faulty(_Replaced, *TYPES)
+    types = override_types(_Replaced, *TYPES)
 
 
 class _AddedUp(Growing, frozen=True):
@@ -74,7 +74,7 @@ class _AddedUp(Growing, frozen=True):
 class MergeAdds(Replica):
     """Adds the counts of two states instead of taking their maximum."""
 
-    types = faulty(_AddedUp, "g-counter", "pn-counter")
+    types = override_types(_AddedUp, "g-counter", "pn-counter")
 
 
 class _Overwritten(Growing, frozen=True):
@@ -85,7 +85,7 @@ class _Overwritten(Growing, frozen=True):
 class MergeRevives(Replica):
     """Restores a removed element when it receives a state that still contains it."""
 
-    types = faulty(_Overwritten, "2p-set", "rga")
+    types = override_types(_Overwritten, "2p-set", "rga")
 
 
 class _InAdvance(DataType, frozen=True):
@@ -96,7 +96,7 @@ class _InAdvance(DataType, frozen=True):
 class RemovesWhatIsNotThere(Replica):
     """Allows removing an element that the replica does not have."""
 
-    types = faulty(_InAdvance, "2p-set", "or-set")
+    types = override_types(_InAdvance, "2p-set", "or-set")
 
 
 class _Timed(Growing, frozen=True):
@@ -108,7 +108,7 @@ class _Timed(Growing, frozen=True):
 class TieByArrival(Replica):
     """Breaks ties between writes with the same timestamp by arrival order."""
 
-    types = faulty(_Timed, "lww-register", "lww-map")
+    types = override_types(_Timed, "lww-register", "lww-map")
 
 
 class LaggingClock(Replica):
@@ -128,7 +128,7 @@ class _Forgetful(Observed, frozen=True):
 class RemoveForgetsObserved(Replica):
     """A remove does not record which entries it observed."""
 
-    types = faulty(_Forgetful, "or-set", "or-map")
+    types = override_types(_Forgetful, "or-set", "or-map")
 
 
 class _Single(Observed, frozen=True):
@@ -141,7 +141,7 @@ class _Single(Observed, frozen=True):
 class DropsSiblings(Replica):
     """Keeps only one of several concurrent values."""
 
-    types = faulty(_Single, "mv-register", "or-map")
+    types = override_types(_Single, "mv-register", "or-map")
 
 
 class _Indexed(Rga, frozen=True):
@@ -156,7 +156,7 @@ class _Indexed(Rga, frozen=True):
 class IndexInsert(Replica):
     """Replicates insertions and deletions by index, which may be a different position at another replica."""
 
-    types = faulty(_Indexed, "rga")
+    types = override_types(_Indexed, "rga")
 
 
 class _OldestFirst(Rga, frozen=True):
@@ -167,7 +167,7 @@ class _OldestFirst(Rga, frozen=True):
 class InsertsBehind(Replica):
     """Inserts after, instead of before, earlier insertions at the same position."""
 
-    types = faulty(_OldestFirst, "rga")
+    types = override_types(_OldestFirst, "rga")
 
 
 MUTANTS = mutants_in(globals(), Replica)

@@ -23,7 +23,7 @@ from msgspec.structs import astuple, replace
 
 from ...node import Context, Error, Message, NodeId, Outbox
 from .counters import GCounter, PnCounter
-from .lattices import Clock, DataType, Dot, Update, covers, largest
+from .lattices import Clock, DataType, Dot, Update, covers, pointwise_max
 from .messages import Change, Changed, News, Read, Shown, Summary
 from .registers import LwwMap, LwwRegister, MvRegister, OrMap
 from .sets import GSet, OrSet, TwoPhaseSet
@@ -85,7 +85,7 @@ class Replica:
         self.others = tuple(peer for peer in context.peers if peer != context.id)
         self.delivery: str = context.settings["delivery"]
         self.period_ns: int = context.settings["anti_entropy_ns"]
-        self.turn = 0
+        self.round = 0
         self.peer_clocks: dict[NodeId, Clock] = {}
         """The latest known clock of each peer."""
         initial = Saved(self.types[context.settings["type"]]())
@@ -111,7 +111,7 @@ class Replica:
 
     def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         out.set_timer("anti-entropy", self.period_ns)
-        self.repair(out)
+        self.run_anti_entropy(out)
 
     # --- updates
 
@@ -119,22 +119,22 @@ class Replica:
         """Apply or reject an update once per request. A duplicate request gets the same reply."""
         last_id, dot = dict(self.saved.answers).get(client, (0, (self.id, 0)))
         if request.msg_id > last_id:
-            dot = self.decide(client, request, out)
+            dot = self.execute_update(client, request, out)
         if request.msg_id >= last_id:
             text = f"{self.context.settings['type']} has no such {request.action}, or had not in its state"
             refused = Error(request.msg_id, Error.PRECONDITION_FAILED, text)
-            out.send(client, Changed(request.msg_id, name_of(dot)) if dot[1] else refused)
+            out.send(client, Changed(request.msg_id, format_dot(dot)) if dot[1] else refused)
 
-    def decide(self, client: NodeId, request: Change, out: Outbox) -> Dot:
+    def execute_update(self, client: NodeId, request: Change, out: Outbox) -> Dot:
         """Persist and broadcast the update, and return its dot. The dot's number is 0 if the update is invalid."""
         saved, old_clock = self.saved, self.saved.clock
         update = saved.state.prepare(self.new_update(request))
         dot = update.dot if update else (self.id, 0)
         if update:
-            out.note("updated", name_of(dot), update.action, request.key, update.argument, update.stamp)
+            out.note("updated", format_dot(dot), update.action, request.key, update.argument, update.stamp)
             change = update if self.delivery == "operation" else saved.state.delta(update)
             saved = self.apply_change(saved, change, (dot,))
-        self.save(replace(saved, answers=largest(saved.answers, ((client, (request.msg_id, dot)),))), out)
+        self.save(replace(saved, answers=pointwise_max(saved.answers, ((client, (request.msg_id, dot)),))), out)
         for peer in self.others if update else ():
             out.send(peer, self.changes_since(old_clock))
         return dot
@@ -149,7 +149,7 @@ class Replica:
 
     def on_news(self, sender: NodeId, news: News, out: Outbox) -> None:
         """Apply new changes if their dependencies are met. Otherwise drop them; anti-entropy resends them."""
-        self.peer_clocks[sender] = largest(self.peer_clocks.get(sender, ()), news.until)
+        self.peer_clocks[sender] = pointwise_max(self.peer_clocks.get(sender, ()), news.until)
         if self.is_ready(news) and not covers(self.saved.clock, news.until):
             saved = self.saved
             for change in news.changes:
@@ -163,16 +163,16 @@ class Replica:
     def apply_change(self, saved: Saved, change: DataType | Update, until: Clock) -> Saved:
         """Return `saved` with a state or delta joined, or with a new update applied."""
         if isinstance(change, Update):
-            if self.is_known(change, saved.clock):
+            if self.is_duplicate(change, saved.clock):
                 return saved
             state, until = saved.state.apply(change), (change.dot,)
         else:
             state = saved.state.join(change)
-        clock = largest(saved.clock, until)
+        clock = pointwise_max(saved.clock, until)
         log = () if self.delivery == "state" else (*saved.log, Entry(clock, change))
         return replace(saved, state=state, clock=clock, log=log)
 
-    def is_known(self, update: Update, clock: Clock) -> bool:
+    def is_duplicate(self, update: Update, clock: Clock) -> bool:
         return covers(clock, (update.dot,))
 
     def changes_since(self, clock: Clock) -> News:
@@ -207,25 +207,25 @@ class Replica:
     def note_state(self, old_clock: Clock, out: Outbox) -> None:
         """Record the state, and the updates applied since `old_clock`, in the trace."""
         state = self.saved.state
-        out.note("merged", tuple(map(name_of, dots_between(old_clock, self.saved.clock))))
+        out.note("merged", tuple(map(format_dot, dots_between(old_clock, self.saved.clock))))
         out.note("state", astuple(state), {"value": state.value})
 
     # --- anti-entropy
 
-    def repair(self, out: Outbox) -> None:
+    def run_anti_entropy(self, out: Outbox) -> None:
         """Run one anti-entropy round with the next peer."""
         if self.others:
-            out.send(self.others[self.turn % len(self.others)], Summary(self.saved.clock))
-            self.turn += 1
+            out.send(self.others[self.round % len(self.others)], Summary(self.saved.clock))
+            self.round += 1
 
     def on_summary(self, sender: NodeId, clock: Clock, out: Outbox) -> None:
         """Send what the peer is missing according to its latest known clock, because this summary may be stale."""
-        peer_clock = self.peer_clocks[sender] = largest(self.peer_clocks.get(sender, ()), clock)
+        peer_clock = self.peer_clocks[sender] = pointwise_max(self.peer_clocks.get(sender, ()), clock)
         if not covers(peer_clock, self.saved.clock):
             out.send(sender, self.changes_since(peer_clock))
 
 
-def name_of(dot: Dot) -> str:
+def format_dot(dot: Dot) -> str:
     """Return the ID of an update as it appears in replies and in the trace."""
     return f"{dot[0]}/{dot[1]}"
 

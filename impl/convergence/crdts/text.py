@@ -39,7 +39,7 @@ class Rga(Growing, frozen=True):
         prepared = super().prepare(update)
         if prepared is None or not isinstance(update.key, int) or update.key < 0:
             return None
-        visible = self.shown()
+        visible = self.visible_elements()
         if update.action == "insert":
             return replace(
                 update, key=visible[min(update.key, len(visible)) - 1][0] if update.key and visible else START
@@ -60,7 +60,7 @@ class Rga(Growing, frozen=True):
     def rank(value: Any) -> Any:
         return value[2]
 
-    def shown(self) -> list[tuple[Stamp, Value]]:
+    def visible_elements(self) -> list[tuple[Stamp, Value]]:
         """Return the (stamp, element) pairs that are not deleted, in order."""
         entries: dict[Any, Any] = dict(self.entries)
         children = self.children()
@@ -85,4 +85,4 @@ class Rga(Growing, frozen=True):
     @property
     def value(self) -> Value:
         """The elements in order."""
-        return tuple(element for _, element in self.shown())
+        return tuple(element for _, element in self.visible_elements())

@@ -14,8 +14,8 @@ from typing import Any, Final
 from ...consensus.messages import Answer
 from ...node import Context, Invocation, Message, NodeId, Outcome, Reply, Request, Value
 from ...sequential import Lock, SequentialClient, SequentialNode, refusal
-from .messages import Listed
-from .products import merged
+from .messages import ProductRow
+from .products import apply_changes
 
 EPOCH: Final = 1
 """The epoch in trace notes. It is constant because the master never changes."""
@@ -25,7 +25,7 @@ class Put(Request, frozen=True):
     """`products[product.ID] = product`. The product is copied, since a pointer cannot cross nodes."""
 
     key: Value
-    product: Listed
+    product: ProductRow
 
 
 class Update(Request, frozen=True):
@@ -52,7 +52,7 @@ class ProductDatabase(SequentialNode):
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
-        self.products: dict[Any, Listed] = {}
+        self.products: dict[Any, ProductRow] = {}
         self.is_master = context.id == context.peers[0]
 
     async def start(self) -> None:
@@ -68,7 +68,7 @@ class ProductDatabase(SequentialNode):
                 self.acknowledge(sender, message)
             case Update(key=key):
                 if key in self.products:
-                    self.products[key] = (key, *merged(self.products[key][1:], message.updates))
+                    self.products[key] = (key, *apply_changes(self.products[key][1:], message.updates))
                 self.acknowledge(sender, message)
             case Find():
                 self.out.send(sender, Answer(message.msg_id, self.products.get(message.key)))
@@ -112,7 +112,7 @@ class ProductCatalog(SequentialClient):
 
     # --- writes go to the master
 
-    async def add_product(self, product: Listed) -> Reply:
+    async def add_product(self, product: ProductRow) -> Reply:
         """`AddProduct`."""
         async with self.mutex:
             reply = await self.call(self.master, Put(0, product[0], product))
@@ -130,12 +130,12 @@ class ProductCatalog(SequentialClient):
                     self.spawn(self.replicate_to_slaves, lookup.result)
         return reply
 
-    async def replicate_to_slaves(self, product: Listed) -> None:
+    async def replicate_to_slaves(self, product: ProductRow) -> None:
         """`replicateToSlaves`: a goroutine for each slave."""
         for slave in self.slaves:
             self.spawn(self.replicate_to, slave, product)
 
-    async def replicate_to(self, slave: NodeId, product: Listed) -> None:
+    async def replicate_to(self, slave: NodeId, product: ProductRow) -> None:
         """Run the goroutine of `replicateToSlaves`. If the product is nil, `product.ID` panics.
 
         The trace records the line number of that crash, so moving the next line changes the digest of a corpus plan.

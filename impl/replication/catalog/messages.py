@@ -9,7 +9,7 @@ from ...node import Request, Value
 Product: TypeAlias = tuple[str, int, int]
 """Name, price in cents, stock."""
 
-Listed: TypeAlias = tuple[Value, str, int, int]
+ProductRow: TypeAlias = tuple[Value, str, int, int]
 """A product preceded by its ID."""
 
 NOT_FOUND: Final = "not found"

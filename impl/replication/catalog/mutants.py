@@ -35,7 +35,7 @@ class ReplicaAccepts(Catalog):
 class SilentProducts(Products):
     """A state machine that does not report missing products."""
 
-    def miss(self) -> Value:
+    def missing_result(self) -> Value:
         return None
 
 
@@ -74,7 +74,7 @@ class ReadsAskPrimary(Catalog):
             self.refuse(sender, message.msg_id, out)
 
 
-class UntidyProducts(Products):
+class StaleIndexProducts(Products):
     """A state machine that never removes words from its index."""
 
     def remove_from_index(self, key: Value, product: Any) -> None:
@@ -84,7 +84,7 @@ class UntidyProducts(Products):
 class StaleIndex(Catalog):
     """A search finds a product by its former names."""
 
-    machine = UntidyProducts
+    machine = StaleIndexProducts
 
 
 class IgnoresBound(Catalog):

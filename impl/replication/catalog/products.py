@@ -7,7 +7,7 @@ from typing import Any
 from ...consensus.machine import StateMachine
 from ...consensus.messages import Command, StoreImage
 from ...node import Value
-from .messages import NOT_FOUND, Listed, Product
+from .messages import NOT_FOUND, Product, ProductRow
 
 
 class Products(StateMachine):
@@ -41,12 +41,12 @@ class Products(StateMachine):
     def get(self, key: Value) -> Value:
         return self.data.get(key)
 
-    def search(self, word: Value) -> tuple[Listed, ...]:
+    def search(self, word: Value) -> tuple[ProductRow, ...]:
         """Return the products whose names contain the word, ignoring case, sorted by ID."""
         keys = self.index.get(str(word).lower(), ())
         return tuple(listed for listed in self.listing() if listed[0] in keys)
 
-    def listing(self) -> tuple[Listed, ...]:
+    def listing(self) -> tuple[ProductRow, ...]:
         """Return all products sorted by ID, so that equal catalogs give equal results."""
         products: dict[Any, Any] = self.data
         return tuple((key, *products[key]) for key in sorted(products))
@@ -60,13 +60,13 @@ class Products(StateMachine):
         if product is not None:
             self.remove_from_index(key, product)
         elif command.action != "add":
-            return self.miss()
+            return self.missing_result()
         if command.action != "remove":
-            self.data[key] = changes if product is None else merged(product, changes)
+            self.data[key] = changes if product is None else apply_changes(product, changes)
             self.add_to_index(key, self.data[key])
         return None
 
-    def miss(self) -> Value:
+    def missing_result(self) -> Value:
         """Return the result of a command on a missing product."""
         return NOT_FOUND
 
@@ -81,7 +81,7 @@ class Products(StateMachine):
             self.index[word].discard(key)
 
 
-def merged(product: Any, changes: Any) -> Product:
+def apply_changes(product: Any, changes: Any) -> Product:
     """Return the product with the changes applied. None leaves a field unchanged."""
     name, price, stock = (old if new is None else new for old, new in zip(product, changes, strict=True))
     return name, price, stock

@@ -32,20 +32,20 @@ class Catalog(Raft):
     Settings: `synchronous`, and those of Raft.
 
     Attributes:
-        shown: The state that reads see: Raft's state machine or, with asynchronous replication, a copy that is ahead.
-        shown_index: The last log index applied to that copy.
-        asked_ns: The local time of the outstanding read index request, if any.
+        visible: The state that reads see: Raft's state machine or, with asynchronous replication, a copy that is ahead.
+        visible_index: The last log index applied to that copy.
+        requested_ns: The local time of the outstanding read index request, if any.
         read_index: An (index, time) pair. The log up to the index has every write acknowledged before the time.
     """
 
     machine: ClassVar[type[StateMachine]] = Products
     store: Products
-    shown: Products
+    visible: Products
 
     def __init__(self, context: Context) -> None:
         self.clock = context.clock
         self.synchronous: bool = context.settings["synchronous"]
-        self.asked_ns: int | None = None
+        self.requested_ns: int | None = None
         self.read_index: tuple[int, int] | None = None
         super().__init__(context)
         self.handlers |= {Consult: self.on_consult, Answer: self.on_read_index, NotLeader: self.on_refusal}
@@ -53,12 +53,12 @@ class Catalog(Raft):
     def on_start(self, out: Outbox) -> None:
         super().on_start(out)
         self.note_state(out)
-        self.run_ahead(out)
+        self.apply_uncommitted(out)
 
     # --- the visible state
 
     def note_state(self, out: Outbox) -> None:
-        out.note("state", str(self.shown.listing()), {})
+        out.note("state", str(self.visible.listing()), {})
 
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
         """Apply a committed entry. With asynchronous replication it is already visible and acknowledged."""
@@ -71,53 +71,53 @@ class Catalog(Raft):
 
     def load(self, image: StoreImage) -> None:
         super().load(image)
-        self.fall_back(self.snapshot.index)
+        self.reset_visible_state(self.snapshot.index)
 
     def install(self, snapshot: Snapshot, out: Outbox) -> None:
         super().install(snapshot, out)
         self.note_state(out)
-        self.run_ahead(out)
+        self.apply_uncommitted(out)
 
-    def fall_back(self, index: int) -> None:
+    def reset_visible_state(self, index: int) -> None:
         """Reset the visible state to the committed state at `index`."""
-        self.shown, self.shown_index = self.store, index
+        self.visible, self.visible_index = self.store, index
         if not self.synchronous:
-            self.shown = Products(self.store.sessions_max)
-            self.shown.load(self.store.image())
+            self.visible = Products(self.store.sessions_max)
+            self.visible.load(self.store.image())
 
     def append(self, entries: Sequence[Entry], out: Outbox) -> None:
         """Append entries. With asynchronous replication they become visible once they are on disk."""
         super().append(entries, out)
-        self.run_ahead(out)
+        self.apply_uncommitted(out)
 
     def truncate(self, first: int, out: Outbox) -> None:
         """Roll back the entries that the new primary does not have."""
         super().truncate(first, out)
-        self.fall_back(self.last_applied)
+        self.reset_visible_state(self.last_applied)
 
-    def run_ahead(self, out: Outbox) -> None:
+    def apply_uncommitted(self, out: Outbox) -> None:
         """With asynchronous replication, expose the whole log. The primary acknowledges the entries of its term."""
-        while not self.synchronous and self.shown_index < self.log.last_index:
-            self.shown_index += 1
-            entry = self.log[self.shown_index]
+        while not self.synchronous and self.visible_index < self.log.last_index:
+            self.visible_index += 1
+            entry = self.log[self.visible_index]
             if entry.command is None:
                 continue
-            outcome = self.shown.apply(self.shown_index, entry.command)
+            outcome = self.visible.apply(self.visible_index, entry.command)
             self.note_state(out)
             if self.role == LEADER and entry.term == self.term:
-                self.reply(self.shown_index, entry.term, entry.command, outcome, out)
+                self.reply(self.visible_index, entry.term, entry.command, outcome, out)
 
     # --- reads
 
     def on_consult(self, sender: NodeId, message: Consult, out: Outbox) -> None:
         """Serve a read from the visible state, unless that may be too stale."""
         if not self.is_fresh(message.max_staleness_ns):
-            self.ask_primary(message.max_staleness_ns or 0, out)
+            self.request_read_index(message.max_staleness_ns or 0, out)
             out.send(sender, NotLeader(message.msg_id, Error.TEMPORARILY_UNAVAILABLE, "may be too stale"))
         elif message.action == "search":
-            out.send(sender, Answer(message.msg_id, self.shown.search(message.key)))
+            out.send(sender, Answer(message.msg_id, self.visible.search(message.key)))
         else:
-            out.send(sender, Answer(message.msg_id, self.shown.get(message.key)))
+            out.send(sender, Answer(message.msg_id, self.visible.get(message.key)))
 
     def is_fresh(self, max_staleness_ns: int | None) -> bool:
         """Return whether the visible state certainly meets the staleness bound.
@@ -131,11 +131,11 @@ class Catalog(Raft):
         index, since_ns = self.read_index
         return index <= self.last_applied and self.clock.monotonic_ns() - since_ns <= max_staleness_ns
 
-    def ask_primary(self, max_age_ns: int, out: Outbox) -> None:
+    def request_read_index(self, max_age_ns: int, out: Outbox) -> None:
         """Request a read index, unless a recent enough request is outstanding. The current time is the request ID."""
         now = self.clock.monotonic_ns()
-        if self.leader is not None and (self.asked_ns is None or now - self.asked_ns > max_age_ns):
-            self.asked_ns = now
+        if self.leader is not None and (self.requested_ns is None or now - self.requested_ns > max_age_ns):
+            self.requested_ns = now
             out.send(self.leader, Read(now))
 
     def look_up(self, read: PendingRead) -> Value:
@@ -144,11 +144,11 @@ class Catalog(Raft):
 
     def on_read_index(self, sender: NodeId, message: Answer, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         """Record the read index that the primary returned."""
-        if message.in_reply_to == self.asked_ns and isinstance(message.result, int):
-            self.read_index = message.result, self.asked_ns
-            self.asked_ns = None
+        if message.in_reply_to == self.requested_ns and isinstance(message.result, int):
+            self.read_index = message.result, self.requested_ns
+            self.requested_ns = None
 
     def on_refusal(self, sender: NodeId, message: NotLeader, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         """Clear the request that a former primary rejected, so that the next read sends a new one."""
-        if message.in_reply_to == self.asked_ns:
-            self.asked_ns = None
+        if message.in_reply_to == self.requested_ns:
+            self.requested_ns = None

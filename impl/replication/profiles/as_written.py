@@ -92,7 +92,7 @@ class UserDatabase(SequentialNode):
     async def handle(self, sender: NodeId, message: Message) -> None:
         match message:
             case Write():
-                self.hold(message.user)
+                self.store_user(message.user)
                 self.out.send(sender, Held(message.msg_id, message.user))
             case Read():
                 self.out.send(sender, Held(message.msg_id, self.users.get(message.user_id)))
@@ -104,9 +104,9 @@ class UserDatabase(SequentialNode):
         existing = self.users.get(user.id)
         if existing is not None and existing.version != user.version:
             user = self.strategy(existing, user, self.context.clock.wall_ns)
-        self.hold(user)
+        self.store_user(user)
 
-    def hold(self, user: User) -> None:
+    def store_user(self, user: User) -> None:
         """`users[user.ID] = user`."""
         self.users[user.id] = user
         self.out.note("merged", ((user.id, user.version, user.last_modified),))

@@ -7,7 +7,7 @@ from typing import ClassVar
 from ...node import Error, NodeId, Outbox
 from .messages import Profile, Put
 from .reference import ProfileNode
-from .resolvers import RESOLVERS, Resolver, changed_last, last_write_wins
+from .resolvers import RESOLVERS, Resolver, last_modified, last_write_wins
 
 
 class FirstOnly(ProfileNode):
@@ -24,7 +24,7 @@ def tie_takes_second(resolver: Resolver) -> Resolver:
     """Wrap a resolver so that it returns the second profile if both were changed in the same millisecond."""
 
     def resolve(one: Profile, other: Profile) -> Profile:
-        return other if changed_last(one)[0] == changed_last(other)[0] else resolver(one, other)
+        return other if last_modified(one)[0] == last_modified(other)[0] else resolver(one, other)
 
     return resolve
 
@@ -56,7 +56,7 @@ class WholeRecord(ProfileNode):
 class NoAntiEntropy(ProfileNode):
     """Sends each change once, without anti-entropy."""
 
-    def repair(self, out: Outbox) -> None:
+    def run_anti_entropy(self, out: Outbox) -> None:
         """Do nothing."""
 
 

@@ -15,7 +15,7 @@ from typing import ClassVar, Final
 
 from ...node import MS, Context, Message, NodeId, Outbox
 from .messages import Done, Field, Found, Get, Profile, Profiles, Put, Stamp, Summary
-from .resolvers import RESOLVERS, Resolver, changed_last
+from .resolvers import RESOLVERS, Resolver, last_modified
 
 REQUESTS_MAX: Final = 32
 """The number of recent clients per profile whose last request ID is stored for deduplication."""
@@ -47,7 +47,7 @@ class ProfileNode:
         self.entries: dict[str, Entry] = {
             entry.profile.user: entry for entry in context.stored.values() if isinstance(entry, Entry)
         }
-        self.turn = 0
+        self.round = 0
 
     # --- the Node interface
 
@@ -71,13 +71,13 @@ class ProfileNode:
 
     def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         out.set_timer("anti-entropy", self.period_ns)
-        self.repair(out)
+        self.run_anti_entropy(out)
 
     # --- writes
 
     def on_put(self, client: NodeId, request: Put, out: Outbox) -> None:
         """Apply a write once per request. It is replicated and acknowledged only after it is durable."""
-        if not self.is_repeated(client, request):
+        if not self.is_duplicate(client, request):
             profile = self.apply_put(self.profile(request.user), request)
             self.store(profile, out, request=(client, request.msg_id))
             out.sync()
@@ -86,7 +86,7 @@ class ProfileNode:
                 out.send(peer, Profiles((profile,)))
         out.send(client, Done(request.msg_id))
 
-    def is_repeated(self, client: NodeId, request: Put) -> bool:
+    def is_duplicate(self, client: NodeId, request: Put) -> bool:
         """Return whether this request, or a later one from the same client, was already applied."""
         entry = self.entries.get(request.user)
         return entry is not None and dict(entry.requests).get(client, 0) >= request.msg_id
@@ -99,7 +99,7 @@ class ProfileNode:
 
     def stamp(self, profile: Profile) -> Stamp:
         """Return the current time, raised above every timestamp in the profile."""
-        return max(self.context.clock.wall_ns() // MS, changed_last(profile)[0] + 1), self.id
+        return max(self.context.clock.wall_ns() // MS, last_modified(profile)[0] + 1), self.id
 
     # --- replication
 
@@ -122,19 +122,19 @@ class ProfileNode:
         if newer and not message.is_answer:
             out.send(sender, Profiles(tuple(newer), is_answer=True))
 
-    def repair(self, out: Outbox) -> None:
+    def run_anti_entropy(self, out: Outbox) -> None:
         """Run one anti-entropy round with the next peer, for the next batch of users."""
         if not self.others:
             return
         users = sorted(self.entries)
         rounds = max(1, -(-len(users) // self.batch_max))
-        begin = self.turn // len(self.others) % rounds * self.batch_max
+        begin = self.round // len(self.others) % rounds * self.batch_max
         batch = users[begin : begin + self.batch_max]
         out.send(
-            self.others[self.turn % len(self.others)],
+            self.others[self.round % len(self.others)],
             Summary(tuple((user, self.profile(user).stamps) for user in batch)),
         )
-        self.turn += 1
+        self.round += 1
 
     def on_summary(self, sender: NodeId, users: Sequence[tuple[str, tuple[Stamp, ...]]], out: Outbox) -> None:
         """Send the profiles that differ from the summary. The reply brings what this node is missing."""

@@ -17,10 +17,10 @@ NEVER: Final[Stamp] = (0, "")
 
 def last_write_wins(one: Profile, other: Profile) -> Profile:
     """Return the most recently changed profile as a whole. Concurrent changes to the other one are lost."""
-    return max(one, other, key=changed_last)
+    return max(one, other, key=last_modified)
 
 
-def changed_last(profile: Profile) -> Stamp:
+def last_modified(profile: Profile) -> Stamp:
     """Return the timestamp of the last change, which identifies this version of the user's profile."""
     return max(profile.stamps, default=NEVER)
 

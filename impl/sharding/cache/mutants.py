@@ -68,7 +68,7 @@ class IgnoresTtl(CacheNode):
 class ServesStaleAfterDelete(CacheNode):
     """Acknowledges a delete but keeps serving the value."""
 
-    def forget(self, key: str, out: Outbox) -> None:
+    def delete(self, key: str, out: Outbox) -> None:
         """Do nothing."""
 
 
@@ -76,7 +76,7 @@ class AsksNobody(CacheNode):
     """Activates a new view immediately, while other nodes still serve the old one."""
 
     def activate_if_all_agree(self, out: Outbox) -> None:
-        self.agreed = set(self.nodes)
+        self.promised_by = set(self.nodes)
         super().activate_if_all_agree(out)
 
 

@@ -13,7 +13,7 @@ from hashlib import blake2b
 from typing import Final
 
 MASK: Final = 2**64 - 1
-ODD: Final = 0x9E3779B97F4A7C15
+GOLDEN_RATIO_MULTIPLIER: Final = 0x9E3779B97F4A7C15
 """2^64 divided by the golden ratio. Multiplying by it spreads input differences over the high bits."""
 
 
@@ -22,8 +22,8 @@ def rendezvous(key: str, shards: Sequence[str]) -> str:
     hashed = _hash(key)
     best, best_weight = shards[0], -1
     for shard in shards:
-        weight = (hashed ^ _hash_of_shard(shard)) * ODD & MASK
-        weight = (weight ^ weight >> 32) * ODD & MASK
+        weight = (hashed ^ _hash_of_shard(shard)) * GOLDEN_RATIO_MULTIPLIER & MASK
+        weight = (weight ^ weight >> 32) * GOLDEN_RATIO_MULTIPLIER & MASK
         if weight > best_weight:
             best, best_weight = shard, weight
     return best

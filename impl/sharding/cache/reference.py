@@ -56,7 +56,7 @@ class CacheNode:
         self.store = self.store_class(context.settings["capacity"])
         self.last_results: dict[NodeId, tuple[int, Value]] = {}
         """The ID and result of each client's last executed request. A client has one outstanding request."""
-        self.agreed: set[NodeId] = set()
+        self.promised_by: set[NodeId] = set()
         self.waiting: dict[NodeId, tuple[int, View]] = {}
 
     # --- the Node interface
@@ -64,7 +64,7 @@ class CacheNode:
     def on_start(self, out: Outbox) -> None:
         """Start with an empty cache, and resume any view change."""
         if self.promised:
-            self.ask_others(out)
+            self.send_prepares(out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
         match message:
@@ -81,7 +81,7 @@ class CacheNode:
 
     def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         if self.promised:
-            self.ask_others(out)
+            self.send_prepares(out)
 
     # --- values
 
@@ -91,7 +91,7 @@ class CacheNode:
             self.activate(request.view, out)
         last_msg_id, value = self.last_results.get(client, (0, None))
         if not self.is_addressed_here(request) or request.msg_id < last_msg_id:
-            out.send(client, self.elsewhere(request))
+            out.send(client, self.make_redirect(request))
             return
         if request.msg_id > last_msg_id:
             value = self.execute(request, out)
@@ -113,7 +113,7 @@ class CacheNode:
     def shards(self, view: View) -> tuple[NodeId, ...]:
         return self.nodes[: view[2] or self.context.settings["shards"]]
 
-    def elsewhere(self, request: Addressed) -> Reply:
+    def make_redirect(self, request: Addressed) -> Reply:
         """Return a rejection with the current view, incarnation and owner of the key."""
         shard = self.place(request.key, self.shards(self.active))
         code = Error.TEMPORARILY_UNAVAILABLE
@@ -125,12 +125,12 @@ class CacheNode:
             case Set(key=key, value=value, ttl_ns=ttl_ns):
                 self.store.set(key, value, now_ns + ttl_ns, out)
             case Delete(key=key):
-                self.forget(key, out)
+                self.delete(key, out)
             case Get(key=key):
                 return self.store.get(key, now_ns, out)
         return None
 
-    def forget(self, key: str, out: Outbox) -> None:
+    def delete(self, key: str, out: Outbox) -> None:
         self.store.drop(key, out)
 
     # --- views
@@ -151,17 +151,17 @@ class CacheNode:
         self.persist_views(out)
         for key in [key for key in self.store.entries if not self.serves(key)]:
             self.store.drop(key, out)
-        self.agreed = {self.id}
-        self.ask_others(out)
+        self.promised_by = {self.id}
+        self.send_prepares(out)
 
-    def ask_others(self, out: Outbox) -> None:
+    def send_prepares(self, out: Outbox) -> None:
         """Send `Prepare` to the nodes that have not promised yet."""
         view = self.promised[-1]
         for node in self.nodes:
-            if node not in self.agreed and node != self.id:
+            if node not in self.promised_by and node != self.id:
                 out.send(node, Prepare(view))
         out.set_timer("prepare", self.prepare_ns)
-        self.agreed.add(self.id)
+        self.promised_by.add(self.id)
         self.activate_if_all_agree(out)
 
     def on_prepare(self, sender: NodeId, view: View, out: Outbox) -> None:
@@ -180,11 +180,11 @@ class CacheNode:
         if view > self.promised[-1]:
             self.promise(view, out)
         if view == self.promised[-1]:
-            self.agreed.add(sender)
+            self.promised_by.add(sender)
             self.activate_if_all_agree(out)
 
     def activate_if_all_agree(self, out: Outbox) -> None:
-        if self.agreed.issuperset(self.nodes):
+        if self.promised_by.issuperset(self.nodes):
             view = self.promised[-1]
             for node in self.nodes:
                 if node != self.id:

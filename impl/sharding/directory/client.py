@@ -39,14 +39,14 @@ class DirectoryClient(RetryingClient):
         match message:
             case log.Answer(result=(str(owner), int(epoch))):
                 self.directory_node = sender
-                self.visit(owner, epoch, out)
+                self.send_to_shard(owner, epoch, out)
             case Elsewhere():
-                self.visit(message.span.owner, message.span.epoch, out)
+                self.send_to_shard(message.span.owner, message.span.epoch, out)
             case _:
-                self.end(out)
+                self.finish_request(out)
                 out.complete(*self.outcome_of(message))
 
-    def visit(self, owner: NodeId, epoch: int, out: ClientOutbox) -> None:
+    def send_to_shard(self, owner: NodeId, epoch: int, out: ClientOutbox) -> None:
         """Send the operation to a shard."""
         action, key, argument = self.invocation.action, self.invocation.key, self.invocation.argument
         assert isinstance(key, int)
@@ -56,13 +56,13 @@ class DirectoryClient(RetryingClient):
             case "move":
                 argument = (key, argument)
         self.target = owner
-        self.ask(Ask(self.next_id(), action, key, argument, epoch), out)
+        self.start_request(Ask(self.next_id(), action, key, argument, epoch), out)
 
     def on_timer(self, name: str, out: ClientOutbox) -> None:
         """Look the key up again if a shard times out, because the key may have moved."""
         if isinstance(self.request, Ask):
             self.target = self.directory_node
-            self.ask(self.first_request(), out)
+            self.start_request(self.first_request(), out)
         else:
             super().on_timer(name, out)
 

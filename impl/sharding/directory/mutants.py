@@ -18,13 +18,13 @@ class Fenceless(ValueShard):
     """A shard that keeps serving keys during their migration."""
 
     def may_serve(self, request: Ask, span: Span) -> bool:
-        return span in self.leaving.values() or super().may_serve(request, span)
+        return span in self.migrating.values() or super().may_serve(request, span)
 
 
 class MovesWithoutFence(DirectoryNode):
     """Accepts writes to a key at its old owner during a migration."""
 
-    keys = Fenceless
+    shard_class = Fenceless
 
 
 class DeletesEarly(ValueShard):
@@ -32,14 +32,14 @@ class DeletesEarly(ValueShard):
 
     def hand_over(self, out: Outbox) -> None:
         super().hand_over(out)
-        for span in self.leaving.values():
-            self.held.pop(span.first, None)
+        for span in self.migrating.values():
+            self.data.pop(span.first, None)
 
 
 class ForgetsTooEarly(DirectoryNode):
     """Deletes a migrating value before the new owner has acknowledged it."""
 
-    keys = DeletesEarly
+    shard_class = DeletesEarly
 
 
 MUTANTS = (SingleCopy, MovesWithoutFence, ForgetsTooEarly)

@@ -22,7 +22,7 @@ from ..handover import ShardNode
 from ..messages import Answer, Ask, Take, Taken
 
 
-class Places(StateMachine):
+class Directory(StateMachine):
     """The directory's state machine: the owner and epoch of each key that has moved."""
 
     def is_valid(self, action: str, argument: Value) -> bool:
@@ -60,24 +60,24 @@ class ValueShard(ShardNode):
         """Serve a get, or a put whose argument is (value, client, the client's write number)."""
         match request.action, request.argument:
             case "get", None:
-                return Answer(request.msg_id, self.held.get(request.key, (None,))[0])
+                return Answer(request.msg_id, self.data.get(request.key, (None,))[0])
             case "put", (_, str(), int()):
-                if not self.is_done(request):
+                if not self.is_applied(request):
                     self.commit(request, out)
                 return Answer(request.msg_id)
         return Error(request.msg_id, Error.NOT_SUPPORTED, f"there is no {request.action} of {request.argument}")
 
     def writes(self, key: int) -> Mapping[str, int]:
         """Return the number of each client's last write to `key`."""
-        last_writes: Mapping[str, int] = self.held[key][1] if key in self.held else {}
+        last_writes: Mapping[str, int] = self.data[key][1] if key in self.data else {}
         return last_writes
 
     def execute(self, request: Ask) -> None:
         match request.argument:
             case (value, str(client), int(number)):
-                self.held[request.key] = (value, {**self.writes(request.key), client: number})
+                self.data[request.key] = (value, {**self.writes(request.key), client: number})
 
-    def is_done(self, request: Ask) -> bool:
+    def is_applied(self, request: Ask) -> bool:
         """Return whether the request is a write that was already applied, here or by a former owner."""
         match request.argument:
             case (_, str(client), int(number)):
@@ -91,19 +91,19 @@ class DirectoryNode(Raft):
     Settings: `copies`, and those of Raft and `ShardNode`. Each node starts with one key.
 
     Attributes:
-        first_places: The initial placement of each key.
+        initial_placements: The initial placement of each key.
         confirmed: The placements that the directory has acknowledged, by key.
     """
 
-    machine: ClassVar[type[StateMachine]] = Places
-    keys: ClassVar[type[ValueShard]] = ValueShard
+    machine: ClassVar[type[StateMachine]] = Directory
+    shard_class: ClassVar[type[ValueShard]] = ValueShard
 
     def __init__(self, context: Context) -> None:
         super().__init__(replace(context, peers=self.directory_nodes(context)))
         self.retry_ns: int = context.settings["retry_ns"]
-        self.shard = self.keys(context)
-        self.first_places: dict[Value, Value] = {
-            span.first: (span.owner, span.epoch) for span in self.shard.first_spans()
+        self.shard = self.shard_class(context)
+        self.initial_placements: dict[Value, Value] = {
+            span.first: (span.owner, span.epoch) for span in self.shard.initial_spans()
         }
         self.confirmed: dict[Value, Value] = {}
         self.handlers |= {Ask: self.shard.on_message, Take: self.on_take, Taken: self.shard.on_message}
@@ -121,7 +121,7 @@ class DirectoryNode(Raft):
 
     def look_up(self, read: PendingRead) -> Value:
         """Return the key's owner and epoch, or None if the key does not exist."""
-        return self.store.get(read.key) or self.first_places.get(read.key)
+        return self.store.get(read.key) or self.initial_placements.get(read.key)
 
     # --- reporting to the directory
 
@@ -135,7 +135,7 @@ class DirectoryNode(Raft):
         unconfirmed = {
             key: placement
             for key, placement in placements.items()
-            if placement not in {self.first_places[key], self.confirmed.get(key)}
+            if placement not in {self.initial_placements[key], self.confirmed.get(key)}
         }
         for key, placement in unconfirmed.items():
             out.send(self.leader or self.rng.choice(self.initial_members), log.Write(0, "place", key, placement))

@@ -9,7 +9,7 @@ from __future__ import annotations
 from ...node import Context, Invocation, Message, NodeId, Outcome, Value
 from ...sequential import SequentialClient, SequentialNode, refusal
 from ..messages import Answer, Ask, Span
-from ..spans import first_spans
+from ..spans import initial_spans
 
 
 class OrderShard(SequentialNode):
@@ -45,7 +45,7 @@ class OrderShardingSystem(SequentialClient):
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
-        self.ranges: list[Span] = first_spans(context.peers, context.settings["span_size"])
+        self.ranges: list[Span] = initial_spans(context.peers, context.settings["span_size"])
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
         """Call the shard of the user."""

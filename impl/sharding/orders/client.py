@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from ...node import Context, Error, Invocation, Outcome, Reply, Value
 from ...sequential import SequentialClient, refusal
 from ..messages import Answer, Ask, Elsewhere, Moving, span_fields
-from ..spans import SpanMap, first_spans
+from ..spans import SpanMap, initial_spans
 
 
 class OrderClient(SequentialClient):
@@ -30,26 +30,26 @@ class OrderClient(SequentialClient):
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.retry_ns: int = context.settings["retry_ns"]
-        self.map = SpanMap(first_spans(context.peers, context.settings["span_size"]))
+        self.map = SpanMap(initial_spans(context.peers, context.settings["span_size"]))
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
         match invocation.action, invocation.key, invocation.argument:
             case "range", None, (int(first), int(last)):
                 return await self.scan(first, last)
             case "move", None, (int(first), int(last), str(to)):
-                reply = await self.ask(Ask(0, "move", first, (last, to)))
+                reply = await self.call_owner(Ask(0, "move", first, (last, to)))
                 return ("ok", span_fields(reply.span)) if isinstance(reply, Moving) else outcome_of(reply)
             case action, int(user), argument:
-                return outcome_of(await self.ask(Ask(0, action, user, argument)))
+                return outcome_of(await self.call_owner(Ask(0, action, user, argument)))
         return "fail", f"there is no {invocation.action} of {invocation.key}"
 
-    async def ask(self, request: Ask) -> Reply:
+    async def call_owner(self, request: Ask) -> Reply:
         """Return the reply of the key's owner, following redirects from former owners."""
         while (span := self.map.of(request.key)).owner:
             reply = await self.insist(span.owner, replace(request, epoch=span.epoch), every_ns=self.retry_ns)
             if not isinstance(reply, Elsewhere):
                 return reply
-            self.map.learn(reply.span)
+            self.map.update(reply.span)
         return Error(0, Error.KEY_DOES_NOT_EXIST, f"no shard has user {request.key}")
 
     async def scan(self, first: int, last: int) -> tuple[Outcome, Value]:
@@ -57,7 +57,7 @@ class OrderClient(SequentialClient):
         results: tuple[Value, ...] = ()
         cursor, end = self.scan_bounds(first, last)
         while cursor <= end:
-            match reply := await self.ask(Ask(0, "range", cursor, (first, last))):
+            match reply := await self.call_owner(Ask(0, "range", cursor, (first, last))):
                 case Answer(result=(tuple(orders), int(span_end))):
                     results += orders
                     cursor = span_end + 1

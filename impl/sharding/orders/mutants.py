@@ -13,8 +13,8 @@ from .reference import Order, OrderNode
 class OffByOne(OrderNode):
     """Starts each range one user too late."""
 
-    def first_spans(self) -> list[Span]:
-        return [replace(span, first=span.first + 1) for span in super().first_spans()]
+    def initial_spans(self) -> list[Span]:
+        return [replace(span, first=span.first + 1) for span in super().initial_spans()]
 
 
 class CachesReads(OrderNode):
@@ -39,7 +39,7 @@ class MovesWithoutFence(OrderNode):
     """Keeps serving users during their migration."""
 
     def may_serve(self, request: Ask, span: Span) -> bool:
-        return span in self.leaving.values() or super().may_serve(request, span)
+        return span in self.migrating.values() or super().may_serve(request, span)
 
 
 class BlocksWhileMoving(OrderNode):
@@ -59,10 +59,10 @@ class VisitsAll(OrderClient):
 class AsksEveryShard(OrderClient):
     """Queries every shard before each request."""
 
-    async def ask(self, request: Ask) -> Reply:
+    async def call_owner(self, request: Ask) -> Reply:
         for node in self.context.peers:
             await self.insist(node, Ask(0, "list", request.key), every_ns=self.retry_ns)
-        return await super().ask(request)
+        return await super().call_owner(request)
 
 
 MUTANTS = (OffByOne, CachesReads, NoSync, MovesWithoutFence, BlocksWhileMoving, VisitsAll, AsksEveryShard)

@@ -34,7 +34,7 @@ class OrderNode(ShardNode):
         return Error(request.msg_id, Error.NOT_SUPPORTED, f"there is no {request.action} of {request.argument}")
 
     def orders_of(self, user: int) -> tuple[Order, ...]:
-        orders: tuple[Order, ...] = self.held.get(user, ())
+        orders: tuple[Order, ...] = self.data.get(user, ())
         return orders
 
     def read(self, user: int) -> tuple[Order, ...]:
@@ -51,9 +51,9 @@ class OrderNode(ShardNode):
         return Answer(request.msg_id)
 
     def execute(self, request: Ask) -> None:
-        self.held[request.key] = tuple(sorted((*self.orders_of(request.key), request.argument)))
+        self.data[request.key] = tuple(sorted((*self.orders_of(request.key), request.argument)))
 
-    def is_done(self, request: Ask) -> bool:
+    def is_applied(self, request: Ask) -> bool:
         return request.action == "create" and request.argument in self.orders_of(request.key)
 
     def scan(self, span: Span, first: int, last: int) -> tuple[tuple[int, Order], ...]:

@@ -6,16 +6,16 @@ from msgspec.structs import replace
 
 from ...node import NodeId, Outbox
 from .messages import Decided, Decision, Step, Transaction, Voted
-from .reference import OpenVote, TransactionNode
+from .reference import PendingTransaction, TransactionNode
 
 
 class IgnoresOneVote(TransactionNode):
     """The coordinator counts the last vote as a yes without checking it."""
 
     def on_voted(self, participant: NodeId, vote: Voted, out: Outbox) -> None:
-        pending = self.ballots.get(vote.transaction)
-        if pending is not None and len(pending.votes) == len(pending.shares) - 1:
-            vote = replace(vote, steps=pending.shares[participant])
+        pending = self.undecided.get(vote.transaction)
+        if pending is not None and len(pending.votes) == len(pending.steps_by_shard) - 1:
+            vote = replace(vote, steps=pending.steps_by_shard[participant])
         super().on_voted(participant, vote, out)
 
 
@@ -29,9 +29,9 @@ class DecisionNotPersisted(TransactionNode):
 class AbortsAnyway(TransactionNode):
     """The coordinator aborts every transaction on three or more shards, regardless of the votes."""
 
-    def decision(self, pending: OpenVote) -> Decision | None:
+    def decision(self, pending: PendingTransaction) -> Decision | None:
         decision = super().decision(pending)
-        return "abort" if decision == "commit" and len(pending.shares) > 2 else decision
+        return "abort" if decision == "commit" and len(pending.steps_by_shard) > 2 else decision
 
 
 class AbortsWhilePrepared(TransactionNode):
@@ -73,7 +73,7 @@ class NeverAsks(TransactionNode):
 class TakesNoLocks(TransactionNode):
     """A participant votes yes even if the transaction conflicts with a prepared one."""
 
-    def is_free(self, steps: tuple[Step, ...]) -> bool:  # noqa: ARG002  # the deliberate bug
+    def is_conflict_free(self, steps: tuple[Step, ...]) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 

@@ -78,7 +78,7 @@ class Participant:
         transaction = request.transaction
         self.latest[transaction.coordinator] = transaction
         out.store(f"latest {transaction.coordinator}", transaction)
-        is_free = self.is_free(request.steps)
+        is_free = self.is_conflict_free(request.steps)
         if is_free:
             self.prepared[transaction] = request
             out.store(f"prepared {transaction}", request)
@@ -91,7 +91,7 @@ class Participant:
         """Make the vote durable before it is sent."""
         out.sync()
 
-    def is_free(self, steps: tuple[Step, ...]) -> bool:
+    def is_conflict_free(self, steps: tuple[Step, ...]) -> bool:
         """Return whether the steps have no read-write or write-write conflict with a prepared transaction."""
         return not any(
             key == locked_key and "w" in (action, locked_action)
@@ -121,11 +121,11 @@ class Participant:
         """Apply the decision, and acknowledge a commit so that the coordinator can forget it."""
         request = self.prepared.pop(message.transaction, None)
         if request is not None:
-            self.conclude(request, message.decision, out)
+            self.apply_decision(request, message.decision, out)
         if message.decision == "commit":
             out.send(message.transaction.coordinator, Done(message.transaction))
 
-    def conclude(self, request: Prepare, decision: Decision, out: Outbox) -> None:
+    def apply_decision(self, request: Prepare, decision: Decision, out: Outbox) -> None:
         """Apply or discard the transaction's writes, and release its locks."""
         if decision == "commit":
             for action, key, value in request.steps:

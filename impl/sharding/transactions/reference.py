@@ -31,21 +31,21 @@ from .participant import Participant
 
 
 @dataclass
-class OpenVote:
+class PendingTransaction:
     """The coordinator's state for an undecided transaction.
 
     Attributes:
         deadline_ns: The monotonic time at which the transaction is aborted.
         client: The client that requested it.
         request: The request with its steps, or None if the client has not sent it yet.
-        shares: The steps of each participant.
+        steps_by_shard: The steps of each participant.
         votes: The votes received so far.
     """
 
     deadline_ns: int
     client: NodeId = ""
     request: Execute | None = None
-    shares: dict[NodeId, tuple[Step, ...]] = field(default_factory=dict)
+    steps_by_shard: dict[NodeId, tuple[Step, ...]] = field(default_factory=dict)
     votes: dict[NodeId, tuple[Step, ...] | None] = field(default_factory=dict)
 
 
@@ -60,7 +60,7 @@ class TransactionNode(Participant):
     Attributes:
         incarnation: The number of times that this node has started.
         number: The number of its last transaction in this incarnation.
-        ballots: The undecided transactions.
+        undecided: The undecided transactions.
         committed: The committed transactions, with the participants that have not acknowledged them.
     """
 
@@ -68,7 +68,7 @@ class TransactionNode(Participant):
         super().__init__(context)
         self.incarnation: int = context.stored.get("life", 0) + 1
         self.number = 0
-        self.ballots: dict[Transaction, OpenVote] = {}
+        self.undecided: dict[Transaction, PendingTransaction] = {}
         self.committed: dict[Transaction, tuple[NodeId, ...]] = {
             record.transaction: record.participants
             for record in context.stored.values()
@@ -98,11 +98,11 @@ class TransactionNode(Participant):
 
     def on_timer(self, name: str, out: Outbox) -> None:
         """Abort expired transactions, and retransmit vote requests and commit decisions."""
-        for transaction, pending in list(self.ballots.items()):
+        for transaction, pending in list(self.undecided.items()):
             if self.context.clock.monotonic_ns() >= pending.deadline_ns:
                 self.decide(transaction, "abort", out)
             else:
-                self.ask(transaction, pending, out)
+                self.request_votes(transaction, pending, out)
         for transaction, participants in self.committed.items():
             for participant in participants:
                 out.send(participant, Decided(transaction, "commit"))
@@ -114,7 +114,7 @@ class TransactionNode(Participant):
         """Allocate a transaction ID, which expires if the client does not use it."""
         self.number += 1
         transaction = Transaction(self.id, self.incarnation, self.number)
-        self.ballots[transaction] = OpenVote(self.deadline_ns())
+        self.undecided[transaction] = PendingTransaction(self.deadline_ns())
         out.send(client, Begun(request.msg_id, transaction))
 
     def deadline_ns(self) -> int:
@@ -123,15 +123,15 @@ class TransactionNode(Participant):
 
     def on_execute(self, client: NodeId, request: Execute, out: Outbox) -> None:
         """Request votes from the affected shards, ignoring duplicate requests."""
-        pending = self.ballots.get(request.transaction)
+        pending = self.undecided.get(request.transaction)
         if pending is None or pending.request is not None:
             return
         pending.client, pending.request, pending.deadline_ns = client, request, self.deadline_ns()
         for step in request.steps:
             shard = self.shard_of(step)
-            pending.shares[shard] = (*pending.shares.get(shard, ()), step)
-        out.note("enlisted", str(request.transaction), tuple(pending.shares))
-        self.ask(request.transaction, pending, out)
+            pending.steps_by_shard[shard] = (*pending.steps_by_shard.get(shard, ()), step)
+        out.note("enlisted", str(request.transaction), tuple(pending.steps_by_shard))
+        self.request_votes(request.transaction, pending, out)
 
     def shard_of(self, step: Step) -> NodeId:
         """Return the owner of the step's key. Keys are assigned round-robin."""
@@ -139,15 +139,15 @@ class TransactionNode(Participant):
 
     # --- votes
 
-    def ask(self, transaction: Transaction, pending: OpenVote, out: Outbox) -> None:
+    def request_votes(self, transaction: Transaction, pending: PendingTransaction, out: Outbox) -> None:
         """Send `Prepare` to the participants that have not voted."""
-        for participant, steps in pending.shares.items():
+        for participant, steps in pending.steps_by_shard.items():
             if participant not in pending.votes:
                 out.send(participant, Prepare(transaction, steps))
 
     def on_voted(self, participant: NodeId, vote: Voted, out: Outbox) -> None:
         """Count a vote, or resend the decision if there already is one."""
-        pending = self.ballots.get(vote.transaction)
+        pending = self.undecided.get(vote.transaction)
         if pending is None:
             self.send_decision(participant, vote.transaction, out)
             return
@@ -156,24 +156,24 @@ class TransactionNode(Participant):
         if decision is not None:
             self.decide(vote.transaction, decision, out)
 
-    def decision(self, pending: OpenVote) -> Decision | None:
+    def decision(self, pending: PendingTransaction) -> Decision | None:
         """Return "abort" if any vote is no, "commit" if all are yes, and None while votes are missing."""
         if None in pending.votes.values():
             return "abort"
-        return "commit" if len(pending.votes) == len(pending.shares) else None
+        return "commit" if len(pending.votes) == len(pending.steps_by_shard) else None
 
     # --- decisions
 
     def decide(self, transaction: Transaction, decision: Decision, out: Outbox) -> None:
         """Record the decision, then notify the participants and the client."""
-        pending = self.ballots.pop(transaction)
+        pending = self.undecided.pop(transaction)
         if pending.request is None:
             return
         if decision == "commit":
-            self.committed[transaction] = tuple(pending.shares)
+            self.committed[transaction] = tuple(pending.steps_by_shard)
             self.persist_decision(transaction, out)
         out.note("concluded", str(transaction), decision)
-        for participant in pending.shares:
+        for participant in pending.steps_by_shard:
             out.send(participant, Decided(transaction, decision))
         out.send(pending.client, self.client_reply(pending.request, pending, decision))
 
@@ -182,7 +182,7 @@ class TransactionNode(Participant):
         out.store(f"committed {transaction}", Committed(transaction, self.committed[transaction]))
         out.sync()
 
-    def client_reply(self, request: Execute, pending: OpenVote, decision: Decision) -> Message:
+    def client_reply(self, request: Execute, pending: PendingTransaction, decision: Decision) -> Message:
         """Return the client's reply: an error, or all steps in order with their read results."""
         if decision == "abort":
             return Error(request.msg_id, Error.TXN_CONFLICT, "aborted: keys are in use, or a shard did not vote")
@@ -191,7 +191,7 @@ class TransactionNode(Participant):
 
     def send_decision(self, participant: NodeId, transaction: Transaction, out: Outbox) -> None:
         """Send the decision, if there is one. An unknown transaction was aborted or has finished everywhere."""
-        if transaction not in self.ballots:
+        if transaction not in self.undecided:
             out.send(participant, Decided(transaction, self.past_decision(transaction)))
 
     def past_decision(self, transaction: Transaction) -> Decision:

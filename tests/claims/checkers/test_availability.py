@@ -222,7 +222,7 @@ WRITE = "150 n2 write 1 160 ok; 170 n2 read null 180 ok 1;"
 )
 def test_a_partition_takes_consistency_or_availability(text: str, kept: str, name: str) -> None:
     found = cap(history(text + END), "register", bound_ns=BOUND)
-    assert (found.kept, found.name) == (kept, name)
+    assert (found.preserved, found.name) == (kept, name)
     assert bool(found.reason) == (kept == "undecided")
 
 
@@ -231,19 +231,19 @@ def test_both_verdicts_stand_beside_what_was_kept() -> None:
     assert isinstance(found.consistency, Refuted)
     assert isinstance(found.availability, Upheld)
     assert found.consistency.checker == "linearizability"
-    assert len(found.answered.rows) == 2
+    assert len(found.request_table.rows) == 2
 
 
 def test_both_under_a_partition_is_a_defect_of_the_experiment() -> None:
     found = cap(history(CUT + WRITE + "300 n2 read null 310 ok 1;" + END), "register", bound_ns=BOUND)
-    assert found.kept == "undecided"
+    assert found.preserved == "undecided"
     assert "the experiment was defective" in found.reason
 
 
 def test_a_partition_between_nodes_that_nobody_names_is_no_absence_of_partitions() -> None:
     made = history('100 nemesis partition [["n1"]]; 150 n1 write 1 160 ok; 300 n1 read null 310 ok 1;' + END)
     found = cap(made, "register", bound_ns=BOUND)
-    assert (found.kept, found.name) == ("undecided", "undecided")
+    assert (found.preserved, found.name) == ("undecided", "undecided")
     assert found.reason.endswith("pass the list of nodes")
     told = cap(made, "register", bound_ns=BOUND, nodes=("n1", "n2"))
     assert "the experiment was defective" in told.reason

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
-from upheld.claims.cap.checkers.copies import CopiesExpire
+from upheld.claims.cap.checkers.copies import CacheExpiry
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
 from upheld.histories.trace import Note, Trace
@@ -11,7 +11,7 @@ from upheld.histories.trace import Note, Trace
 
 def judged(*notes: tuple[int, str, str, str]) -> Verdict:
     trace = Trace(Note(time, node, kind, (key,)) for time, node, kind, key in notes)
-    return CopiesExpire(bound=lambda _: 10)(Evidence(History.of_events([]), trace))
+    return CacheExpiry(bound=lambda _: 10)(Evidence(History.of_events([]), trace))
 
 
 def test_a_copy_may_be_as_old_as_the_bound() -> None:

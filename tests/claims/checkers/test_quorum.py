@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.claims.cap.checkers.availability import SilentWithoutQuorum
+from upheld.claims.cap.checkers.availability import UnavailableWithoutQuorum
 from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
@@ -39,17 +39,17 @@ def asked(node: str, *, at: int, kind: Kind = Kind.OK, until: int, nodes: int = 
     ],
 )
 def test_a_side_without_a_majority_is_silent(evidence: Evidence, expected: str) -> None:
-    assert outcome(SilentWithoutQuorum()(evidence)) == expected
+    assert outcome(UnavailableWithoutQuorum()(evidence)) == expected
 
 
 def test_only_the_actions_that_are_named_count() -> None:
     answered = asked("n1", at=110, until=120)
-    assert outcome(SilentWithoutQuorum(actions=("write",))(answered)) == "answered-without-quorum"
-    assert outcome(SilentWithoutQuorum(actions=("read",))(answered)) == "undecided"
+    assert outcome(UnavailableWithoutQuorum(actions=("write",))(answered)) == "answered-without-quorum"
+    assert outcome(UnavailableWithoutQuorum(actions=("read",))(answered)) == "undecided"
 
 
 def test_the_story_says_who_could_talk_with_whom() -> None:
-    assert story(SilentWithoutQuorum()(asked("n1", at=110, until=120))) == (
+    assert story(UnavailableWithoutQuorum()(asked("n1", at=110, until=120))) == (
         "During a partition, n1 served a request without a quorum (its side had 1 of 3 nodes):\n"
         "  process 0: write(1) -> null\n"
         "It completed at 120 ms. From 100 ms to 200 ms, n1 could reach no other node.\n"

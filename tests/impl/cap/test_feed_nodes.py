@@ -132,7 +132,7 @@ def test_a_post_makes_the_copy_of_its_feed_worthless_and_another_copy_takes_its_
     for user in ("bob", "ann"):
         read(front, silences=0, user=user)
         front.on_message("n2", Feed(front.msg_id, ()), RecordingOutbox())
-    assert list(front.copies) == ["ann"]
+    assert list(front.cache) == ["ann"]
     front.on_invoke(Invocation("post", "ann", "hello"), RecordingOutbox())
     front.on_message("n1", Added(front.msg_id), RecordingOutbox())
-    assert front.copies == {}
+    assert front.cache == {}

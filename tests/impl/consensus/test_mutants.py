@@ -28,7 +28,9 @@ bench = import_module("raft_bench")
 @pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.__name__)
 def test_a_mutant_names_the_rule_that_it_breaks(mutant: type[Raft]) -> None:
     assert issubclass(mutant, Raft)
-    assert re.match(r"Violates (§[\d.]+( \(figure 8\))?|figure 2) of (the Raft paper|Ongaro's thesis): ", mutant.__doc__ or "")
+    assert re.match(
+        r"Violates (§[\d.]+( \(figure 8\))?|figure 2) of (the Raft paper|Ongaro's thesis): ", mutant.__doc__ or ""
+    )
 
 
 @pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.__name__)
@@ -67,7 +69,7 @@ def test_a_node_without_pre_votes_stands_at_once() -> None:
 @pytest.mark.parametrize(("kind", "role"), [(Raft, "follower"), (WithoutCheckQuorum, "leader")])
 def test_without_check_quorum_a_leader_that_hears_from_nobody_goes_on_leading(kind: type[Raft], role: str) -> None:
     leader, _ = elected(kind, 3)
-    for _ in range(leader.silence_max + 1):
+    for _ in range(leader.missed_heartbeats_max + 1):
         assert leader.role == "leader"
         out = bench.timed_out(leader, "heartbeat")
     assert leader.role == role

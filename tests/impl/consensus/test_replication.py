@@ -212,7 +212,7 @@ def test_an_answer_that_says_nothing_new_shows_all_the_same_that_somebody_is_the
     leader = streaming()
     timed_out(leader, "heartbeat")
     told(leader, "n2", Appended(1, True, 1, 0))
-    assert leader.progress["n2"].silence == 0
+    assert leader.progress["n2"].missed_heartbeats == 0
 
 
 @given(st.lists(st.integers(0, 9), max_size=40), st.integers(1, 3), st.integers(1, 3))

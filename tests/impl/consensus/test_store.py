@@ -115,7 +115,7 @@ def test_thesis_6_3_the_session_that_was_idle_for_longest_expires() -> None:
 
 def test_a_refused_client_is_told_so() -> None:
     leader = in_charge()
-    leader.store.forgotten_index = 9
+    leader.store.evicted_index = 9
     told(leader, "c0", Write(5, "put", "x", 7, since=3))
     out = told(leader, "n2", Appended(1, True, 2, 0))
     assert [type(answer) for _, answer in out.sent(Answer, SessionExpired)] == [SessionExpired]

@@ -29,7 +29,7 @@ class TakesEveryAnswerForNews(Raft):
         super().on_appended(sender, message, out)
         progress = self.progress.get(sender)
         if self.role == LEADER and progress is not None:
-            progress.is_awaited = False
+            progress.is_awaiting_reply = False
             self.replicate_to(sender, progress, out)
 
 

@@ -30,7 +30,7 @@ def message(sender: str, number: int, **seen: int) -> ChatMessage:
 
 
 def shown(chat: ChatNode) -> list[str]:
-    return [each.id for each in chat.shown]
+    return [each.id for each in chat.delivered]
 
 
 def test_a_post_is_on_the_disk_before_it_is_told_to_anybody() -> None:
@@ -101,7 +101,7 @@ def test_what_was_synced_is_there_after_a_crash(posts: int) -> None:
     stored = {effect.arguments[0]: effect.arguments[1] for effect in out.effects if effect.name == "store"}
     after = node(stored=stored)
     after.on_start(RecordingOutbox())
-    assert (after.shown, after.clock, after.sent) == (before.shown, before.clock, before.sent)
+    assert (after.delivered, after.clock, after.last_posts) == (before.delivered, before.clock, before.last_posts)
 
 
 def test_a_reader_gets_everything_that_is_shown() -> None:

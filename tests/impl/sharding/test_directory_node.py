@@ -7,16 +7,16 @@ from typing import Any
 
 from upheld.impl.consensus.messages import Command
 from upheld.impl.node import MS, Context, Error, RecordingOutbox
-from upheld.impl.sharding.directory.reference import Places, ValueShard
+from upheld.impl.sharding.directory.reference import Directory, ValueShard
 from upheld.impl.sharding.messages import Answer, Ask
 
 
-def told(places: Places, node: str, epoch: int) -> None:
+def told(places: Directory, node: str, epoch: int) -> None:
     places.apply(1, Command(node, 0, "place", 7, (node, epoch)))
 
 
 def test_the_directory_goes_by_the_greatest_epoch_however_late_it_is_told() -> None:
-    places = Places(sessions_max=10)
+    places = Directory(sessions_max=10)
     told(places, "n3", 3)
     told(places, "n2", 2)
     assert places.get(7) == ("n3", 3)

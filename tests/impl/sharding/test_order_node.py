@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from upheld.impl.node import Context, Error, Message, RecordingOutbox
 from upheld.impl.sharding.messages import Answer, Ask, Elsewhere, Moving, Span, Take, Taken
 from upheld.impl.sharding.orders.reference import OrderNode
-from upheld.impl.sharding.spans import SpanMap, first_spans
+from upheld.impl.sharding.spans import SpanMap, initial_spans
 
 NODES = ("n1", "n2", "n3")
 CREATE = Ask(1, "create", 5, ("o1", 7), epoch=1)
@@ -67,7 +67,7 @@ def test_whoever_asks_for_users_who_have_left_is_sent_on() -> None:
     orders = node(log=(CREATE, MOVE))
     told(orders, Taken(1), "n2")
     assert told(orders, CREATE) == [Elsewhere(1, LEFT)]
-    assert orders.held == {}
+    assert orders.data == {}
 
 
 def test_a_move_goes_on_after_a_crash_until_it_is_done() -> None:
@@ -120,10 +120,10 @@ SPANS = st.builds(
 
 @given(st.lists(SPANS, max_size=6))
 def test_whatever_is_learnt_each_key_has_one_span_and_the_last_news_count(news: list[Span]) -> None:
-    known = SpanMap(first_spans(NODES, 10))
+    known = SpanMap(initial_spans(NODES, 10))
     owners = {key: NODES[(key - 1) // 10] for key in range(1, 31)}
     for span in news:
-        known.learn(span)
+        known.update(span)
         owners |= dict.fromkeys(range(span.first, span.last + 1), span.owner)
     assert {key: [span.owner for span in known.spans if span.first <= key <= span.last] for key in owners} == {
         key: [owner] for key, owner in owners.items()

@@ -75,7 +75,7 @@ def test_a_new_leader_proposes_again_what_may_be_chosen_and_fills_gaps_with_no_o
     node = MultiPaxos(context())
     timed_out(node, "election")
     found = (entry(1, (4, "n3"), 7), entry(3, (2, "n2"), 9))
-    node.promised = node.current = (5, "n1")
+    node.promised = node.current_ballot = (5, "n1")
     out = told(node, "n2", PromiseAll((5, "n1"), found, None))
     ((_, request), _) = out.sent(AcceptAll)
     assert isinstance(request, AcceptAll)
@@ -225,7 +225,7 @@ def test_an_acceptor_promises_with_its_snapshot_when_it_no_longer_keeps_what_is_
     node = decided(leading(snapshot_every=2), 7, 8)
     ((_, promise),) = told(node, "n3", PrepareAll((2, "n3"), 1)).sent(PromiseAll)
     candidate = MultiPaxos(context("n3"))
-    candidate.promised = candidate.current = (2, "n3")
+    candidate.promised = candidate.current_ballot = (2, "n3")
     candidate.role = "candidate"
     told(candidate, "n1", promise)
     assert (candidate.applied, candidate.store.get("x")) == (2, 8)

@@ -16,5 +16,7 @@ ALL = [(mutant, Paxos) for mutant in mutants.MUTANTS] + [(mutant, MultiPaxos) fo
 @pytest.mark.parametrize(("mutant", "reference"), ALL)
 def test_a_mutant_names_the_rule_and_overrides_one_part(mutant: type, reference: type) -> None:
     assert issubclass(mutant, reference)
-    assert re.match(r"Violates ((P1a|P2c|§[\d.]+) of Paxos Made Simple|B1 of The Part-Time Parliament): ", mutant.__doc__ or "")
+    assert re.match(
+        r"Violates ((P1a|P2c|§[\d.]+) of Paxos Made Simple|B1 of The Part-Time Parliament): ", mutant.__doc__ or ""
+    )
     assert sum(hasattr(reference, name) for name in vars(mutant) if not name.startswith("_")) == 1

@@ -164,7 +164,7 @@ def test_a_refused_proposer_waits_longer_each_time_and_then_tries_above_what_ref
     node = proposing()
     waits = []
     for number in (4, 8, 12):
-        out = told(node, "n2", Refused(node.current, (number, "n3")))
+        out = told(node, "n2", Refused(node.current_ballot, (number, "n3")))
         assert out.sent(Message) == []
         assert names(out) == ["cancel_timer", "set_timer"]
         waits.append(node.back_off_range_ns)

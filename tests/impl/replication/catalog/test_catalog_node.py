@@ -113,6 +113,6 @@ def test_a_write_is_acknowledged_when_a_majority_has_it_or_at_once(*, synchronou
 def test_what_a_new_primary_does_not_know_is_taken_back() -> None:
     bench = Bench(synchronous=False)
     bench.follow(Entry(1, ADD), committed=0)
-    assert bench.node.shown.get("p1") == ("Mouse", 900, 3)
+    assert bench.node.visible.get("p1") == ("Mouse", 900, 3)
     bench.tell("n3", AppendEntries(2, 0, 0, (Entry(2),), 0, 0))
-    assert bench.node.shown.get("p1") is None
+    assert bench.node.visible.get("p1") is None
