@@ -3,8 +3,8 @@
     match assess(read_history("history.jsonl")).verdict:
         case Refuted(anomaly): ...
 
-It infers the model, runs the applicable checkers from cheap to expensive, and notes which assumptions a verdict depends
-on.
+`assess` infers the model and runs the applicable checkers, cheapest first. It adds a note to the verdict for each
+assumption that the verdict depends on.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from ..specs import objects
 from ..specs.consistency.lattice import Contradiction, family, weaker
 from ..specs.model import Model
 from .assessment import Assessment, Question
-from .assumptions import allow_for_omissions, possible_starts, with_initial_value
+from .assumptions import allow_for_omissions, possible_initial_values, with_initial_value
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import make_self_contained
 from .inference import InferenceResult, infer
@@ -34,7 +34,7 @@ from .linearizability.portfolio import implied_invariant, invariant_may_be_short
 from .time_limit import TimeUp, time_limit
 from .verdict import Refuted, Undecided, Upheld, Verdict, undecided_on, word
 
-STARTS_MAX: Final = 3
+INITIAL_VALUES_MAX: Final = 3
 """Maximum number of alternative initial values to try for a refuted history."""
 
 
@@ -97,8 +97,10 @@ class _Assessor:
     def __init__(self, history: History, question: Question, *, is_part: bool = False) -> None:
         _require_clients(history)
         self.question, self.recorded, self.is_part = question, history, is_part
-        self.about = infer(history, question.model)
-        self.history = self.about.history if self.about.history is history else _with_inference_notes(self.about)
+        self.inferred = infer(history, question.model)
+        self.history = (
+            self.inferred.history if self.inferred.history is history else _with_inference_notes(self.inferred)
+        )
         self.models = ConsistencyCheck(
             history=self.history,
             outside=question.outside,
@@ -106,7 +108,7 @@ class _Assessor:
             problem=self._read_write_problem(),
             steps_max=question.steps_max,
         )
-        self.found = Assessment(question=question, about=self.about, models=self.models)
+        self.assessment = Assessment(question=question, about=self.inferred, models=self.models)
 
     def _read_write_problem(self) -> str:
         """Return why the read/write checkers do not apply, or "" if they do.
@@ -114,10 +116,10 @@ class _Assessor:
         They treat each key as a register, so their refutations do not hold for objects with weaker semantics, such as
         caches.
         """
-        model = self.about.model
+        model = self.inferred.model
         if model is not None and type(model) not in REGISTERS and [*self.question.ids] == [LINEARIZABLE]:
-            return f"not applicable: a {self.about.name} is not a register"
-        return "" if self.about.is_of_cells else self.about.problem
+            return f"not applicable: a {self.inferred.name} is not a register"
+        return "" if self.inferred.is_of_cells else self.inferred.problem
 
     def run(self) -> Assessment:
         """Run the requested checks within the time limit."""
@@ -128,59 +130,62 @@ class _Assessor:
         except TimeUp:
             self._mark_undecided(f"the time limit of {self.question.timeout_s:g} s ran out; raise it with --timeout")
         except KeyboardInterrupt:
-            if self.found.own is None and not self.models.found.keys() >= set(self.question.ids):
+            if self.assessment.own is None and not self.models.found.keys() >= set(self.question.ids):
                 raise
             self._mark_undecided("interrupted before the checker finished")
-            self.found.interrupted = True
+            self.assessment.interrupted = True
         except Contradiction as contradiction:
-            self.found.contradiction = str(contradiction)
-        return self.found
+            self.assessment.contradiction = str(contradiction)
+        return self.assessment
 
     def _decide(self) -> None:
-        asked = self.question
-        if asked.condition is not None:
-            self.found.own = self._linearizable(self.history)  # the lattice has no implications for a variant
+        question = self.question
+        if question.condition is not None:
+            self.assessment.own = self._linearizable(self.history)  # the lattice has no implications for a variant
             return
-        if asked.consistency is None and self.about.checker is not None and not self.about.problem:
-            own = allow_for_omissions(self.about.checker.check(self.history), asked.outside)
-            if self.about.model is None or isinstance(own, Refuted):
-                notes = (*own.notes, *self.about.notes, *self._initial_value_notes(own))
-                self.found.own = replace(own, notes=tuple(dict.fromkeys(notes)))
+        if question.consistency is None and self.inferred.checker is not None and not self.inferred.problem:
+            workload_verdict = allow_for_omissions(self.inferred.checker.check(self.history), question.outside)
+            if self.inferred.model is None or isinstance(workload_verdict, Refuted):
+                notes = (*workload_verdict.notes, *self.inferred.notes, *self._initial_value_notes(workload_verdict))
+                self.assessment.own = replace(workload_verdict, notes=tuple(dict.fromkeys(notes)))
                 return
-        if LINEARIZABLE in asked.ids:
+        if LINEARIZABLE in question.ids:
             self._quick_pass()
-        follows = {LINEARIZABLE} & self.models.conclusions().keys()
-        self.models.decide(name for name in asked.ids if name not in follows)
-        if asked.consistency is None and self.found.includes_frontier:
+        already_decided = {LINEARIZABLE} & self.models.conclusions().keys()
+        self.models.decide(name for name in question.ids if name not in already_decided)
+        if question.consistency is None and self.assessment.includes_frontier:
             self.models.decide_all()
         self.models.conclusions()  # raises if two checkers contradict each other
 
     def _confirm_counterexamples(self) -> None:
         """Ensure that each counterexample is refuted when it is checked by itself with the same options."""
-        if isinstance(self.found.own, Refuted):
-            self.found.own = make_self_contained(
-                self.recorded, self.found.own, lambda part: self._assess_part(part).verdict
+        if isinstance(self.assessment.own, Refuted):
+            self.assessment.own = make_self_contained(
+                self.recorded, self.assessment.own, lambda part: self._assess_part(part).verdict
             )
             return
         for name, conclusion in self.models.conclusions().items():
             refuted = self.models.found[conclusion.because]
             if name in self.question.ids and isinstance(refuted, Refuted):
-                ask, is_implied = partial(self._verdict_on, name), conclusion.because != name or name == LINEARIZABLE
+                check_part, is_implied = (
+                    partial(self._verdict_on, name),
+                    conclusion.because != name or name == LINEARIZABLE,
+                )
                 self.models.found[conclusion.because] = make_self_contained(
-                    self.recorded, refuted, ask, by_any_kind=is_implied
+                    self.recorded, refuted, check_part, by_any_kind=is_implied
                 )
 
     def _verdict_on(self, name: str, part: History) -> Verdict:
         return self._assess_part(part).models.verdict_on(name).verdict
 
     def _assess_part(self, part: History) -> Assessment:
-        other = _Assessor(part, replace(self.question, frontier=False), is_part=True)
-        other._decide()
-        return other.found
+        assessor = _Assessor(part, replace(self.question, frontier=False), is_part=True)
+        assessor._decide()
+        return assessor.assessment
 
     def _quick_pass(self) -> None:
         """Try to decide linearizability quickly. If that fails, run the cheap checkers before a long search starts."""
-        if self.about.problem or self.about.model is None:
+        if self.inferred.problem or self.inferred.model is None:
             return
         steps = quick_step_limit(self.history)
         if self.question.steps_max is not None and self.question.steps_max <= steps:
@@ -188,17 +193,17 @@ class _Assessor:
         verdict = self._run_linearizable(self.history, steps_max=steps)
         if not isinstance(verdict, Undecided) or verdict.is_vacuous:
             self.models.found[LINEARIZABLE] = self._with_notes(verdict)
-            if not invariant_may_be_shorter(verdict, self.about.model):
+            if not invariant_may_be_shorter(verdict, self.inferred.model):
                 return
-        if (implied := implied_invariant(self.about.model)) is not None and self._history_defines_start():
+        if (invariant := implied_invariant(self.inferred.model)) is not None and self._history_defines_initial_state():
             with suppress(MalformedHistory):  # the search will report the malformed result
-                passed = allow_for_omissions(implied.check(self.history), self.question.outside)
-                if isinstance(passed, Refuted) and _size(passed) <= _size(verdict):
-                    self.models.found[LINEARIZABLE] = self._with_notes(passed)
-        cheap = weaker(LINEARIZABLE)
-        self.models.ask(name for name in self.models.applicable() if name in cheap)
+                invariant_verdict = allow_for_omissions(invariant.check(self.history), self.question.outside)
+                if isinstance(invariant_verdict, Refuted) and _size(invariant_verdict) <= _size(verdict):
+                    self.models.found[LINEARIZABLE] = self._with_notes(invariant_verdict)
+        cheaper_models = weaker(LINEARIZABLE)
+        self.models.ask(name for name in self.models.applicable() if name in cheaper_models)
 
-    def _history_defines_start(self) -> bool:
+    def _history_defines_initial_state(self) -> bool:
         """Return whether the history alone determines the initial state. A user's model may define its own."""
         return isinstance(self.question.model, str | None)
 
@@ -214,38 +219,42 @@ class _Assessor:
         return self._with_notes(self._run_linearizable(history, steps_max=self.question.steps_max))
 
     def _run_linearizable(self, history: History, *, steps_max: int | None, explains: bool = True) -> Verdict:
-        if self.about.problem or self.about.model is None:
-            why = (
-                self.about.problem
-                or f"no checker for this yet: there is no linearizability model for a {self.about.name}"
+        if self.inferred.problem or self.inferred.model is None:
+            reason = (
+                self.inferred.problem
+                or f"no checker for this yet: there is no linearizability model for a {self.inferred.name}"
             )
-            return undecided_on(history, why, checker="linearizability")
-        asked = self.question
+            return undecided_on(history, reason, checker="linearizability")
+        question = self.question
         checker = Linearizable(
-            self.about.model,
+            self.inferred.model,
             steps_max=steps_max,
-            memory_max=asked.memory_max,
-            engine=asked.engine,
-            outside=asked.outside,
+            memory_max=question.memory_max,
+            engine=question.engine,
+            outside=question.outside,
             explains=explains and not self.is_part,
         )
-        return checker.check(history) if asked.condition is None else check_condition(asked.condition, checker, history)
+        return (
+            checker.check(history)
+            if question.condition is None
+            else check_condition(question.condition, checker, history)
+        )
 
     def _with_notes(self, verdict: Verdict) -> Verdict:
         if self.is_part:
             return verdict
-        notes = (*self.history.remarks, *self.about.notes, *verdict.notes, *self._initial_value_notes(verdict))
+        notes = (*self.history.remarks, *self.inferred.notes, *verdict.notes, *self._initial_value_notes(verdict))
         return replace(verdict, notes=tuple(dict.fromkeys(notes)))
 
     def _initial_value_notes(self, verdict: Verdict) -> Iterator[str]:
         """Yield a note for each alternative initial value that would reverse the verdict."""
-        if isinstance(verdict, Undecided) or self.about.model is None:
+        if isinstance(verdict, Undecided) or self.inferred.model is None:
             return
-        for option, initial in self._other_starts(verdict):
+        for option, initial in self._alternative_initial_values(verdict):
             if self._reverses(verdict, initial):
                 yield f"this depends on the initial value: {option} the verdict would be {_opposite(verdict)}"
 
-    def _other_starts(self, verdict: Verdict) -> Iterator[tuple[str, Value | Missing]]:
+    def _alternative_initial_values(self, verdict: Verdict) -> Iterator[tuple[str, Value | Missing]]:
         if self.question.assumed_initial:
             yield "without --initial", MISSING
         elif (
@@ -253,14 +262,16 @@ class _Assessor:
             and self.question.outside == "nothing"
             and isinstance(self.history.header.initial, Missing)
         ):
-            for value in possible_starts(verdict, self.about.model, self.history)[:STARTS_MAX]:
+            for value in possible_initial_values(verdict, self.inferred.model, self.history)[:INITIAL_VALUES_MAX]:
                 yield f"with --initial {to_json(value)}", value
 
     def _reverses(self, verdict: Verdict, initial: Value | Missing) -> bool:
         """Return whether `initial` reverses the verdict. The counterexample is tried first, because it is small."""
-        is_searched = isinstance(verdict, Refuted) and verdict.checker == "linearizability"
-        core = verdict.anomaly.history if isinstance(verdict, Refuted) and is_searched else None
-        parts = [self.history] if core is None else [core, self.history]
+        is_linearizability_refutation = isinstance(verdict, Refuted) and verdict.checker == "linearizability"
+        counterexample = (
+            verdict.anomaly.history if isinstance(verdict, Refuted) and is_linearizability_refutation else None
+        )
+        parts = [self.history] if counterexample is None else [counterexample, self.history]
         steps = quick_step_limit(self.history, self.question.steps_max)
         try:
             return all(
@@ -286,10 +297,10 @@ def _require_clients(history: History) -> None:
     )
 
 
-def _with_inference_notes(about: InferenceResult) -> History:
+def _with_inference_notes(inferred: InferenceResult) -> History:
     """Return the normalized history, with notes on how it was interpreted."""
-    history = about.history
-    notes = tuple(dict.fromkeys((*history.notes, *about.notes)))
+    history = inferred.history
+    notes = tuple(dict.fromkeys((*history.notes, *inferred.notes)))
     return History(history.columns, header=history.header, notes=notes, path=history.path, lines=history.lines)
 
 

@@ -30,7 +30,8 @@ class Question:
         engine: The backend, `native` (Rust core) or `pure` (Python fallback), or None for the active one.
         timeout_s: The wall-clock limit in seconds, or None for no limit.
         assumed_initial: Whether the initial value came from the user and not from the file.
-        outside: What may explain values that no recorded operation wrote. See `checkers.reads_from`.
+        outside: What may explain values that no recorded operation wrote: `nothing`, `start` (an unknown initial
+            state) or `anything` (also clients that were not recorded).
         frontier: Whether to also find the weakest violated and the strongest satisfied consistency models.
     """
 
@@ -113,13 +114,13 @@ class Assessment:
 
     def _frontier(self) -> dict[str, Any]:
         """Return the frontier as JSON, with those of its notes that the requested verdicts do not already have."""
-        found, decided = self.models.frontier(), self.models.found
-        others = [decided[name] for name in (*found.refuted, *found.upheld) if name not in self.question.ids]
+        frontier, verdicts = self.models.frontier(), self.models.found
+        others = [verdicts[name] for name in (*frontier.refuted, *frontier.upheld) if name not in self.question.ids]
         notes = dict.fromkeys(note for verdict in others for note in verdict.notes)
         reported = {note for verdict in self.verdicts for note in verdict.notes}
         return {
-            "refuted": list(found.refuted),
-            "upheld": list(found.upheld),
+            "refuted": list(frontier.refuted),
+            "upheld": list(frontier.upheld),
             "bounds": self.models.bounds(),
             "undecided": self.models.undecided(),
             "notes": [note for note in notes if note not in reported],

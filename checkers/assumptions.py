@@ -23,7 +23,7 @@ def with_initial_value(history: History, initial: Value | Missing) -> History:
     return History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
 
 
-def possible_starts(verdict: Refuted, model: Model[Any] | None, history: History) -> list[Value]:
+def possible_initial_values(verdict: Refuted, model: Model[Any] | None, history: History) -> list[Value]:
     """Return plausible initial values: those that the anomaly's operations read or compared against.
 
     For a counter, return the values that would explain the first observed sum.
@@ -31,15 +31,15 @@ def possible_starts(verdict: Refuted, model: Model[Any] | None, history: History
     if isinstance(model, Counter | ConfigurableCounter):
         results = [(call_of(model, each), each.result) for each in history.operations if each.outcome is Kind.OK]
         return [value for value in dict.fromkeys(model.may_begin(results)) if value != model.initial()]
-    seen: dict[Any, Value] = {}
+    candidates: dict[Any, Value] = {}
     for operation in verdict.anomaly.operations:
         if operation.outcome is not Kind.OK:
             continue
         if not isinstance(operation.result, bool | Missing) and operation.result is not None:
-            seen.setdefault(identity(operation.result), operation.result)
+            candidates.setdefault(identity(operation.result), operation.result)
         if operation.action == "cas" and isinstance(operation.argument, tuple) and operation.argument:
-            seen.setdefault(identity(operation.argument[0]), operation.argument[0])
-    return list(seen.values())
+            candidates.setdefault(identity(operation.argument[0]), operation.argument[0])
+    return list(candidates.values())
 
 
 # --- anomalies of workload checkers that an incomplete history may explain

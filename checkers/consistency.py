@@ -31,7 +31,12 @@ UPDATES: Final = frozenset({"add", "broadcast"})
 
 
 class ModelVerdict(NamedTuple):
-    """The verdict on one consistency model, and the model that implies it ("" if its own checker decided it)."""
+    """The verdict on one consistency model, and its source.
+
+    Attributes:
+        verdict: The verdict on the model.
+        implied_by: The id of the model whose verdict implies this one, or "" if the model's own checker decided it.
+    """
 
     verdict: Verdict
     implied_by: str
@@ -43,7 +48,8 @@ class ConsistencyCheck:
 
     Attributes:
         history: The history to check.
-        outside: What may explain values that no recorded operation wrote. See `reads_from`.
+        outside: What may explain values that no recorded operation wrote: `nothing`, `start` (an unknown initial
+            state) or `anything` (also clients that were not recorded).
         linearizable: The function that decides linearizability, or None to use the model inferred from the history.
         problem: Why the operations cannot be interpreted as reads and writes, or "". Convergence is checked regardless.
         steps_max: The step limit of the search for a sequential order, or None for the default.
@@ -69,11 +75,11 @@ class ConsistencyCheck:
             UsageError: Linearizability was requested, but no object model can be inferred.
             MalformedHistory: The history is invalid.
         """
-        asked = list(ids)
-        self.ask(asked)
-        related = self._related(asked)
+        requested = list(ids)
+        self.ask(requested)
+        related = self._related(requested)
         self.ask(name for name in self.applicable() if name in related - {LINEARIZABLE})
-        if LINEARIZABLE in self._related(asked):  # last, since a search may take long
+        if LINEARIZABLE in self._related(requested):  # last, since a search may take long
             self._try_linearizable()
 
     def decide_all(self) -> None:
@@ -85,8 +91,8 @@ class ConsistencyCheck:
         if LINEARIZABLE not in self.found and LINEARIZABLE not in self.conclusions():
             self._try_linearizable()
         for checker, ids in _by_checker(self.applicable()):
-            known = self.conclusions()
-            self._run(checker, [name for name in ids if name not in known and name not in self.found])
+            conclusions = self.conclusions()
+            self._run(checker, [name for name in ids if name not in conclusions and name not in self.found])
 
     def applicable(self) -> list[str]:
         """Return the models that have a checker and apply to the history's actions."""
@@ -106,17 +112,17 @@ class ConsistencyCheck:
 
     def verdict_on(self, name: str) -> ModelVerdict:
         """Return the verdict on a model, from its own checker or by implication."""
-        own, conclusion = self.found.get(name), self.conclusions().get(name)
+        direct_verdict, conclusion = self.found.get(name), self.conclusions().get(name)
         if conclusion is not None and conclusion.because != name:
             implied = replace(
                 self.found[conclusion.because], consistency=name, method=f"implication from {conclusion.because}"
             )
             return ModelVerdict(implied, conclusion.because)
-        if own is None:
+        if direct_verdict is None:
             why = "its checker was not run" if MODELS[name].checker else "it has no checker yet"
             reason = f"{why}, and no other verdict implies it"
-            own = undecided_on(self.history, reason, checker="consistency")
-        return ModelVerdict(replace(own, consistency=name), "")
+            direct_verdict = undecided_on(self.history, reason, checker="consistency")
+        return ModelVerdict(replace(direct_verdict, consistency=name), "")
 
     def conclusions(self) -> dict[str, Conclusion]:
         """Return the conclusion about each model that the verdicts so far imply.
@@ -133,30 +139,30 @@ class ConsistencyCheck:
 
     def bounds(self) -> dict[str, dict[str, Any]]:
         """Return the measured bounds of those strongest upheld models that have any."""
-        found = {
+        by_model = {
             name: {bound: value for bound, value in self.found[name].evidence.items() if bound in BOUNDS}
             for name in self.frontier().upheld
         }
-        return {name: bounds for name, bounds in found.items() if bounds}
+        return {name: bounds for name, bounds in by_model.items() if bounds}
 
     def undecided(self) -> dict[str, str]:
         """Return the reason for each model that was checked and is still undecided."""
-        known = self.conclusions()
+        conclusions = self.conclusions()
         return {
             name: verdict.reason
             for name in MODELS
-            if isinstance(verdict := self.found.get(name), Undecided) and name not in known
+            if isinstance(verdict := self.found.get(name), Undecided) and name not in conclusions
         }
 
     # --- choosing checkers
 
     def _related(self, ids: Sequence[str]) -> set[str]:
         """Return the models that could imply a verdict on an undecided model in `ids`."""
-        known = self.conclusions()
-        open_ids = [name for name in ids if name not in known and not self._holds_by_itself(name)]
-        return {other for name in open_ids for other in weaker(name) | stronger(name)}
+        conclusions = self.conclusions()
+        undecided_ids = [name for name in ids if name not in conclusions and not self._is_vacuously_linearizable(name)]
+        return {other for name in undecided_ids for other in weaker(name) | stronger(name)}
 
-    def _holds_by_itself(self, name: str) -> bool:
+    def _is_vacuously_linearizable(self, name: str) -> bool:
         """Return whether the history is vacuously linearizable, so that no other checker can add anything."""
         return name == LINEARIZABLE and name in self.found and is_vacuous(self.found[name])
 
@@ -167,8 +173,8 @@ class ConsistencyCheck:
             self.found.update(dict.fromkeys(ids, undecided_on(self.history, self.problem, checker="consistency")))
         elif ids and checker:
             module = import_module(f".{checker}", __package__)
-            budget = {"steps_max": self.steps_max} if checker == MODELS["sequential"].checker else {}
-            self.found.update(module.decide(self.history, ids, outside=self.outside, **budget))
+            limits = {"steps_max": self.steps_max} if checker == MODELS["sequential"].checker else {}
+            self.found.update(module.decide(self.history, ids, outside=self.outside, **limits))
 
     def _try_linearizable(self) -> None:
         """Decide linearizability if a model can be inferred. The user did not request it, so failing is no error."""
@@ -186,9 +192,9 @@ def actions_of(history: History) -> frozenset[str]:
 
 def _by_checker(ids: Iterable[str]) -> list[tuple[str, list[str]]]:
     """Group model ids by checker, in order of first appearance."""
-    wanted = list(ids)
-    order = {checker: place for place, checker in enumerate(dict.fromkeys(MODELS[name].checker for name in wanted))}
+    requested = list(ids)
+    order = {checker: index for index, checker in enumerate(dict.fromkeys(MODELS[name].checker for name in requested))}
     grouped = groupby(
-        sorted(wanted, key=lambda name: order[MODELS[name].checker]), key=lambda name: MODELS[name].checker
+        sorted(requested, key=lambda name: order[MODELS[name].checker]), key=lambda name: MODELS[name].checker
     )
     return [(checker, list(names)) for checker, names in grouped]

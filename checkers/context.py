@@ -25,66 +25,71 @@ CONTEXT_MAX: Final = 1024
 SHRINK_CONTEXT_MAX: Final = 64
 """Maximum size of a context that is shrunk. Shrinking takes quadratic time."""
 
-Ask: TypeAlias = "Callable[[History], Verdict]"
+PartChecker: TypeAlias = "Callable[[History], Verdict]"
 
 
-def make_self_contained(history: History, verdict: Refuted, ask: Ask, *, by_any_kind: bool = False) -> Refuted:
+def make_self_contained(
+    history: History, verdict: Refuted, check_part: PartChecker, *, by_any_kind: bool = False
+) -> Refuted:
     """Return `verdict` with a counterexample that is refuted for the same reason when it is checked alone.
 
     Args:
         history: The history as it was recorded.
         verdict: The verdict on the whole history.
-        ask: Checks a part of the history with the same options.
+        check_part: Checks a part of the history with the same options.
         by_any_kind: Whether an anomaly of another kind counts, as a stale read does for linearizability.
     """
     anomaly = verdict.anomaly
     if anomaly.history is None:
         return verdict
 
-    def proves(part: History) -> bool:
-        return len(part) == len(history) or _shows(ask, part, None if by_any_kind else anomaly.kind)
+    def is_refuted(part: History) -> bool:
+        return len(part) == len(history) or _is_refuted_by(check_part, part, None if by_any_kind else anomaly.kind)
 
     phases = history.of(PHASES)
-    minimal, shown = _part(history, phases, anomaly.history.operations), _part(history, phases, anomaly.operations)
-    if proves(shown) and (len(shown) == len(minimal) or proves(minimal)):
+    minimal, displayed = (
+        _subhistory(history, phases, anomaly.history.operations),
+        _subhistory(history, phases, anomaly.operations),
+    )
+    if is_refuted(displayed) and (len(displayed) == len(minimal) or is_refuted(minimal)):
         return replace(verdict, anomaly=replace(anomaly, history=minimal))
-    context = _context(history, shown, proves)
-    part = _part(history, minimal, (*shown.operations, *context))
-    return replace(verdict, anomaly=_with_context(anomaly, context, part)) if proves(part) else verdict
+    context = _find_context(history, displayed, is_refuted)
+    part = _subhistory(history, minimal, (*displayed.operations, *context))
+    return replace(verdict, anomaly=_with_context(anomaly, context, part)) if is_refuted(part) else verdict
 
 
-def _shows(ask: Ask, part: History, kind: str | None) -> bool:
+def _is_refuted_by(check_part: PartChecker, part: History, kind: str | None) -> bool:
     """Return whether `part` is refuted by an anomaly of this kind, and not merely because operations are missing."""
     try:
-        verdict = ask(part)
+        verdict = check_part(part)
     except (UpheldError, Contradiction):  # inference chose the wrong model for the part
         return False
     return isinstance(verdict, Refuted) and kind in {None, verdict.anomaly.kind}
 
 
-def _part(history: History, part: History, operations: Iterable[Operation] = ()) -> History:
+def _subhistory(history: History, part: History, operations: Iterable[Operation] = ()) -> History:
     """Return the recorded events of `part` and of `operations`."""
-    wanted = {index for each in operations for index in (each.invocation, each.completion) if index is not None}
-    rows = np.isin(history.columns.index, [*part.columns.index.tolist(), *wanted])
+    event_indices = {index for each in operations for index in (each.invocation, each.completion) if index is not None}
+    rows = np.isin(history.columns.index, [*part.columns.index.tolist(), *event_indices])
     return history.at_rows(np.flatnonzero(rows).tolist())
 
 
-def _context(history: History, shown: History, proves: Callable[[History], bool]) -> Sequence[Operation]:
-    """Return a minimal set of further operations that makes the counterexample stand alone, up to CONTEXT_MAX."""
-    if proves(shown):
+def _find_context(history: History, displayed: History, is_refuted: Callable[[History], bool]) -> Sequence[Operation]:
+    """Return a minimal set of further operations, at most CONTEXT_MAX, with which `displayed` is refuted by itself."""
+    if is_refuted(displayed):
         return ()
-    others, size = _examples_first(history.without(shown.operations).operations), 1
-    while size < min(len(others), CONTEXT_MAX) and not proves(_part(history, shown, others[:size])):
+    others, size = _examples_first(history.without(displayed.operations).operations), 1
+    while size < min(len(others), CONTEXT_MAX) and not is_refuted(_subhistory(history, displayed, others[:size])):
         size *= 2
     context = others[:size]
     if len(context) > SHRINK_CONTEXT_MAX:
         return context
-    core = {operation.invocation for operation in shown.operations}
-    enough = minimal_history(
-        _part(history, shown, context),
-        lambda part: core <= {operation.invocation for operation in part.operations} and proves(part),
+    core = {operation.invocation for operation in displayed.operations}
+    shrunk = minimal_history(
+        _subhistory(history, displayed, context),
+        lambda part: core <= {operation.invocation for operation in part.operations} and is_refuted(part),
     )
-    return [operation for operation in enough.operations if operation.invocation not in core]
+    return [operation for operation in shrunk.operations if operation.invocation not in core]
 
 
 def _examples_first(operations: Sequence[Operation]) -> list[Operation]:

@@ -40,15 +40,15 @@ def in_graph_order(edges: Collection[Edge]) -> list[Edge]:
     return [edge for ends in between.values() for parallel in ends.values() for edge in parallel]
 
 
-def topological_sort(after: Mapping[V, Collection[V]]) -> tuple[list[V], list[V]]:
+def topological_sort(successors: Mapping[V, Collection[V]]) -> tuple[list[V], list[V]]:
     """Return the vertices in topological order (Kahn 1962), and those left over because they are on or after a cycle."""
-    in_degree = dict.fromkeys(after, 0)
-    for vertex in chain.from_iterable(after.values()):
+    in_degree = dict.fromkeys(successors, 0)
+    for vertex in chain.from_iterable(successors.values()):
         in_degree[vertex] = in_degree.get(vertex, 0) + 1
     order = [vertex for vertex, count in in_degree.items() if not count]
     for vertex in order:
-        for later in after.get(vertex, ()):
-            in_degree[later] -= 1
-            if not in_degree[later]:
-                order.append(later)
+        for successor in successors.get(vertex, ()):
+            in_degree[successor] -= 1
+            if not in_degree[successor]:
+                order.append(successor)
     return order, [vertex for vertex, count in in_degree.items() if count]

@@ -14,10 +14,10 @@ K = TypeVar("K", bound=Hashable)
 
 def group_by(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
     """Group items by `key`. Groups and their items keep their input order."""
-    found: dict[K, list[T]] = {}
+    groups: dict[K, list[T]] = {}
     for item in items:
-        found.setdefault(key(item), []).append(item)
-    return found
+        groups.setdefault(key(item), []).append(item)
+    return groups
 
 
 def by_key(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:

@@ -37,8 +37,8 @@ def consistency_ids(names: str) -> str:
     Raises:
         UsageError: A model does not exist.
     """
-    ours = {name.removeprefix("isolation."): name for name in MODELS if name != "isolation.causal"} | ELLE
-    return ",".join(each for name in map(str.strip, names.split(",")) for each in family(ours.get(name, name)))
+    id_of = {name.removeprefix("isolation."): name for name in MODELS if name != "isolation.causal"} | ELLE
+    return ",".join(each for name in map(str.strip, names.split(",")) for each in family(id_of.get(name, name)))
 
 
 def check_consistency(model: str | None, default: str | None, history: History, consistency: str | None) -> Verdict:
@@ -46,10 +46,10 @@ def check_consistency(model: str | None, default: str | None, history: History, 
 
     Transactions are strictly serializable if they are linearizable as operations on a single object.
     """
-    asked = consistency or default
-    if asked and model:
-        asked = asked.replace(STRICT, "linearizable")
-    return assess(history, model=model, consistency=asked).verdict
+    requested = consistency or default
+    if requested and model:
+        requested = requested.replace(STRICT, "linearizable")
+    return assess(history, model=model, consistency=requested).verdict
 
 
 def check_delivery(add: str, history: History) -> Verdict:
@@ -59,8 +59,8 @@ def check_delivery(add: str, history: History) -> Verdict:
     if reason := quiescence.why_not_quiescent(adds) or quiescence.why_final_state_unknown(reads, adds):
         return undecided_on(history, reason, checker=SetFull.name)
     verdict = SetFull(adds=(add,)).check(history)
-    if isinstance(verdict, Undecided) and isinstance(last := Set(adds=(add,)).check(history), Refuted):
-        return last
+    if isinstance(verdict, Undecided) and isinstance(final_verdict := Set(adds=(add,)).check(history), Refuted):
+        return final_verdict
     if isinstance(verdict, Upheld) and not adds:
         return undecided_on(history, "no element was added", checker=SetFull.name, is_vacuous=True)
     return verdict
@@ -69,8 +69,8 @@ def check_delivery(add: str, history: History) -> Verdict:
 def find_protocol_violation(evidence: Evidence) -> Refuted | None:
     """Return a refutation for the first time that a program exited by itself or violated the protocol, if any."""
     for note in evidence.trace.of_kind("misbehaved"):
-        how, what = map(str, note.facts)
-        return Refuted(Anomaly(how, (what,), facts=(note,)), checker="protocol")
+        kind, description = map(str, note.facts)
+        return Refuted(Anomaly(kind, (description,), facts=(note,)), checker="protocol")
     return None
 
 
@@ -87,21 +87,23 @@ def with_availability(verdict: Verdict, history: History, share: float) -> Verdi
     """
     if isinstance(verdict, Refuted):
         return verdict
-    ended = [each for each in history.operations if each.completion is not None]
-    unsuccessful = [each for each in ended if each.outcome is not Kind.OK]
-    served = len(ended) - len(unsuccessful)
-    if unsuccessful and served / len(ended) < share:
+    completed = [each for each in history.operations if each.completion is not None]
+    unsuccessful = [each for each in completed if each.outcome is not Kind.OK]
+    ok_count = len(completed) - len(unsuccessful)
+    if unsuccessful and ok_count / len(completed) < share:
         explanation = (
-            f"{served:,} of {len(ended):,} operations succeeded; {share * 100:g}% must. The first that did not:",
+            f"{ok_count:,} of {len(completed):,} operations succeeded; {share * 100:g}% must. The first that did not:",
             f"  {quote(unsuccessful[0])}",
         )
         return Refuted(
-            Anomaly("unavailable", explanation, (unsuccessful[0],)), checker="availability", operations=len(ended)
+            Anomaly("unavailable", explanation, (unsuccessful[0],)), checker="availability", operations=len(completed)
         )
-    worked = {_category(each) for each in ended if each.outcome is Kind.OK}
-    never = next((each for each in unsuccessful if _category(each) not in worked), None)
-    if never is not None and (isinstance(verdict, Upheld) or verdict.is_vacuous):
+    succeeded_categories = {_category(each) for each in completed if each.outcome is Kind.OK}
+    never_succeeded = next((each for each in unsuccessful if _category(each) not in succeeded_categories), None)
+    if never_succeeded is not None and (isinstance(verdict, Upheld) or verdict.is_vacuous):
         return undecided_on(
-            history, f"no {_category(never)} ever succeeded; the first: {quote(never)}", checker=verdict.checker
+            history,
+            f"no {_category(never_succeeded)} ever succeeded; the first: {quote(never_succeeded)}",
+            checker=verdict.checker,
         )
-    return replace(verdict, evidence={**verdict.evidence, "ok": served})
+    return replace(verdict, evidence={**verdict.evidence, "ok": ok_count})

@@ -31,18 +31,18 @@ def minimal_history(
     if begin_with is not None:
         excerpt = with_non_client_events(history, begin_with)
         history = excerpt if fails(excerpt) else history
-    left, parts = history.operations, 2
-    while len(left) > 1:
-        for begin, end in _bounds(len(left), parts):
-            rest = left[:begin] + left[end:]
-            smaller = history.without(left[begin:end])
+    operations, parts = history.operations, 2
+    while len(operations) > 1:
+        for begin, end in _bounds(len(operations), parts):
+            rest = operations[:begin] + operations[end:]
+            smaller = history.without(operations[begin:end])
             if fails(smaller):
-                history, left, parts = smaller, rest, max(2, parts - 1)
+                history, operations, parts = smaller, rest, max(2, parts - 1)
                 break
         else:
-            if parts == len(left):
+            if parts == len(operations):
                 break
-            parts = min(len(left), 2 * parts)
+            parts = min(len(operations), 2 * parts)
     return history
 
 
@@ -66,13 +66,13 @@ def ddmin(items: Sequence[T], proposal: Callable[[tuple[T, ...]], P]) -> Generat
 def _without_each_chunk(
     remaining: tuple[T, ...], size: int, proposal: Callable[[tuple[T, ...]], P]
 ) -> Generator[P, bool, tuple[T, ...]]:
-    at = 0
-    while at < len(remaining):
-        rest = remaining[:at] + remaining[at + size :]
+    start = 0
+    while start < len(remaining):
+        rest = remaining[:start] + remaining[start + size :]
         if (yield proposal(rest)):
             remaining = rest
         else:
-            at += size
+            start += size
     return remaining
 
 

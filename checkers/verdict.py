@@ -53,12 +53,14 @@ class Finding:
 
     def __str__(self) -> str:
         subject = f"{self.checker} of {self.model}" if self.model else self.checker
-        counted = f"{self.operations:,} operation{'' if self.operations == 1 else 's'}" if self.operations else ""
-        head = ", ".join(filter(None, (subject, counted)))
-        lines = [f"{type(self).__name__}{': ' if head else ''}{head}", *self._because(), *self.notes]
+        operation_count = (
+            f"{self.operations:,} operation{'' if self.operations == 1 else 's'}" if self.operations else ""
+        )
+        head = ", ".join(filter(None, (subject, operation_count)))
+        lines = [f"{type(self).__name__}{': ' if head else ''}{head}", *self._detail_lines(), *self.notes]
         return "\n    ".join(line for text in lines for line in text.split("\n"))
 
-    def _because(self) -> tuple[str, ...]:
+    def _detail_lines(self) -> tuple[str, ...]:
         return ()
 
 
@@ -83,7 +85,7 @@ class Refuted(Finding):
 
     anomaly: Anomaly
 
-    def _because(self) -> tuple[str, ...]:
+    def _detail_lines(self) -> tuple[str, ...]:
         return self.anomaly.explanation
 
 
@@ -101,7 +103,7 @@ class Undecided(Finding):
     is_vacuous: bool = False
     until_ns: int = 0
 
-    def _because(self) -> tuple[str, ...]:
+    def _detail_lines(self) -> tuple[str, ...]:
         return (self.reason,)
 
 
@@ -266,12 +268,12 @@ def all_of(*checkers: RunChecker) -> RunChecker:
     return AllOf(checkers)
 
 
-WORDS: Mapping[type[Finding], str] = {Upheld: "upheld", Refuted: "refuted", Undecided: "undecided"}
+VERDICT_NAMES: Mapping[type[Finding], str] = {Upheld: "upheld", Refuted: "refuted", Undecided: "undecided"}
 
 
 def word(verdict: Verdict) -> str:
     """Return `upheld`, `refuted` or `undecided`."""
-    return WORDS[type(verdict)]
+    return VERDICT_NAMES[type(verdict)]
 
 
 def is_vacuous(verdict: Verdict) -> bool:
@@ -313,11 +315,11 @@ def most_severe(verdicts: Iterable[Verdict], upheld: Upheld) -> Verdict:
     return next((verdict for verdict in failures if isinstance(verdict, Refuted)), failures[0] if failures else upheld)
 
 
-def worst(words: Iterable[str]) -> str:
-    """Return the most severe of the words `refuted`, `undecided` and `upheld`, or `undecided` if there are none."""
-    found = set(words)
+def worst(names: Iterable[str]) -> str:
+    """Return the most severe of the verdict names `refuted`, `undecided` and `upheld`, or `undecided` if empty."""
+    present = set(names)
     for candidate in ("refuted", "undecided", "upheld"):
-        if candidate in found:
+        if candidate in present:
             return candidate
     return "undecided"
 
@@ -354,10 +356,10 @@ def _describe_graph(anomaly: Anomaly) -> list[list[Value]]:
     """Return [source, target, reason] for each edge. An operation is its invocation index, any other vertex a string."""
     if anomaly.edges is None:
         return []
-    known = {operation.invocation for operation in anomaly.operations}
+    invocations = {operation.invocation for operation in anomaly.operations}
 
     def encode(vertex: Any) -> Value:
-        return vertex if vertex in known or isinstance(vertex, str) else to_json(vertex)
+        return vertex if vertex in invocations or isinstance(vertex, str) else to_json(vertex)
 
     if isinstance(anomaly.edges, tuple):
         return [[encode(edge.before), encode(edge.after), edge.reason] for edge in in_graph_order(anomaly.edges)]

@@ -1,4 +1,7 @@
-"""The causal order of a history: the transitive closure of session order and reads-from."""
+"""The causal order of a history: the transitive closure of session order and reads-from.
+
+See `order` for the terms *row*, *chain* and *place*.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +38,7 @@ def _edges(before: Numbers, after: Numbers, why: EdgeKind) -> Edges:
     return Edges(before, after, why, np.broadcast_to(np.int64(-1), len(before)))
 
 
-class Relation(Precedence):
+class OrderGraph(Precedence):
     """A union of edges of several kinds, with path and cycle search for explanations."""
 
     def __init__(self, rows: int, *parts: Edges) -> None:
@@ -50,8 +53,8 @@ class Relation(Precedence):
         """Return a short cycle, rotated to start where the kind of edge changes."""
         steps = [self._step(edge) for edge in self.graph.cycle(self.order)]
         kinds = [step.kind for step in steps]
-        turn = next((at for at in range(len(steps)) if kinds[at] != kinds[at - 1]), 0)
-        return _merge_runs([*steps[turn:], *steps[:turn]])
+        start = next((at for at in range(len(steps)) if kinds[at] != kinds[at - 1]), 0)
+        return _merge_runs([*steps[start:], *steps[:start]])
 
     def path(self, begin: int, end: int) -> tuple[Hop, ...]:
         """Return a short path between two rows, which is empty if they are equal."""
@@ -60,11 +63,11 @@ class Relation(Precedence):
         return _merge_runs([self._step(edge) for edge in self.graph.path(begin, end) or ()])
 
     def _step(self, edge: int) -> Hop:
-        at = edge
+        offset = edge
         for part in self.parts:
-            if at < len(part.before):
-                return Hop(int(part.before[at]), int(part.after[at]), part.why, int(part.cause[at]))
-            at -= len(part.before)
+            if offset < len(part.before):
+                return Hop(int(part.before[offset]), int(part.after[offset]), part.why, int(part.cause[offset]))
+            offset -= len(part.before)
         raise IndexError(edge)
 
 
@@ -82,55 +85,56 @@ def _merge_runs(steps: list[Hop]) -> tuple[Hop, ...]:
 class CausalOrder:
     """The causal order induced by session order and reads-from.
 
-    An indeterminate transaction precedes nothing in its session. To keep each causal past a prefix of every chain, such
-    a transaction gets its own chain unless it is the last of its session. The rest of each session forms one chain.
+    An indeterminate transaction may take effect after later transactions of its session, so session order has no edge
+    from it. Each causal past must be a prefix of every chain, so such a transaction gets its own chain unless it is the
+    last of its session. The rest of each session forms one chain.
     """
 
-    def __init__(self, traced: ReadsFrom) -> None:
-        self.traced = traced
-        self.rows: Final = len(traced)
+    def __init__(self, relation: ReadsFrom) -> None:
+        self.relation = relation
+        self.rows: Final = len(relation)
 
     # --- edges
 
     @cached_property
     def session_edges(self) -> Edges:
         """Edges to each transaction from the last completed transaction before it in its session."""
-        by_session = self.traced.by_session
-        definite = np.where(self.traced.is_definite[by_session], np.arange(self.rows), -1)
+        by_session = self.relation.by_session
+        definite = np.where(self.relation.is_definite[by_session], np.arange(self.rows), -1)
         before = np.append(-1, np.maximum.accumulate(definite))[: self.rows]
-        has = before >= chain_offsets(self.traced.session)
+        has_previous = before >= chain_offsets(self.relation.session)
         previous = np.empty(self.rows, dtype=np.int64)
-        previous[by_session] = np.where(has, by_session[before], -1)
+        previous[by_session] = np.where(has_previous, by_session[before], -1)
         after = np.flatnonzero(previous >= 0)
         return _edges(previous[after], after, "so")
 
     @cached_property
     def read_edges(self) -> Edges:
         """Reads-from edges, from the writer to the reader."""
-        reader, _, source = self.traced.reads.T
+        reader, _, source = self.relation.reads.T
         cause = np.flatnonzero(source != INITIAL)
         return Edges(source[cause], reader[cause], "wr", cause)
 
     @cached_property
-    def causes(self) -> Relation:
+    def causes(self) -> OrderGraph:
         """The union of session order and reads-from."""
-        return Relation(self.rows, self.session_edges, self.read_edges)
+        return OrderGraph(self.rows, self.session_edges, self.read_edges)
 
-    def with_edges(self, more: Edges) -> Relation:
+    def with_edges(self, extra_edges: Edges) -> OrderGraph:
         """Return the causal order extended by `more`."""
-        return Relation(self.rows, *self.causes.parts, more)
+        return OrderGraph(self.rows, *self.causes.parts, extra_edges)
 
     # --- chains and vector clocks
 
     @cached_property
     def _chains(self) -> tuple[Numbers, Numbers]:
-        traced = self.traced
-        is_last = traced.position == np.bincount(traced.session)[traced.session] - 1
-        leaves = ~(traced.is_definite | is_last)
-        if not leaves.any():
-            return traced.session, traced.position
-        chain = traced.session.copy()
-        chain[leaves] = len(traced.sessions) + np.arange(np.count_nonzero(leaves))
+        relation = self.relation
+        is_last = relation.position == np.bincount(relation.session)[relation.session] - 1
+        needs_own_chain = ~(relation.is_definite | is_last)
+        if not needs_own_chain.any():
+            return relation.session, relation.position
+        chain = relation.session.copy()
+        chain[needs_own_chain] = len(relation.sessions) + np.arange(np.count_nonzero(needs_own_chain))
         return chain, positions(chain, stable_argsort(chain))
 
     @property
@@ -162,36 +166,37 @@ class CausalOrder:
     @cached_property
     def conflicts(self) -> Conflicts:
         """For each read, the writes in its causal past that conflict with the write it returned."""
-        return conflicts(self.traced.reads, self.traced.writes, self.chain, self.place, self.clocks)
+        return conflicts(self.relation.reads, self.relation.writes, self.chain, self.place, self.clocks)
 
     @cached_property
     def is_overwritten(self) -> npt.NDArray[np.bool_]:
         """For each conflict, whether the returned write (or the initial value) causally precedes the conflicting write."""
-        source = self.traced.reads[self.conflicts.read, 2]
-        came_first = self.precedes(np.maximum(source, 0), self.conflicts.overwriter)
-        return np.where(source == INITIAL, True, came_first)
+        source = self.relation.reads[self.conflicts.read, 2]
+        source_precedes = self.precedes(np.maximum(source, 0), self.conflicts.overwriter)
+        return np.where(source == INITIAL, True, source_precedes)
 
     @cached_property
     def conflict_edges(self) -> Edges:
         """Edges from each conflicting write to the write that the read returned."""
         chosen = np.flatnonzero(~self.is_overwritten)
         read, overwriter = self.conflicts.read[chosen], self.conflicts.overwriter[chosen]
-        return Edges(overwriter, self.traced.reads[read, 2], "conflict", read)
+        return Edges(overwriter, self.relation.reads[read, 2], "conflict", read)
 
 
-def real_time_edges(traced: ReadsFrom) -> tuple[int, Sequence[Edges]]:
+def real_time_edges(relation: ReadsFrom) -> tuple[int, Sequence[Edges]]:
     """Return the number of rows and the edges of a graph whose paths are the real-time order. O(n log n).
 
     Rows after the transactions are *barriers*: moments at which an operation is invoked after another has completed.
     Each completed operation points to the next barrier. Each barrier points to the next one and to the operations
     invoked there. This represents O(n^2) pairs with O(n) edges.
     """
-    returned = np.argsort(traced.ended, kind="stable")[: np.count_nonzero(traced.is_definite)]
-    over = np.searchsorted(traced.ended[returned], traced.began)  # completions before each invocation
-    late = np.flatnonzero((over > 0) & (traced.numbers >= 0))
-    is_barrier = np.bincount(over[late]) > 0
-    barriers = len(traced) + np.arange(np.count_nonzero(is_barrier))
-    following = np.repeat(barriers, np.diff(np.flatnonzero(is_barrier), prepend=0))
-    after = barriers[(np.cumsum(is_barrier) - 1)[over[late]]]
-    edges = (returned[: len(following)], following), (barriers[:-1], barriers[1:]), (after, late)
-    return len(traced) + len(barriers), [_edges(before, after, "rb") for before, after in edges]
+    by_completion = np.argsort(relation.ended, kind="stable")[: np.count_nonzero(relation.is_definite)]
+    # The number of completions before each invocation.
+    completed_before = np.searchsorted(relation.ended[by_completion], relation.began)
+    has_predecessor = np.flatnonzero((completed_before > 0) & (relation.numbers >= 0))
+    is_barrier = np.bincount(completed_before[has_predecessor]) > 0
+    barriers = len(relation) + np.arange(np.count_nonzero(is_barrier))
+    next_barrier = np.repeat(barriers, np.diff(np.flatnonzero(is_barrier), prepend=0))
+    after = barriers[(np.cumsum(is_barrier) - 1)[completed_before[has_predecessor]]]
+    edges = (by_completion[: len(next_barrier)], next_barrier), (barriers[:-1], barriers[1:]), (after, has_predecessor)
+    return len(relation) + len(barriers), [_edges(before, after, "rb") for before, after in edges]

@@ -37,13 +37,15 @@ class ClockCondition:
         if order.inapplicable:
             return Undecided(reason=f"not applicable: {order.inapplicable}", checker="clock-condition")
         clocks = [clock_of(post) for post in order.posts]
-        counts = all(_counts_messages(*each, order.nodes) for each in zip(order.posts, clocks, strict=True))
-        count, method = len(order.posts), COUNTING if counts else PAIRWISE
-        about: dict[str, Any] = {"checker": "clock-condition", "method": method, "operations": count}
-        if not counts and (wrong := _find_contradiction(order, clocks)):
-            first, last = wrong
+        clocks_count_messages = all(
+            _counts_messages(*each, order.nodes) for each in zip(order.posts, clocks, strict=True)
+        )
+        count, method = len(order.posts), COUNTING if clocks_count_messages else PAIRWISE
+        metadata: dict[str, Any] = {"checker": "clock-condition", "method": method, "operations": count}
+        if not clocks_count_messages and (pair := _find_contradiction(order, clocks)):
+            first, last = pair
             return Refuted(
-                _explain_lost(order, *wrong) if first.precedes(last) else _explain_invented(order, *wrong), **about
+                _explain_lost(order, *pair) if first.precedes(last) else _explain_invented(order, *pair), **metadata
             )
         evidence = {
             "messages": count,
@@ -51,7 +53,7 @@ class ClockCondition:
             "ordered_pairs": order.ordered_pairs,
             "concurrent_pairs": count * (count - 1) // 2 - order.ordered_pairs,
         }
-        return Upheld({str(post): post.past for post in order.posts}, evidence=evidence, **about)
+        return Upheld({str(post): post.past for post in order.posts}, evidence=evidence, **metadata)
 
 
 def clock_of(post: Posted) -> Mapping[str, int]:
@@ -83,18 +85,18 @@ def _counts_messages(post: Posted, clock: Mapping[str, int], nodes: Sequence[str
 
 def _find_contradiction(order: HappensBefore, clocks: Sequence[Mapping[str, int]]) -> tuple[Posted, Posted] | None:
     """Return two messages whose clocks contradict happens-before, in clock order or in happens-before order."""
-    claimed = _ranks(clocks)
+    clock_ranks = _ranks(clocks)
     node = np.array([post.node for post in order.posts])
     number = np.array([post.number for post in order.posts])
     past = np.array([post.past for post in order.posts])
-    for at_last, last in enumerate(order.posts):
-        earlier, mine = claimed[:at_last], claimed[at_last]
-        is_before = past[at_last][node[:at_last]] >= number[:at_last]
-        is_less = np.all(earlier <= mine, axis=1) & np.any(earlier < mine, axis=1)
-        wrong = np.flatnonzero(is_less != is_before)
-        if len(wrong):
-            return order.posts[int(wrong[-1])], last
-        is_greater = np.flatnonzero(np.all(earlier >= mine, axis=1) & np.any(earlier > mine, axis=1))
+    for last_index, last in enumerate(order.posts):
+        earlier, last_clock = clock_ranks[:last_index], clock_ranks[last_index]
+        is_before = past[last_index][node[:last_index]] >= number[:last_index]
+        is_less = np.all(earlier <= last_clock, axis=1) & np.any(earlier < last_clock, axis=1)
+        mismatches = np.flatnonzero(is_less != is_before)
+        if len(mismatches):
+            return order.posts[int(mismatches[-1])], last
+        is_greater = np.flatnonzero(np.all(earlier >= last_clock, axis=1) & np.any(earlier > last_clock, axis=1))
         if len(is_greater):
             return last, order.posts[int(is_greater[-1])]
     return None
@@ -118,27 +120,31 @@ def _format_clock(post: Posted) -> str:
 def _explain_lost(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
     """Explain that `first` happens before `last` although its clock is not less."""
     path = order.path(first, last)
-    wrong = f"the clock {_format_clock(first)} is not less than {_format_clock(last)}"
+    contradiction = f"the clock {_format_clock(first)} is not less than {_format_clock(last)}"
     return Anomaly(
         kind="causality-lost",
-        explanation=(*explain_path(path), f"But {wrong}"),
+        explanation=(*explain_path(path), f"But {contradiction}"),
         facts=(first.note, last.note),
-        graph=graph_of(path, (last.note, first.note, wrong)),
+        graph=graph_of(path, (last.note, first.note, contradiction)),
     )
 
 
 def _explain_invented(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
     """Explain that the clocks order `first` before `last` although happens-before does not."""
-    of, known = order.nodes[first.node], last.past[first.node]
-    extent = f"no message of {of} after {order.of_node(first.node)[known - 1]}" if known else f"no message of {of}"
-    in_time = sorted((first, last), key=lambda post: post.at)
+    sender, seen_count = order.nodes[first.node], last.past[first.node]
+    extent = (
+        f"no message of {sender} after {order.of_node(first.node)[seen_count - 1]}"
+        if seen_count
+        else f"no message of {sender}"
+    )
+    in_trace_order = sorted((first, last), key=lambda post: post.at)
     return Anomaly(
         kind="causality-invented",
         explanation=(
-            *(f"{format_note(post.note)} {format_time(post.note)}" for post in in_time),
+            *(f"{format_note(post.note)} {format_time(post.note)}" for post in in_trace_order),
             f"The clock {_format_clock(first)} is less than {_format_clock(last)}, which implies that {first} happened before {last}",
             f"But {extent} had reached {last.note.node} by then",
         ),
-        facts=tuple(post.note for post in in_time),
+        facts=tuple(post.note for post in in_trace_order),
         graph=graph_of((), (first.note, last.note, "its clock is less")),
     )

@@ -64,33 +64,33 @@ def _metadata(name: str) -> dict[str, str]:
 class _Checker:
     """Checks one history against several causal models, sharing the analysis."""
 
-    def __init__(self, traced: ReadsFrom, outside: Outside) -> None:
-        self.traced, self.outside = traced, outside
-        self.patterns = BadPatterns(traced)
-        self.minimal: dict[BadPattern, Anomaly] = {}
-        self.findings = verdict_metadata(traced, checker="", consistency="", method="")
+    def __init__(self, relation: ReadsFrom, outside: Outside) -> None:
+        self.relation, self.outside = relation, outside
+        self.patterns = BadPatterns(relation)
+        self.minimal_anomalies: dict[BadPattern, Anomaly] = {}
+        self.base_metadata = verdict_metadata(relation, checker="", consistency="", method="")
 
     def verdict(self, name: str) -> Verdict:
         condition = CONDITIONS[name]
-        metadata: dict[str, Any] = {**self.findings, **_metadata(name)}
-        if (unexplained := _find_read_anomaly(self.traced, condition)) is not None:
-            return self._refuted(unexplained, condition, metadata)
-        if (size := self._too_large(condition)) is not None:
-            return Undecided(size, **metadata)
-        if (found := _find_pattern(self.patterns, condition)) is not None:
-            return self._refuted(self._anomaly(*found), condition, metadata)
-        if self.traced.read_anomalies:
+        metadata: dict[str, Any] = {**self.base_metadata, **_metadata(name)}
+        if (read_anomaly := _find_read_anomaly(self.relation, condition)) is not None:
+            return self._refuted(read_anomaly, condition, metadata)
+        if (reason := self._check_size(condition)) is not None:
+            return Undecided(reason, **metadata)
+        if (match := _find_pattern(self.patterns, condition)) is not None:
+            return self._refuted(self._anomaly(*match), condition, metadata)
+        if self.relation.read_anomalies:
             return Undecided("a read matches no committed write, so the causal order is incomplete", **metadata)
-        if condition == "real-time" and not self.traced.history.header.has_real_time:
+        if condition == "real-time" and not self.relation.history.header.has_real_time:
             return Undecided(f"not applicable: {NO_CLOCK}", **metadata)
-        metadata["evidence"] = {**metadata["evidence"], **self._counts(condition)}
+        metadata["evidence"] = {**metadata["evidence"], **self._evidence_counts(condition)}
         upheld = Upheld(**metadata, witness=CausalWitness(self._order(condition), condition, self.outside))
-        return unless_vacuous(self.traced, upheld)
+        return unless_vacuous(self.relation, upheld)
 
     def _refuted(self, anomaly: Anomaly, condition: Condition, metadata: dict[str, Any]) -> Verdict:
         """Return Refuted, or Undecided if an unknown initial value or an external write could explain the anomaly."""
         reason = explaining_assumption(
-            self.traced,
+            self.relation,
             anomaly.history,
             self.outside,
             lambda other: _find_anomaly(condition, other) is None,
@@ -98,31 +98,31 @@ class _Checker:
         )
         return Refuted(anomaly, **metadata) if reason is None else Undecided(reason, **metadata)
 
-    def _too_large(self, condition: Condition) -> str | None:
+    def _check_size(self, condition: Condition) -> str | None:
         """Return the reason why the vector clocks would be too large, or None."""
-        if condition == "causes" or self.patterns.past.causes.is_cyclic:
+        if condition == "causes" or self.patterns.causal_order.causes.is_cyclic:
             return None
-        return check_clock_size(len(self.traced), self.patterns.past.chains)
+        return check_clock_size(len(self.relation), self.patterns.causal_order.chains)
 
     def _anomaly(self, condition: Condition, pattern: BadPattern) -> Anomaly:
-        if pattern not in self.minimal:
-            rows = involved_rows(self.traced, pattern)
-            self.minimal[pattern] = minimal_anomaly(self.traced, rows, partial(_find_anomaly, condition))
-        return self.minimal[pattern]
+        if pattern not in self.minimal_anomalies:
+            rows = involved_rows(self.relation, pattern)
+            self.minimal_anomalies[pattern] = minimal_anomaly(self.relation, rows, partial(_find_anomaly, condition))
+        return self.minimal_anomalies[pattern]
 
     def _order(self, condition: Condition) -> Numbers:
         """Return a total order of the transactions that meets the condition."""
         match condition:
             case "causes" | "past":
-                return self.patterns.past.causes.order
+                return self.patterns.causal_order.causes.order
             case "arbitration":
                 return self.patterns.arbitration.order
             case "real-time":
-                order = self.patterns.in_real_time.order
-                return order[order < len(self.traced)]
+                order = self.patterns.real_time_arbitration.order
+                return order[order < len(self.relation)]
 
-    def _counts(self, condition: Condition) -> dict[str, int]:
-        past = self.patterns.past
+    def _evidence_counts(self, condition: Condition) -> dict[str, int]:
+        past = self.patterns.causal_order
         if condition == "causes":
             return {}
         passed_over = int(np.count_nonzero(past.conflicts.overwriter >= 0))
@@ -131,25 +131,24 @@ class _Checker:
         )
 
 
-def _find_anomaly(condition: Condition, traced: ReadsFrom) -> Anomaly | None:
+def _find_anomaly(condition: Condition, relation: ReadsFrom) -> Anomaly | None:
     """Return an anomaly that violates the condition, or None."""
-    if (unexplained := _find_read_anomaly(traced, condition)) is not None:
-        return unexplained
-    patterns = BadPatterns(traced)
-    found = _find_pattern(patterns, condition)
-    return None if found is None else explain_pattern(traced, found[1])
+    if (read_anomaly := _find_read_anomaly(relation, condition)) is not None:
+        return read_anomaly
+    patterns = BadPatterns(relation)
+    match = _find_pattern(patterns, condition)
+    return None if match is None else explain_pattern(relation, match[1])
 
 
-def _find_read_anomaly(traced: ReadsFrom, condition: Condition) -> Anomaly | None:
+def _find_read_anomaly(relation: ReadsFrom, condition: Condition) -> Anomaly | None:
     """Return the first read anomaly that violates the condition, or None."""
     if condition != "causes":
-        return find_read_anomaly(traced)
-    fixed = {identity(traced.keys[key]) for key in traced.fixed}
-    unsure_keys = {
-        identity(key) for key, _ in traced.initial_values
-    } - fixed  # these reads may have seen an intermediate write
-    others = [read for read in traced.read_anomalies if identity(read.key) not in unsure_keys]
-    return find_read_anomaly(replace(traced, read_anomalies=tuple(others)), ignore=_ignored_kinds(condition))
+        return find_read_anomaly(relation)
+    fixed = {identity(relation.keys[key]) for key in relation.fixed}
+    # A read of an uncertain initial value may instead have seen an intermediate write.
+    uncertain_keys = {identity(key) for key, _ in relation.initial_values} - fixed
+    others = [read for read in relation.read_anomalies if identity(read.key) not in uncertain_keys]
+    return find_read_anomaly(replace(relation, read_anomalies=tuple(others)), ignore=_ignored_kinds(condition))
 
 
 def _ignored_kinds(condition: Condition) -> tuple[ReadAnomalyKind, ...]:
@@ -163,13 +162,13 @@ def _find_pattern(patterns: BadPatterns, condition: Condition) -> tuple[Conditio
         return "causes", patterns.circular
     if condition == "causes":
         return None
-    if found := patterns.overwritten or patterns.cyclic_past:
-        return "past", found
+    if match := patterns.overwritten or patterns.cyclic_past:
+        return "past", match
     if condition == "past":
         return None
     if patterns.cyclic_arbitration is not None:
         return "arbitration", patterns.cyclic_arbitration
-    if condition == "real-time" and patterns.traced.history.header.has_real_time:
-        in_time = patterns.cyclic_real_time
-        return None if in_time is None else ("real-time", in_time)
+    if condition == "real-time" and patterns.relation.history.header.has_real_time:
+        pattern = patterns.cyclic_real_time
+        return None if pattern is None else ("real-time", pattern)
     return None

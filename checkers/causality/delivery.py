@@ -20,21 +20,21 @@ class ShownMessages:
     """The messages that one node has shown.
 
     Attributes:
-        complete: For each sender, the length of the prefix of its messages that has been shown.
+        shown_prefix: For each sender, the length of the prefix of its messages that has been shown.
         shown: The IDs of the shown messages.
-        held: Messages that were posted or delivered here but not shown yet.
+        unshown: Messages that were posted or delivered here but not shown yet.
     """
 
-    complete: list[int]
+    shown_prefix: list[int]
     shown: set[Hashable] = field(default_factory=set)
-    held: dict[Hashable, Posted] = field(default_factory=dict)
+    unshown: dict[Hashable, Posted] = field(default_factory=dict)
 
     def find_missing_cause(self, post: Posted, order: HappensBefore) -> Posted | None:
         """Return a causal predecessor of `post` that has not been shown, preferably the message it replies to."""
         parent = order.find(post.note.fact("reply_to"))
         if parent and parent.precedes(post) and identity(parent.message) not in self.shown:
             return parent
-        for node, (shown, past) in enumerate(zip(self.complete, post.past, strict=True)):
+        for node, (shown, past) in enumerate(zip(self.shown_prefix, post.past, strict=True)):
             if shown < past - (node == post.node):
                 return order.of_node(node)[shown]
         return None
@@ -43,19 +43,19 @@ class ShownMessages:
         """Record that the node has received or shown the message."""
         message = identity(post.message)
         if not is_shown:
-            self.held[message] = post
+            self.unshown[message] = post
             return
-        self.held.pop(message, None)
+        self.unshown.pop(message, None)
         self.shown.add(message)
-        theirs = order.of_node(post.node)
-        complete = self.complete[post.node]
-        while complete < len(theirs) and identity(theirs[complete].message) in self.shown:
+        sender_posts = order.of_node(post.node)
+        complete = self.shown_prefix[post.node]
+        while complete < len(sender_posts) and identity(sender_posts[complete].message) in self.shown:
             complete += 1
-        self.complete[post.node] = complete
+        self.shown_prefix[post.node] = complete
 
     def on_crash(self, order: HappensBefore) -> None:
         """Treat all held messages as shown, because a node that crashes need not show them."""
-        for post in list(self.held.values()):
+        for post in list(self.unshown.values()):
             self.record(post, order, is_shown=True)
 
 
@@ -69,22 +69,24 @@ class CausallyDelivered:
     def check(self, trace: Trace, /) -> Verdict:
         """Return the verdict; the first `shown` note that precedes one of its causes refutes."""
         order = HappensBefore(trace)
-        about: dict[str, Any] = {"checker": "causal-delivery", "method": METHOD}
+        metadata: dict[str, Any] = {"checker": "causal-delivery", "method": METHOD}
         if order.inapplicable:
-            return Undecided(f"not applicable: {order.inapplicable}", **about)
+            return Undecided(f"not applicable: {order.inapplicable}", **metadata)
         by_node = {node: ShownMessages([0] * len(order.nodes)) for node in order.nodes}
         count, shown = len(order.posts), 0
-        for place, note in enumerate(trace):
+        for index, note in enumerate(trace):
             messages = by_node[note.node]
             if note.kind == "crash":
                 messages.on_crash(order)
             elif note.kind in {"posted", "delivered", "shown"}:
                 post = order.post_of(note)
                 if post is None:
-                    return Undecided(f"not applicable: {format_note(note)}, which was never posted", **about)
-                lacking = messages.find_missing_cause(post, order) if note.kind == "shown" else None
-                if lacking is not None:
-                    return Refuted(_explain_early_show(trace[place:], order, post, lacking), operations=count, **about)
+                    return Undecided(f"not applicable: {format_note(note)}, which was never posted", **metadata)
+                missing_cause = messages.find_missing_cause(post, order) if note.kind == "shown" else None
+                if missing_cause is not None:
+                    return Refuted(
+                        _explain_early_show(trace[index:], order, post, missing_cause), operations=count, **metadata
+                    )
                 messages.record(post, order, is_shown=note.kind == "shown")
                 shown += note.kind == "shown"
         evidence = {
@@ -93,20 +95,20 @@ class CausallyDelivered:
             "shown": shown,
             "ordered_pairs": order.ordered_pairs,
         }
-        return Upheld({str(post): post.past for post in order.posts}, operations=count, evidence=evidence, **about)
+        return Upheld({str(post): post.past for post in order.posts}, operations=count, evidence=evidence, **metadata)
 
 
-def _explain_early_show(notes: Sequence[Note], order: HappensBefore, post: Posted, lacking: Posted) -> Anomaly:
-    """Explain that `notes[0]` shows `post` before its cause `lacking`; `notes` is the rest of the trace."""
-    shown, path = notes[0], order.path(lacking, post)
-    there = (note for note in notes[1:] if note.node == shown.node and note.kind == "shown")
-    later = next((note for note in there if order.post_of(note) is lacking), None)
+def _explain_early_show(notes: Sequence[Note], order: HappensBefore, post: Posted, missing_cause: Posted) -> Anomaly:
+    """Explain that `notes[0]` shows `post` before its cause `missing_cause`; `notes` is the rest of the trace."""
+    shown, path = notes[0], order.path(missing_cause, post)
+    shown_at_node = (note for note in notes[1:] if note.node == shown.node and note.kind == "shown")
+    later = next((note for note in shown_at_node if order.post_of(note) is missing_cause), None)
     edges = [(post.note, shown, "its message")]
     edges += [(shown, later, f"earlier at {shown.node}")] if later else []
-    ending = f"shows {lacking} only {format_time(later)}" if later else f"never shows {lacking}"
+    ending = f"shows {missing_cause} only {format_time(later)}" if later else f"never shows {missing_cause}"
     return Anomaly(
         kind="shown-before-its-cause",
         explanation=(*explain_path(path), f"But {format_note(shown)} {format_time(shown)}, and {ending}"),
-        facts=(lacking.note, post.note, shown),
+        facts=(missing_cause.note, post.note, shown),
         graph=graph_of(path, *edges),
     )

@@ -17,20 +17,22 @@ _CONCLUSIONS: Final = {
 }
 
 
-def involved_rows(traced: ReadsFrom, pattern: BadPattern) -> list[int]:
+def involved_rows(relation: ReadsFrom, pattern: BadPattern) -> list[int]:
     """Return the transactions that suffice to exhibit the pattern."""
-    return rows_of(traced, pattern.steps, pattern.read)
+    return rows_of(relation, pattern.steps, pattern.read)
 
 
-def explain_pattern(traced: ReadsFrom, pattern: BadPattern) -> Anomaly:
+def explain_pattern(relation: ReadsFrom, pattern: BadPattern) -> Anomaly:
     """Return the anomaly for a bad pattern. Operations are named by the index of their invocation event."""
-    explainer = _Explainer(traced)
+    explainer = _Explainer(relation)
     hops = [(hop, explainer.step(hop)) for hop in dict.fromkeys(pattern.steps)]
-    end = _CONCLUSIONS[pattern.kind] if pattern.read < 0 else explainer.overwritten(pattern)
-    lines = [*dict.fromkeys(reason for _, reason in hops), end]
+    conclusion = _CONCLUSIONS[pattern.kind] if pattern.read < 0 else explainer.overwritten(pattern)
+    lines = [*dict.fromkeys(reason for _, reason in hops), conclusion]
     if pattern.read >= 0:
-        hops.append((Hop(int(traced.reads[pattern.read, 0]), pattern.seen[0].before, "rw"), end.removeprefix("So ")))
-    return explainer.anomaly(pattern.kind, involved_rows(traced, pattern), lines, hops)
+        hops.append(
+            (Hop(int(relation.reads[pattern.read, 0]), pattern.seen[0].before, "rw"), conclusion.removeprefix("So "))
+        )
+    return explainer.anomaly(pattern.kind, involved_rows(relation, pattern), lines, hops)
 
 
 class _Explainer(Explainer):
@@ -44,18 +46,18 @@ class _Explainer(Explainer):
             case "rb":
                 return f"{before} completed before {after} was invoked"
             case _:
-                reader = self.name(int(self.traced.reads[step.read, 0]))
+                reader = self.name(int(self.relation.reads[step.read, 0]))
                 return (
                     f"{reader} read the value{self.key(step.read)} that {after} wrote, although {before} is in its "
                     f"causal past: so {after} is ordered after {before}"
                 )
 
     def overwritten(self, pattern: BadPattern) -> str:
-        reader, _, source = self.traced.reads[pattern.read].tolist()
-        over = self.name(pattern.seen[0].before)
+        reader, _, source = self.relation.reads[pattern.read].tolist()
+        overwriter = self.name(pattern.seen[0].before)
         key = self.key(pattern.read)
         if source == INITIAL:
             what = f"the initial value{key}"
         else:
-            what = f"the value{key} that {self.name(source)} wrote and {over} overwrote"
-        return f"So {over} is in the causal past of {self.name(reader)}, which read {what}"
+            what = f"the value{key} that {self.name(source)} wrote and {overwriter} overwrote"
+        return f"So {overwriter} is in the causal past of {self.name(reader)}, which read {what}"

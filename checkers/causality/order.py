@@ -78,9 +78,9 @@ class Precedence:
         """
         if self._core is None:
             return self.clocks_fallback(chain, place)
-        lanes = _lanes(chain, place)
-        clocks = np.zeros((self.rows, lanes[2]), dtype=np.int32)
-        self._core.clocks(lanes, clocks)
+        chain_args = _chain_args(chain, place)
+        clocks = np.zeros((self.rows, chain_args[2]), dtype=np.int32)
+        self._core.clocks(chain_args, clocks)
         return clocks
 
     @cached_property
@@ -95,28 +95,28 @@ class Precedence:
     def order_fallback(self) -> Numbers:
         """Compute `order` by depth-first search."""
         causes = self._causes
-        order, begun, done = list[int](), set[int](), set[int]()
+        order, entered, ordered = list[int](), set[int](), set[int]()
         for first in range(self.rows):
-            todo = [first]
-            while todo:
-                row = todo[-1]
-                if row not in begun:
-                    begun.add(row)
-                    todo += [cause for cause in causes[row] if cause not in begun]
+            stack = [first]
+            while stack:
+                row = stack[-1]
+                if row not in entered:
+                    entered.add(row)
+                    stack += [cause for cause in causes[row] if cause not in entered]
                     continue
-                todo.pop()
-                if row not in done and done.issuperset(causes[row]):
-                    done.add(row)
+                stack.pop()
+                if row not in ordered and ordered.issuperset(causes[row]):
+                    ordered.add(row)
                     order.append(row)
         return np.array(order, dtype=np.int64)
 
     def clocks_fallback(self, chain: Numbers, place: Numbers) -> Clocks:
         clocks = np.zeros((self.rows, int(chain.max(initial=-1)) + 1), dtype=np.int32)
         clocks[np.arange(self.rows), chain] = place + 1
-        views = list(clocks)
+        row_clocks = list(clocks)
         for row in self.order.tolist():
             for cause in self._causes[row]:
-                np.maximum(views[row], views[cause], out=views[row])
+                np.maximum(row_clocks[row], row_clocks[cause], out=row_clocks[row])
         return clocks
 
     @cached_property
@@ -146,8 +146,8 @@ def conflicts(reads: Numbers, writes: Numbers, chain: Numbers, place: Numbers, c
     if native.core is None:
         return conflicts_fallback(reads, writes, chain, place, clocks)
     keys = int(max(table[:, 1].max(initial=-1) for table in (reads, writes))) + 1
-    found = native.core.causal_conflicts(*map(contiguous, (reads, writes)), keys, _lanes(chain, place), clocks)
-    return Conflicts(*found)
+    arrays = native.core.causal_conflicts(*map(contiguous, (reads, writes)), keys, _chain_args(chain, place), clocks)
+    return Conflicts(*arrays)
 
 
 def conflicts_fallback(reads: Numbers, writes: Numbers, chain: Numbers, place: Numbers, clocks: Clocks) -> Conflicts:
@@ -156,33 +156,33 @@ def conflicts_fallback(reads: Numbers, writes: Numbers, chain: Numbers, place: N
     writer, key = writes[:, 0], writes[:, 1]
     chains, length = clocks.shape[1], int(place.max()) + 1
     groups, group = np.unique(key * chains + chain[writer], return_inverse=True)  # one group per key and chain
-    sought = group * length + place[writer]
-    by_place = np.argsort(sought)
-    sought, writer = sought[by_place], writer[by_place]
-    found: list[tuple[Numbers, Numbers]] = []
-    first, beyond = (np.searchsorted(groups, (reads[:, 1] + step) * chains) for step in (0, 1))
-    for step in range(int((beyond - first).max(initial=0))):
-        read = np.flatnonzero(first + step < beyond)
-        at = first[read] + step
+    sort_keys = group * length + place[writer]
+    by_place = np.argsort(sort_keys)
+    sort_keys, writer = sort_keys[by_place], writer[by_place]
+    batches: list[tuple[Numbers, Numbers]] = []
+    first, stop = (np.searchsorted(groups, (reads[:, 1] + step) * chains) for step in (0, 1))
+    for step in range(int((stop - first).max(initial=0))):
+        read = np.flatnonzero(first + step < stop)
+        read_group = first[read] + step
         reader, source = reads[read, 0], reads[read, 2]
-        its_chain = groups[at] % chains
+        group_chain = groups[read_group] % chains
         # A row's clock includes the row itself, which is not one of its causes.
-        limit = clocks[reader, its_chain] - (chain[reader] == its_chain)
-        last = np.searchsorted(sought, at * length + limit) - 1
-        is_there = (last >= 0) & (sought[last] >= at * length)
+        limit = clocks[reader, group_chain] - (chain[reader] == group_chain)
+        last = np.searchsorted(sort_keys, read_group * length + limit) - 1
+        has_write = (last >= 0) & (sort_keys[last] >= read_group * length)
         overwriter = writer[last]
         is_unordered = (source == INITIAL) | ~precedes(overwriter, np.maximum(source, 0), chain, place, clocks)
-        selected = is_there & is_unordered
-        found.append((read[selected], overwriter[selected]))
-    read, overwriter = np.concatenate(found, axis=1) if found else np.zeros((2, 0), np.int64)
+        selected = has_write & is_unordered
+        batches.append((read[selected], overwriter[selected]))
+    read, overwriter = np.concatenate(batches, axis=1) if batches else np.zeros((2, 0), np.int64)
     by_read = np.argsort(read, kind="stable")
     return Conflicts(read[by_read], overwriter[by_read])
 
 
 def precedes(one: Numbers, other: Numbers, chain: Numbers, place: Numbers, clocks: Clocks) -> npt.NDArray[np.bool_]:
     """Return, for each pair, whether `one` is in the causal past of `other` or equal to it. O(pairs)."""
-    inside: npt.NDArray[np.bool_] = clocks[other, chain[one]] > place[one]
-    return inside
+    is_in_past: npt.NDArray[np.bool_] = clocks[other, chain[one]] > place[one]
+    return is_in_past
 
 
 def concatenate_edges(edges: Sequence[Pairs]) -> Pairs:
@@ -190,7 +190,7 @@ def concatenate_edges(edges: Sequence[Pairs]) -> Pairs:
     return before, after
 
 
-def _lanes(chain: Numbers, place: Numbers) -> tuple[Numbers, Numbers, int]:
+def _chain_args(chain: Numbers, place: Numbers) -> tuple[Numbers, Numbers, int]:
     """Return the chains, the places and the number of chains in the format of the Rust core."""
     return contiguous(chain), contiguous(place), int(chain.max(initial=-1)) + 1
 

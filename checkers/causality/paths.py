@@ -28,10 +28,10 @@ class Predecessors:
 
         Only edges with an index less than `below` are used.
         """
-        via: dict[int, int] = {}
-        todo = deque([(end, 0)])
-        while todo:
-            row, length = todo.popleft()
+        next_edge: dict[int, int] = {}
+        queue = deque([(end, 0)])
+        while queue:
+            row, length = queue.popleft()
             if length + 1 >= shorter_than:
                 break
             for edge in self._incoming(row):
@@ -39,37 +39,37 @@ class Predecessors:
                     continue
                 earlier = self.before[edge]
                 if earlier == begin:
-                    via[earlier] = edge
-                    return self._along(via, begin, end)
-                if earlier not in via:
-                    via[earlier] = edge
-                    todo.append((earlier, length + 1))
+                    next_edge[earlier] = edge
+                    return self._follow_path(next_edge, begin, end)
+                if earlier not in next_edge:
+                    next_edge[earlier] = edge
+                    queue.append((earlier, length + 1))
         return None
 
-    def _along(self, via: dict[int, int], begin: int, end: int) -> list[int]:
-        edges = [via[begin]]
+    def _follow_path(self, next_edge: dict[int, int], begin: int, end: int) -> list[int]:
+        edges = [next_edge[begin]]
         while self.after[edges[-1]] != end:
-            edges.append(via[self.after[edges[-1]]])
+            edges.append(next_edge[self.after[edges[-1]]])
         return edges
 
     def cycle(self, order: Numbers) -> list[int]:
         """Return a short cycle. `order` is a topological order of the rows that are not reachable from a cycle."""
-        behind = [True] * self._rows
+        is_unordered = [True] * self._rows
         for row in order.tolist():
-            behind[row] = False
-        row, seen = behind.index(True), dict[int, int]()
+            is_unordered[row] = False
+        row, visited_at = is_unordered.index(True), dict[int, int]()
         walked: list[int] = []
-        while row not in seen:
-            seen[row] = len(walked)
-            edge = next(each for each in self._incoming(row) if behind[self.before[each]])
+        while row not in visited_at:
+            visited_at[row] = len(walked)
+            edge = next(each for each in self._incoming(row) if is_unordered[self.before[each]])
             walked.append(edge)
             row = self.before[edge]
-        found = walked[seen[row] :][::-1]
-        for edge in found[:_CYCLE_SHORTENINGS_MAX]:
-            rest = self.path(self.after[edge], self.before[edge], shorter_than=len(found))
-            if rest is not None and len(rest) + 1 < len(found):
-                found = [edge, *rest]
-        return found
+        cycle = walked[visited_at[row] :][::-1]
+        for edge in cycle[:_CYCLE_SHORTENINGS_MAX]:
+            rest = self.path(self.after[edge], self.before[edge], shorter_than=len(cycle))
+            if rest is not None and len(rest) + 1 < len(cycle):
+                cycle = [edge, *rest]
+        return cycle
 
     def _incoming(self, row: int) -> Sequence[int]:
         edges: list[int] = self._edges[self._starts[row] : self._starts[row + 1]]

@@ -19,7 +19,7 @@ import numpy as np
 
 from ..reads_from.explain import Hop
 from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
-from .causal_order import CausalOrder, Edges, Relation, real_time_edges
+from .causal_order import CausalOrder, Edges, OrderGraph, real_time_edges
 from .order import Precedence
 
 
@@ -48,25 +48,29 @@ class BadPattern:
 class BadPatterns:
     """The bad patterns of one history, each computed on demand."""
 
-    def __init__(self, traced: ReadsFrom) -> None:
-        self.traced: Final = traced
-        self.past: Final = CausalOrder(traced)
+    def __init__(self, relation: ReadsFrom) -> None:
+        self.relation: Final = relation
+        self.causal_order: Final = CausalOrder(relation)
 
     @cached_property
-    def arbitration(self) -> Relation:
+    def arbitration(self) -> OrderGraph:
         """The causal order extended by the conflict edges between writes."""
-        return self.past.with_edges(self.past.conflict_edges)
+        return self.causal_order.with_edges(self.causal_order.conflict_edges)
 
     @cached_property
-    def in_real_time(self) -> Relation:
+    def real_time_arbitration(self) -> OrderGraph:
         """The arbitration constraints extended by real-time order."""
-        rows, edges = real_time_edges(self.traced)
-        return Relation(rows, *self.arbitration.parts, *edges)
+        rows, edges = real_time_edges(self.relation)
+        return OrderGraph(rows, *self.arbitration.parts, *edges)
 
     @cached_property
     def circular(self) -> BadPattern | None:
         """A cycle in the causal order (CyclicCO)."""
-        return BadPattern("cyclic-causality", self.past.causes.cycle()) if self.past.causes.is_cyclic else None
+        return (
+            BadPattern("cyclic-causality", self.causal_order.causes.cycle())
+            if self.causal_order.causes.is_cyclic
+            else None
+        )
 
     @cached_property
     def overwritten(self) -> BadPattern | None:
@@ -74,60 +78,60 @@ class BadPatterns:
 
         Requires an acyclic causal order.
         """
-        past, reads = self.past, self.traced.reads
-        found = np.flatnonzero(past.is_overwritten)
-        if not len(found):
+        past, reads = self.causal_order, self.relation.reads
+        overwritten = np.flatnonzero(past.is_overwritten)
+        if not len(overwritten):
             return None
-        readers = reads[past.conflicts.read[found], 0]
-        at = found[int(np.argmin(readers))]
-        read, over = int(past.conflicts.read[at]), int(past.conflicts.overwriter[at])
+        readers = reads[past.conflicts.read[overwritten], 0]
+        conflict = overwritten[int(np.argmin(readers))]
+        read, overwriter = int(past.conflicts.read[conflict]), int(past.conflicts.overwriter[conflict])
         reader, source = int(reads[read, 0]), int(reads[read, 2])
-        seen = self.past.causes.path(over, reader)
+        seen = self.causal_order.causes.path(overwriter, reader)
         if source == INITIAL:
             return BadPattern("overwritten-initial-read", (), read, seen)
-        return BadPattern("overwritten-read", self.past.causes.path(source, over), read, seen)
+        return BadPattern("overwritten-read", self.causal_order.causes.path(source, overwriter), read, seen)
 
     @cached_property
     def cyclic_past(self) -> BadPattern | None:
         """A transaction whose reads match no single order of its causal past. Requires no overwritten read."""
-        edges = self.past.conflict_edges
-        reader = self.traced.reads[edges.cause, 0]
-        first = np.full(len(self.traced), len(self.traced))
+        edges = self.causal_order.conflict_edges
+        reader = self.relation.reads[edges.cause, 0]
+        first = np.full(len(self.relation), len(self.relation))
         np.minimum.at(first, reader, edges.after)
-        has_several = np.zeros(len(self.traced), dtype=np.bool_)
-        has_several[reader[edges.after != first[reader]]] = True
-        several = np.flatnonzero(has_several[reader])
-        by_reader = several[np.argsort(reader[several], kind="stable")]
-        for mine in np.split(by_reader, np.flatnonzero(np.diff(reader[by_reader])) + 1):
-            before, after = edges.before[mine], edges.after[mine]
-            if self._contradict(before, after):
-                own = Edges(before, after, edges.why, edges.cause[mine])
-                return self._cyclic("cyclic-past", self.past.with_edges(own))
+        has_several_targets = np.zeros(len(self.relation), dtype=np.bool_)
+        has_several_targets[reader[edges.after != first[reader]]] = True
+        candidate_edges = np.flatnonzero(has_several_targets[reader])
+        by_reader = candidate_edges[np.argsort(reader[candidate_edges], kind="stable")]
+        for reader_edges in np.split(by_reader, np.flatnonzero(np.diff(reader[by_reader])) + 1):
+            before, after = edges.before[reader_edges], edges.after[reader_edges]
+            if self._has_cycle(before, after):
+                constraints = Edges(before, after, edges.why, edges.cause[reader_edges])
+                return self._find_cycle("cyclic-past", self.causal_order.with_edges(constraints))
         return None
 
-    def _contradict(self, before: Numbers, after: Numbers) -> bool:
+    def _has_cycle(self, before: Numbers, after: Numbers) -> bool:
         """Return whether the constraints `before[i]` < `after[i]` form a cycle with the causal order."""
         one, other = (ends.ravel() for ends in np.indices((len(before), len(before))))
-        leads = self.past.precedes(after[one], before[other])
-        return Precedence(len(before), [(one[leads], other[leads])]).is_cyclic
+        is_linked = self.causal_order.precedes(after[one], before[other])
+        return Precedence(len(before), [(one[is_linked], other[is_linked])]).is_cyclic
 
     @cached_property
     def cyclic_arbitration(self) -> BadPattern | None:
         """A cycle of causal and conflict edges (CyclicCF). Requires no overwritten read."""
-        return self._cyclic("cyclic-arbitration", self.arbitration)
+        return self._find_cycle("cyclic-arbitration", self.arbitration)
 
     @cached_property
     def cyclic_real_time(self) -> BadPattern | None:
         """A cycle of causal, conflict and real-time edges."""
-        return self._cyclic("cyclic-time", self.in_real_time)
+        return self._find_cycle("cyclic-time", self.real_time_arbitration)
 
-    def _cyclic(self, kind: str, relation: Relation) -> BadPattern | None:
-        if not relation.is_cyclic:
+    def _find_cycle(self, kind: str, graph: OrderGraph) -> BadPattern | None:
+        if not graph.is_cyclic:
             return None
-        return BadPattern(kind, tuple(self._with_support(step) for step in relation.cycle()))
+        return BadPattern(kind, tuple(self._with_support(step) for step in graph.cycle()))
 
     def _with_support(self, step: Hop) -> Hop:
         if step.kind != "conflict":
             return step
-        reader = int(self.traced.reads[step.read, 0])
-        return step._replace(support=self.past.causes.path(step.before, reader))
+        reader = int(self.relation.reads[step.read, 0])
+        return step._replace(support=self.causal_order.causes.path(step.before, reader))

@@ -25,24 +25,24 @@ KINDS: Final[Mapping[ReadAnomalyKind, str]] = {
 """The reported anomaly kind for each kind of read anomaly."""
 
 
-def find_read_anomaly(traced: ReadsFrom, *, ignore: Collection[ReadAnomalyKind] = ()) -> Anomaly | None:
+def find_read_anomaly(relation: ReadsFrom, *, ignore: Collection[ReadAnomalyKind] = ()) -> Anomaly | None:
     """Return the first read anomaly whose kind is not in `ignore`, or None.
 
     A read anomaly refutes every model that constrains what reads return. It involves no cycle and so has no graph. Its
     history contains the operations of the explanation and the writes that they read from.
     """
-    candidates = [read for read in traced.read_anomalies if read.kind not in ignore]
+    candidates = [read for read in relation.read_anomalies if read.kind not in ignore]
     if not candidates:
         return None
-    read = min(candidates, key=lambda each: (int(traced.numbers[each.reader]), tuple(KINDS).index(each.kind)))
-    operations, lines = _explain(traced, read)
-    return attach_history(traced, Anomaly(KINDS[read.kind], lines, operations))
+    read = min(candidates, key=lambda each: (int(relation.numbers[each.reader]), tuple(KINDS).index(each.kind)))
+    operations, lines = _explain(relation, read)
+    return attach_history(relation, Anomaly(KINDS[read.kind], lines, operations))
 
 
-def _explain(traced: ReadsFrom, read: ReadAnomaly) -> _Explanation:
-    reader, writer, what = traced.operation(read.reader), read.writer, _format_value(read)
+def _explain(relation: ReadsFrom, read: ReadAnomaly) -> _Explanation:
+    reader, writer, what = relation.operation(read.reader), read.writer, _format_value(read)
     if read.kind == "thin-air":
-        return _explain_thin_air(traced, read)
+        return _explain_thin_air(relation, read)
     assert writer is not None, f"a read anomaly of kind {read.kind} has a writer"
     match read.kind:
         case "aborted":
@@ -60,25 +60,25 @@ def _explain(traced: ReadsFrom, read: ReadAnomaly) -> _Explanation:
     return (reader,), (f"{reader} read {what}", why)
 
 
-def _explain_thin_air(traced: ReadsFrom, read: ReadAnomaly) -> _Explanation:
-    reader = traced.operation(read.reader)
-    began = [value for key, value in traced.initial_values if identity(key) == identity(read.key)]
+def _explain_thin_air(relation: ReadsFrom, read: ReadAnomaly) -> _Explanation:
+    reader = relation.operation(read.reader)
+    initial_values = [value for key, value in relation.initial_values if identity(key) == identity(read.key)]
     lines = (f"{reader} read {_format_value(read)}", "No operation in this history wrote that value")
-    if not began:
+    if not initial_values:
         initial = () if read.key is None else (" of that key",)
         return (reader,), (*lines, "".join(("It is not the initial value", *initial)))
-    first = traced.operation(_first_initial_reader(traced, read))
+    first = relation.operation(_first_initial_reader(relation, read))
     return (first, reader), (
         *lines,
-        f"The initial value must be {to_json(began[0])}, because {first} read it and no operation wrote it",
+        f"The initial value must be {to_json(initial_values[0])}, because {first} read it and no operation wrote it",
     )
 
 
-def _first_initial_reader(traced: ReadsFrom, read: ReadAnomaly) -> int:
+def _first_initial_reader(relation: ReadsFrom, read: ReadAnomaly) -> int:
     """Return the first transaction that read the assumed initial value of the key."""
-    keys = [number for number, key in enumerate(traced.keys) if identity(key) == identity(read.key)]
-    is_such = (traced.reads[:, 2] == INITIAL) & np.isin(traced.reads[:, 1], keys)
-    return int(traced.reads[is_such, 0].min())
+    keys = [number for number, key in enumerate(relation.keys) if identity(key) == identity(read.key)]
+    is_initial_read = (relation.reads[:, 2] == INITIAL) & np.isin(relation.reads[:, 1], keys)
+    return int(relation.reads[is_initial_read, 0].min())
 
 
 def _wrote_before(reader: Operation, read: ReadAnomaly) -> bool:

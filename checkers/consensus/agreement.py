@@ -47,15 +47,15 @@ class Agreement(LogProperty):
                 return self._decide("applied", number(note, "index"), note.facts[2], note)
             case "decided":
                 return self._decide("decided", note.fact("slot"), note.fact("value"), note)
-        found = (self._decide("committed", held.index, held.command, note) for held in change.committed)
-        return next((anomaly for anomaly in found if anomaly is not None), None) if change.committed else None
+        anomalies = (self._decide("committed", entry.index, entry.command, note) for entry in change.committed)
+        return next((anomaly for anomaly in anomalies if anomaly is not None), None) if change.committed else None
 
     def _decide(self, source: str, slot: Value, value: Value, note: Note) -> Anomaly | None:
         self.judged += 1
-        known, key = self._first[source], identity(slot)
-        first = known.get(key)
+        decisions, key = self._first[source], identity(slot)
+        first = decisions.get(key)
         if first is None:
-            known[key] = _Decision(slot, value, note)
+            decisions[key] = _Decision(slot, value, note)
         elif not is_same(first.value, value):
             return _explain_disagreement(first, _Decision(slot, value, note))
         return None
@@ -87,7 +87,7 @@ class Validity(SafetyProperty):
         self._proposed: set[Any] = set()
         self._leads: dict[str, int] = {}
         self._leaders: dict[int, Note] = {}
-        self._silenced: set[int] = set()
+        self._crashed_terms: set[int] = set()
         self._appended: dict[Any, list[Value]] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
@@ -105,7 +105,7 @@ class Validity(SafetyProperty):
                 self._leads[note.node] = number(note, "term")
                 self._leaders.setdefault(number(note, "term"), note)
             case "crash":
-                self._silenced.add(self._leads.pop(note.node, 0))
+                self._crashed_terms.add(self._leads.pop(note.node, 0))
         return None
 
     def _decide(self, note: Note) -> Anomaly | None:
@@ -119,7 +119,7 @@ class Validity(SafetyProperty):
     def _apply(self, note: Note) -> Anomaly | None:
         term, command = number(note, "term"), note.facts[2]
         leader = self._leaders.get(term)
-        if command is None or leader is None or term in self._silenced:
+        if command is None or leader is None or term in self._crashed_terms:
             return None
         self.judged += 1
         if any(is_same(command, proposed) for proposed in self._appended.get(note.facts[:2], ())):
@@ -145,19 +145,19 @@ class OneAnswer:
             value = identity(response.result)
             if value != identity(first.result):
                 return self._refuted("two-answers", "Two operations returned different values:", first, response)
-            place = proposed.get(value)
-            if place is None or response.ended is None or place > response.ended:
+            proposed_at = proposed.get(value)
+            if proposed_at is None or response.ended is None or proposed_at > response.ended:
                 return self._refuted("not-proposed", f"{to_json(response.result)} had not been proposed:", response)
         return Upheld(checker=self.name, operations=len(responses), evidence={"answers": len(responses)})
 
     def _proposed(self, history: History) -> dict[Any, int]:
         """Return the position of the first proposal of each value."""
-        found: dict[Any, int] = {}
+        first_proposal: dict[Any, int] = {}
         for operation in history.operations:
             if operation.action == "propose":
-                place = found.setdefault(identity(operation.argument), operation.began)
-                found[identity(operation.argument)] = min(place, operation.began)
-        return found
+                earliest = first_proposal.setdefault(identity(operation.argument), operation.began)
+                first_proposal[identity(operation.argument)] = min(earliest, operation.began)
+        return first_proposal
 
     def _refuted(self, kind: str, headline: str, *operations: Operation) -> Verdict:
         rule = "All clients must learn the same proposed value."

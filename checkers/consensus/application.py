@@ -47,7 +47,7 @@ class StateMachineSafety(SafetyProperty):
 class _Position(NamedTuple):
     """The last index that a node's state machine reached, and the note that reported it."""
 
-    at: int
+    last_index: int
     note: Note
 
 
@@ -72,7 +72,7 @@ class AppliesInOrder(SafetyProperty):
     observed_notes = frozenset({"applied", "installed", "restored", *LIFECYCLE})
 
     def _begin(self) -> None:
-        self._at: dict[str, _Position] = {}
+        self._positions: dict[str, _Position] = {}
         self._restarted: dict[str, None] = {}
         self._effects: dict[int, Note] = {}
         self._indices: list[int] = []
@@ -85,32 +85,32 @@ class AppliesInOrder(SafetyProperty):
             case "installed":
                 return self._install(note)
             case "restored":
-                self._at[note.node] = _Position(number(note, "snapshot_index"), note)
+                self._positions[note.node] = _Position(number(note, "snapshot_index"), note)
             case kind if kind in LIFECYCLE:
-                self._at.pop(note.node, None)
+                self._positions.pop(note.node, None)
                 if kind != "start":
                     self._restarted[note.node] = None
         return None
 
     def _install(self, note: Note) -> Anomaly | None:
         self.judged += 1
-        index, before = number(note, "index"), self._at.get(note.node)
-        self._at[note.node] = _Position(index, note)
-        return _explain_regression(before, note) if before is not None and index < before.at else None
+        index, before = number(note, "index"), self._positions.get(note.node)
+        self._positions[note.node] = _Position(index, note)
+        return _explain_regression(before, note) if before is not None and index < before.last_index else None
 
     def _apply(self, note: Note) -> Anomaly | None:
         self.judged += 1
-        index, before = number(note, "index"), self._at.get(note.node)
-        self._at[note.node] = _Position(index, note)
-        if before is not None and index <= before.at:
+        index, before = number(note, "index"), self._positions.get(note.node)
+        self._positions[note.node] = _Position(index, note)
+        if before is not None and index <= before.last_index:
             return _explain_regression(before, note)
-        passed = self._take_effect(index, note)
-        if passed is not None:
-            return passed
-        begins_anywhere = before is None and note.node in self._restarted
-        return None if begins_anywhere else self._skip(_Skip(before.at if before else 0, index, note))
+        gap = self._record_effect(index, note)
+        if gap is not None:
+            return gap
+        may_start_anywhere = before is None and note.node in self._restarted
+        return None if may_start_anywhere else self._record_skip(_Skip(before.last_index if before else 0, index, note))
 
-    def _take_effect(self, index: int, note: Note) -> Anomaly | None:
+    def _record_effect(self, index: int, note: Note) -> Anomaly | None:
         """Record the first effect at an index, which turns any earlier skip of that index into a gap."""
         if note.fact("command") is None or index in self._effects:
             return None
@@ -118,7 +118,7 @@ class AppliesInOrder(SafetyProperty):
         insort(self._indices, index)
         return next((_explain_gap(skip, note) for skip in self._skips if skip.after < index < skip.before), None)
 
-    def _skip(self, skip: _Skip) -> Anomaly | None:
+    def _record_skip(self, skip: _Skip) -> Anomaly | None:
         if skip.before <= skip.after + 1:
             return None
         at = bisect_right(self._indices, skip.after)
@@ -131,12 +131,12 @@ class AppliesInOrder(SafetyProperty):
 def _explain_regression(before: _Position, note: Note) -> Anomaly:
     index, verb = number(note, "index"), "applies" if note.kind == "applied" else "jumps to"
     if before.note.kind != "applied":
-        headline = f"{note.node} {verb} index {index} after a snapshot at index {before.at}:"
+        headline = f"{note.node} {verb} index {index} after a snapshot at index {before.last_index}:"
         kind = "out-of-order"
-    elif index == before.at:
+    elif index == before.last_index:
         headline, kind = f"{note.node} applies index {index} twice:", "applied-twice"
     else:
-        headline, kind = f"{note.node} {verb} index {index} after index {before.at}:", "out-of-order"
+        headline, kind = f"{note.node} {verb} index {index} after index {before.last_index}:", "out-of-order"
     rule = "A node must apply indices in ascending order, once per incarnation."
     return anomaly_from_notes(kind, headline, before.note, note, because=rule)
 

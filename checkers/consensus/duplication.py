@@ -33,13 +33,13 @@ class AtMostOnce(SafetyProperty):
 
     def _begin(self) -> None:
         self._effects: dict[Any, Note] = {}
-        self._here: dict[str, dict[Any, Note]] = {}
+        self._effects_by_node: dict[str, dict[Any, Note]] = {}
         self._acknowledged: dict[Any, Note] = {}
         self._highest: Note | None = None
 
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind in LIFECYCLE:
-            self._here.pop(note.node, None)
+            self._effects_by_node.pop(note.node, None)
         elif note.kind == "acknowledged" and note.facts[0] is not None and note.facts[2] is not None:
             self._acknowledge(note)
         elif note.kind == "applied":
@@ -49,8 +49,8 @@ class AtMostOnce(SafetyProperty):
     def _acknowledge(self, note: Note) -> None:
         """Record the highest index at which the command was acknowledged."""
         command = _command(note)
-        known = self._acknowledged.get(command)
-        if known is None or number(note, "index") > number(known, "index"):
+        previous = self._acknowledged.get(command)
+        if previous is None or number(note, "index") > number(previous, "index"):
             self._acknowledged[command] = note
 
     def _apply(self, note: Note) -> Anomaly | None:
@@ -62,19 +62,23 @@ class AtMostOnce(SafetyProperty):
         self.judged += 1
         command = _command(note)
         first = self._effects.setdefault(command, note)
-        here = self._here.setdefault(note.node, {}).setdefault(command, note)
+        first_at_node = self._effects_by_node.setdefault(note.node, {}).setdefault(command, note)
         if number(first, "index") != index:
             return _explain_duplicate("takes effect at two indices", first, note)
-        return None if here is note else _explain_duplicate(f"takes effect twice at {note.node}", here, note)
+        return (
+            None
+            if first_at_node is note
+            else _explain_duplicate(f"takes effect twice at {note.node}", first_at_node, note)
+        )
 
     def conclude(self) -> Anomaly | None:
         """Return an anomaly if an acknowledged command was skipped."""
-        passed = self._highest
-        if passed is None:
+        highest_applied = self._highest
+        if highest_applied is None:
             return None
         for command, acknowledged in self._acknowledged.items():
-            if command not in self._effects and number(passed, "index") >= number(acknowledged, "index"):
-                return _explain_missing(acknowledged, passed)
+            if command not in self._effects and number(highest_applied, "index") >= number(acknowledged, "index"):
+                return _explain_missing(acknowledged, highest_applied)
         return None
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
@@ -95,13 +99,13 @@ def _explain_duplicate(what: str, first: Note, second: Note) -> Anomaly:
     )
 
 
-def _explain_missing(acknowledged: Note, passed: Note) -> Anomaly:
+def _explain_missing(acknowledged: Note, highest_applied: Note) -> Anomaly:
     headline = (
         f"Command {to_json(acknowledged.fact('msg_id'))} of {acknowledged.fact('client')} was acknowledged at index "
-        f"{number(acknowledged, 'index')}; index {number(passed, 'index')} was applied, but the command was not:"
+        f"{number(acknowledged, 'index')}; index {number(highest_applied, 'index')} was applied, but the command was not:"
     )
     rule = "An acknowledged command must take effect exactly once."
-    return anomaly_from_notes("no-effect", headline, acknowledged, passed, because=rule)
+    return anomaly_from_notes("no-effect", headline, acknowledged, highest_applied, because=rule)
 
 
 class TokensOnce:
@@ -123,10 +127,10 @@ class TokensOnce:
                 continue
             seen = Counter((identity(read.key), identity(item)) for item in read.result)
             checked += sum(token in tokens for token in seen)
-            twice = next((token for token, count in seen.items() if count > 1 and token in tokens), None)
-            if twice is not None:
+            duplicate = next((token for token, count in seen.items() if count > 1 and token in tokens), None)
+            if duplicate is not None:
                 return Refuted(
-                    _explain_duplicate_read(tokens[twice], read), checker=self.name, operations=len(operations)
+                    _explain_duplicate_read(tokens[duplicate], read), checker=self.name, operations=len(operations)
                 )
         evidence = {"tokens": len(tokens), "judged": checked}
         if not checked:

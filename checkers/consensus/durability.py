@@ -43,7 +43,7 @@ class Durable(LogProperty):
     def _begin(self) -> None:
         super()._begin()
         self._acknowledged: dict[tuple[int, int], _Acknowledged] = {}
-        self._settled: Members | None = None
+        self._committed_members: Members | None = None
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Check an acknowledgement now, and again whenever a disk loses entries or the membership changes."""
@@ -51,8 +51,8 @@ class Durable(LogProperty):
             return self._acknowledge(note, change.quorum)
         if change.all_logs is None:
             return None
-        self._settled = change.settled or self._settled
-        if change.settled is not None:
+        self._committed_members = change.committed_members or self._committed_members
+        if change.committed_members is not None:
             return self._recheck(note, change.all_logs, 1, "is not on a majority of the new members")
         return self._recheck(note, change.all_logs, change.lost_from or 1, f"{note.node} has lost it")
 
@@ -62,8 +62,8 @@ class Durable(LogProperty):
         self._acknowledged.setdefault((index, term), _Acknowledged(note, quorum.in_force))
         if any(configuration.has_majority(quorum.holders) for configuration in quorum.in_force):
             return None
-        count = _describe_holders(quorum.holders, quorum.in_force)
-        headline = f"{note.node} acknowledges index {index} of term {term}; {count}:"
+        copies = _describe_holders(quorum.holders, quorum.in_force)
+        headline = f"{note.node} acknowledges index {index} of term {term}; {copies}:"
         return anomaly_from_notes(
             "too-few-disks", headline, *_notes_of(quorum.holders, quorum.in_force), note, because=RULE
         )
@@ -84,29 +84,37 @@ class Durable(LogProperty):
         return None
 
     def _now_in_force(self, acknowledged: _Acknowledged) -> Sequence[Members]:
-        settled = self._settled
-        is_superseded = settled is not None and settled.index >= acknowledged.in_force[-1].index
-        return [settled] if settled is not None and is_superseded else acknowledged.in_force
+        committed = self._committed_members
+        is_superseded = committed is not None and committed.index >= acknowledged.in_force[-1].index
+        return [committed] if committed is not None and is_superseded else acknowledged.in_force
 
 
 def _describe_holders(holders: Mapping[str, LogEntry | None], in_force: Sequence[Members]) -> str:
     members = in_force[-1].members
-    found = [node for node in members if node in holders]
-    if found:
-        return f"of {len(members)} disks only {' and '.join(found)} may still have it"
-    return f"none of {len(members)} disks has it" if len(members) > 1 else "the only disk does not have it"
+    return _describe_copies([node for node in members if node in holders], len(members), is_upper_bound=True)
+
+
+def _describe_copies(holders: Sequence[str], node_count: int, *, is_upper_bound: bool) -> str:
+    """Return a clause such as "at most 1 of 3 nodes (n1) has it on disk"."""
+    if not holders:
+        return f"none of {node_count} nodes has it on disk" if node_count > 1 else "the only node lacks it on disk"
+    qualifier, verb = "at most" if is_upper_bound else "only", "has" if len(holders) == 1 else "have"
+    return f"{qualifier} {len(holders)} of {node_count} nodes ({', '.join(holders)}) {verb} it on disk"
 
 
 def _notes_of(holders: Mapping[str, LogEntry | None], in_force: Sequence[Members]) -> list[Note]:
     """Return the notes in which the members reported holding the entry."""
-    return [held.note for node in in_force[-1].members if (held := holders.get(node)) is not None]
+    return [entry.note for node in in_force[-1].members if (entry := holders.get(node)) is not None]
 
 
 class _Disk:
-    """The contents of an acceptor's disk: accepted values by slot, and a snapshot of all slots up to an index."""
+    """The contents of an acceptor's disk: accepted values by slot, and a snapshot of all slots up to an index.
+
+    After a restart, `recovered` collects the acceptances that the node notes again. Otherwise it is None.
+    """
 
     def __init__(self) -> None:
-        self.held: dict[int, Note] = {}
+        self.acceptances: dict[int, Note] = {}
         self.snapshot = 0
         self.recovered: dict[int, Note] | None = None
 
@@ -117,25 +125,25 @@ class _Disk:
         elif note.kind in TRANSPORT:
             return False
         elif note.kind == "accepted":
-            _hold(self.held, note)
+            _record_acceptance(self.acceptances, note)
             if self.recovered is not None:
-                _hold(self.recovered, note)
+                _record_acceptance(self.recovered, note)
         elif self.recovered is not None:
-            self.held, self.recovered = self.recovered, None
+            self.acceptances, self.recovered = self.recovered, None
             self.snapshot = number(note, "snapshot_index") if note.kind == "restored" else 0
             return True
         elif note.kind in {"compacted", "installed"}:
             self.snapshot = max(self.snapshot, number(note, "index"))
-            for slot in [slot for slot in self.held if slot <= self.snapshot]:
-                del self.held[slot]
+            for slot in [slot for slot in self.acceptances if slot <= self.snapshot]:
+                del self.acceptances[slot]
         return False
 
 
-def _hold(held: dict[int, Note], note: Note) -> None:
+def _record_acceptance(acceptances: dict[int, Note], note: Note) -> None:
     """Record an acceptance unless the slot has one with a higher ballot."""
-    known = held.get(number(note, "slot"))
-    if known is None or ballot_of(note) >= ballot_of(known):
-        held[number(note, "slot")] = note
+    previous = acceptances.get(number(note, "slot"))
+    if previous is None or ballot_of(note) >= ballot_of(previous):
+        acceptances[number(note, "slot")] = note
 
 
 class SlotsDurable(SafetyProperty):
@@ -166,20 +174,21 @@ class SlotsDurable(SafetyProperty):
         return None
 
     def _acceptances(self, slot: int) -> dict[Any, list[Note]]:
-        held = (disk.held[slot] for disk in self._disks.values() if slot > disk.snapshot and slot in disk.held)
-        return group_by(held, lambda note: identity(note.fact("value")))
+        acceptances = (
+            disk.acceptances[slot] for disk in self._disks.values() if slot > disk.snapshot and slot in disk.acceptances
+        )
+        return group_by(acceptances, lambda note: identity(note.fact("value")))
 
     def _is_durable(self, slot: int) -> bool:
         covered = sum(slot <= disk.snapshot for disk in self._disks.values())
-        most = max(map(len, self._acceptances(slot).values()), default=0)
-        return 2 * (covered + most) > len(self._disks)
+        largest_group = max(map(len, self._acceptances(slot).values()), default=0)
+        return 2 * (covered + largest_group) > len(self._disks)
 
     def _explain(self, kind: str, slot: int, *notes: Note) -> Anomaly:
-        most = max(self._acceptances(slot).values(), key=len, default=[])
-        holders = [note.node for note in most]
+        largest_group = max(self._acceptances(slot).values(), key=len, default=[])
+        holders = [note.node for note in largest_group]
         holders += [node for node, disk in self._disks.items() if slot <= disk.snapshot]
-        has = f"only {' and '.join(sorted(holders))} have it" if len(holders) > 1 else f"only {''.join(holders)} has it"
-        who = f"of {len(self._disks)} disks {has}" if holders else f"none of {len(self._disks)} disks has it"
-        headline = f"Slot {slot} was acknowledged; {who}:"
+        copies = _describe_copies(sorted(holders), len(self._disks), is_upper_bound=False)
+        headline = f"Slot {slot} was acknowledged; {copies}:"
         rule = "An acknowledged command must stay on a majority of disks, even across restarts."
-        return anomaly_from_notes(kind, headline, *most, *notes, because=rule)
+        return anomaly_from_notes(kind, headline, *largest_group, *notes, because=rule)

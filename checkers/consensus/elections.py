@@ -125,7 +125,7 @@ class AcknowledgedByLeader(SafetyProperty):
         self._led.setdefault(note.node, {})[term] = note
         self._leaders.setdefault(term, {}).setdefault(note.node, note)
         ack = self._acks.get(term)
-        return _two_leaders(ack, note) if ack is not None and ack.node != note.node else None
+        return _explain_two_leaders(ack, note) if ack is not None and ack.node != note.node else None
 
     def _acknowledge(self, note: Note) -> Anomaly | None:
         self.judged += 1
@@ -133,16 +133,16 @@ class AcknowledgedByLeader(SafetyProperty):
         self._acks.setdefault(term, note)
         others = (leads for node, leads in self._leaders.get(term, {}).items() if node != note.node)
         if other := next(others, None):
-            return _two_leaders(note, other)
-        return None if term in self._led.get(note.node, {}) else _no_leader(note)
+            return _explain_two_leaders(note, other)
+        return None if term in self._led.get(note.node, {}) else _explain_not_leader(note)
 
 
-def _two_leaders(ack: Note, leads: Note) -> Anomaly:
+def _explain_two_leaders(ack: Note, leads: Note) -> Anomaly:
     headline = f"{ack.node} acknowledges an entry of term {number(leads, 'term')}, in which {leads.node} leads:"
     return anomaly_from_notes("not-the-leader", headline, ack, leads, because=RULE)
 
 
-def _no_leader(ack: Note) -> Anomaly:
+def _explain_not_leader(ack: Note) -> Anomaly:
     headline = (
         f"{ack.node} acknowledges an entry of term {number(ack, 'term')}, but has not led that term since it started:"
     )
@@ -180,10 +180,10 @@ class CommitIndexMonotone(SafetyProperty):
         if before is None:
             return None
         self.judged += 1
-        index, had = number(note, "index"), number(before, "index")
-        if index >= had:
+        index, previous_index = number(note, "index"), number(before, "index")
+        if index >= previous_index:
             return None
-        lost = f"index {had}" if index + 1 == had else f"indices {index + 1} to {had}"
+        lost = f"index {previous_index}" if index + 1 == previous_index else f"indices {index + 1} to {previous_index}"
         headline = f"{note.node} no longer considers {lost} committed:"
         return anomaly_from_notes("commit-went-back", headline, before, note, because=COMMIT_MONOTONE)
 
@@ -207,34 +207,34 @@ class CommitByQuorum(LogProperty):
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         if note.kind != "committed":
             return None
-        index, known = number(note, "index"), self._highest
-        self._highest = max(known, index)
+        index, previous_highest = number(note, "index"), self._highest
+        self._highest = max(previous_highest, index)
         quorum = change.quorum
-        if quorum is None or quorum.held is None or quorum.leads is None:
+        if quorum is None or quorum.log_entry is None or quorum.leads is None:
             return None
         self.judged += 1
-        return _by_count(quorum, quorum.held, quorum.leads, note) or (
-            _by_term(quorum.held, quorum.leads, note) if index > known else None
+        return _check_majority(quorum, quorum.log_entry, quorum.leads, note) or (
+            _check_term(quorum.log_entry, quorum.leads, note) if index > previous_highest else None
         )
 
 
-def _by_count(quorum: Quorum, held: LogEntry, leads: Note, note: Note) -> Anomaly | None:
+def _check_majority(quorum: Quorum, entry: LogEntry, leads: Note, note: Note) -> Anomaly | None:
     configuration = quorum.in_force[-1]
     if configuration.has_majority(quorum.holders):
         return None
     holders = [node for node in configuration.members if node in quorum.holders]
-    who = f"only {' and '.join(holders)} may have it" if holders else "no member has it"
+    copies = f"only {' and '.join(holders)} may have it" if holders else "no member has it"
     headline = (
-        f"{note.node} commits index {held.index} of term {held.term}; "
-        f"{who}, and the members are {', '.join(configuration.members)}:"
+        f"{note.node} commits index {entry.index} of term {entry.term}; "
+        f"{copies}, and the members are {', '.join(configuration.members)}:"
     )
-    notes = [there.note for node in holders if (there := quorum.holders[node]) is not None]
+    notes = [copy.note for node in holders if (copy := quorum.holders[node]) is not None]
     return anomaly_from_notes("too-few-disks", headline, leads, *notes, note, because=QUORUM)
 
 
-def _by_term(held: LogEntry, leads: Note, note: Note) -> Anomaly | None:
+def _check_term(entry: LogEntry, leads: Note, note: Note) -> Anomaly | None:
     term = number(leads, "term")
-    if held.term >= term:
+    if entry.term >= term:
         return None
-    headline = f"{note.node} leads in term {term}, and commits up to index {held.index} of term {held.term}:"
-    return anomaly_from_notes("old-term-by-counting", headline, held.note, leads, note, because=OWN_TERM)
+    headline = f"{note.node} leads in term {term}, and commits up to index {entry.index} of term {entry.term}:"
+    return anomaly_from_notes("old-term-by-counting", headline, entry.note, leads, note, because=OWN_TERM)

@@ -33,8 +33,8 @@ class Reelection(BoundedLiveness):
         if not crashes:
             return Undecided("nothing to check: no leader crashed", checker=self.name, method=METHOD)
         verdicts = [self._check_crash(evidence, leads, crash) for leads, crash in crashes]
-        took = max(verdict.evidence.get("took_ns", 0) for verdict in verdicts)
-        stats = {"leader_crashes": len(crashes), "took_ns": took}
+        took_ns = max(verdict.evidence.get("took_ns", 0) for verdict in verdicts)
+        stats = {"leader_crashes": len(crashes), "took_ns": took_ns}
         return most_severe(verdicts, Upheld(checker=self.name, method=METHOD, evidence=stats))
 
     def _check_crash(self, evidence: Evidence, leads: Note, crash: Note) -> Verdict:
@@ -73,13 +73,15 @@ class Decides(BoundedLiveness):
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return Refuted if the decision is late or stuck, and Undecided if the run ended too early."""
-        healed = Timeline(evidence).heal_ns
-        if healed is None:
+        heal_ns = Timeline(evidence).heal_ns
+        if heal_ns is None:
             return Undecided("nothing to check: the history has no heal phase", checker=self.name)
-        asked = healed if self.asks is None else _first_request(evidence.history, self.asks, after_ns=healed)
-        if asked is None:
+        request_ns = heal_ns if self.asks is None else _first_request(evidence.history, self.asks, after_ns=heal_ns)
+        if request_ns is None:
             return Undecided("nothing to check: no client requested a decision after the heal", checker=self.name)
-        return self.deadline(evidence, asked).noted("a new decision", _first_new_decision(evidence, after_ns=healed))
+        return self.deadline(evidence, request_ns).noted(
+            "a new decision", _first_new_decision(evidence, after_ns=heal_ns)
+        )
 
 
 def _first_request(history: History, asks: Callable[[Operation], bool], *, after_ns: int) -> int | None:
@@ -89,15 +91,15 @@ def _first_request(history: History, asks: Callable[[Operation], bool], *, after
 
 def _first_new_decision(evidence: Evidence, *, after_ns: int) -> Note | None:
     highest = 0
-    known: dict[Any, list[Sequence[Value]]] = {}
+    decisions: dict[Any, list[Sequence[Value]]] = {}
     for note in evidence.trace.of_kind("decided", "committed", "applied"):
         if note.kind == "committed":
             index = number(note, "index")
             is_new, highest = index > highest, max(index, highest)
         else:
-            alike = known.setdefault((note.kind, identity(note.facts[0])), [])
-            is_new = note.time > after_ns and not any(_is_same_decision(note, facts) for facts in alike)
-            alike.append(note.facts)
+            same_slot = decisions.setdefault((note.kind, identity(note.facts[0])), [])
+            is_new = note.time > after_ns and not any(_is_same_decision(note, facts) for facts in same_slot)
+            same_slot.append(note.facts)
             if note.kind == "applied":
                 highest = max(highest, number(note, "index"))
         if is_new and note.time > after_ns:
@@ -118,7 +120,7 @@ class _CatchUp(NamedTuple):
     """A live member, and the note with which it caught up (None if it never did)."""
 
     node: str
-    knows: Note | None
+    commit_note: Note | None
 
 
 class CatchesUp(BoundedLiveness):
@@ -134,37 +136,37 @@ class CatchesUp(BoundedLiveness):
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return the most severe verdict among the members."""
-        healed = Timeline(evidence).heal_ns
-        goal = None if healed is None else last_commit(evidence.trace, healed)
-        if healed is None or goal is None:
+        heal_ns = Timeline(evidence).heal_ns
+        highest_commit = None if heal_ns is None else last_commit(evidence.trace, heal_ns)
+        if heal_ns is None or highest_commit is None:
             return Undecided("nothing was committed before the heal", checker=self.name)
         since, members = _membership(evidence.trace)
-        index = number(goal, "index")
-        found = []
+        index = number(highest_commit, "index")
+        verdicts = []
         for each in _live_members(evidence.trace, members, index):
-            since_ns = healed if each.node in evidence.trace.nodes else max(healed, since)
+            since_ns = heal_ns if each.node in evidence.trace.nodes else max(heal_ns, since)
             what = f"a commit of index {index} at {each.node}"
-            found.append(self.deadline(evidence, since_ns).noted(what, each.knows, goal))
-        if not found:
+            verdicts.append(self.deadline(evidence, since_ns).noted(what, each.commit_note, highest_commit))
+        if not verdicts:
             return Undecided("no member is up at the end", checker=self.name)
-        return most_severe(found, Upheld(checker=self.name, method=METHOD, evidence={"members": len(found)}))
+        return most_severe(verdicts, Upheld(checker=self.name, method=METHOD, evidence={"members": len(verdicts)}))
 
 
 def last_commit(trace: Trace, until_ns: int) -> Note | None:
     """Return the `committed` note with the highest index up to `until_ns`."""
-    known = (note for note in trace.of_kind("committed") if note.time <= until_ns)
-    return max(known, key=lambda note: number(note, "index"), default=None)
+    commits = (note for note in trace.of_kind("committed") if note.time <= until_ns)
+    return max(commits, key=lambda note: number(note, "index"), default=None)
 
 
 def behind_at_heal(evidence: Evidence) -> int:
     """Return the number of live members that lag behind the highest commit index at the heal."""
-    healed = Timeline(evidence).heal_ns
-    goal = None if healed is None else last_commit(evidence.trace, healed)
-    if healed is None or goal is None:
+    heal_ns = Timeline(evidence).heal_ns
+    highest_commit = None if heal_ns is None else last_commit(evidence.trace, heal_ns)
+    if heal_ns is None or highest_commit is None:
         return 0
     _, members = _membership(evidence.trace)
-    living = _live_members(evidence.trace, members, number(goal, "index"))
-    return sum(each.knows is None or each.knows.time > healed for each in living)
+    live_members = _live_members(evidence.trace, members, number(highest_commit, "index"))
+    return sum(each.commit_note is None or each.commit_note.time > heal_ns for each in live_members)
 
 
 def _membership(trace: Trace) -> tuple[int, tuple[str, ...]]:
@@ -189,12 +191,12 @@ def _membership(trace: Trace) -> tuple[int, tuple[str, ...]]:
 
 def _live_members(trace: Trace, members: tuple[str, ...], index: int) -> Iterator[_CatchUp]:
     """Return each member that is up at the end, with the note in which its last incarnation committed `index`."""
-    knows: dict[str, Note | None] = {}
+    commit_note: dict[str, Note | None] = {}
     for note in trace:
         if note.kind in {"start", "restart"}:
-            knows[note.node] = None
+            commit_note[note.node] = None
         elif note.kind == "crash":
-            knows.pop(note.node, None)
+            commit_note.pop(note.node, None)
         elif note.kind in COMMITTED_UP_TO and number(note, COMMITTED_UP_TO[note.kind]) >= index:
-            knows[note.node] = knows.get(note.node) or note
-    return (_CatchUp(node, knows[node]) for node in members if node in knows)
+            commit_note[note.node] = commit_note.get(note.node) or note
+    return (_CatchUp(node, commit_note[node]) for node in members if node in commit_note)

@@ -44,19 +44,19 @@ class Prefixes:
     """The table of interned prefixes that any node is known to have held."""
 
     def __init__(self) -> None:
-        self._above: dict[tuple[LogPrefix | None, int, int], list[LogPrefix]] = {}
+        self._extensions: dict[tuple[LogPrefix | None, int, int], list[LogPrefix]] = {}
         self._of_entry: dict[tuple[int, int], LogPrefix | None] = {}
 
     def above(self, below: LogPrefix | None, index: int, term: int, command: Value) -> LogPrefix:
         """Return the prefix that extends `below` with this entry."""
-        alike = self._above.setdefault((below, index, term), [])
-        for known in alike:
-            if is_same(known.command, command):
-                return known
-        found = LogPrefix(below, index, term, command)
-        alike.append(found)
-        self._of_entry[index, term] = None if (index, term) in self._of_entry else found
-        return found
+        candidates = self._extensions.setdefault((below, index, term), [])
+        for candidate in candidates:
+            if is_same(candidate.command, command):
+                return candidate
+        prefix = LogPrefix(below, index, term, command)
+        candidates.append(prefix)
+        self._of_entry[index, term] = None if (index, term) in self._of_entry else prefix
+        return prefix
 
     def of(self, index: int, term: int) -> LogPrefix | None:
         """Return the prefix that ends at this index and term, or None unless there is exactly one."""
@@ -99,36 +99,40 @@ class Configurations:
     """The configurations that one node has reported."""
 
     def __init__(self) -> None:
-        self._from: list[Members] = []
-        self._settled = 0
+        self._configurations: list[Members] = []
+        self._commit_index = 0
 
     def configure(self, note: Note) -> None:
         """Process a `configured` note. Configurations at its index or later were truncated and are dropped."""
         index, members = number(note, "index"), note.facts[1]
         if not isinstance(members, tuple) or not all(isinstance(member, str) for member in members):
             raise malformed_note(note, "members", "are not a list of nodes")
-        self._from = [known for known in self._from if known.index < index]
-        self._from.append(Members(index, tuple(map(str, members))))
-        self.commit(self._settled)
+        self._configurations = [configuration for configuration in self._configurations if configuration.index < index]
+        self._configurations.append(Members(index, tuple(map(str, members))))
+        self.commit(self._commit_index)
 
     def commit(self, index: int) -> None:
         """Mark entries up to `index` as committed, and keep only the last committed configuration."""
-        self._settled = max(self._settled, index)
-        while len(self._from) > 1 and self._from[1].index <= self._settled:
-            del self._from[0]
+        self._commit_index = max(self._commit_index, index)
+        while len(self._configurations) > 1 and self._configurations[1].index <= self._commit_index:
+            del self._configurations[0]
 
     def truncate(self, first: int) -> None:
         """Mark entries from `first` on as truncated, even if they were reported as committed."""
-        self._settled = min(self._settled, first - 1)
+        self._commit_index = min(self._commit_index, first - 1)
 
     def in_force(self) -> Sequence[Members]:
         """Return the configurations from the last committed to the current one; empty if none was reported."""
-        return tuple(self._from)
+        return tuple(self._configurations)
 
     @property
     def last_committed(self) -> Members | None:
         """The last configuration known to be committed."""
-        return self._from[0] if self._from and self._from[0].index <= self._settled else None
+        return (
+            self._configurations[0]
+            if self._configurations and self._configurations[0].index <= self._commit_index
+            else None
+        )
 
 
 class KnownLog(msgspec.Struct, frozen=True):
@@ -146,9 +150,9 @@ class KnownLog(msgspec.Struct, frozen=True):
 
     def may_hold(self, index: int, term: int) -> bool:
         """Return whether the log might have an entry of this term at this index."""
-        held = self.known.get(index)
-        if held is not None:
-            return held.term == term
+        entry = self.known.get(index)
+        if entry is not None:
+            return entry.term == term
         return index in self.unknown or (self.open_from is not None and index >= self.open_from)
 
 
@@ -158,13 +162,13 @@ class Quorum(msgspec.Struct, frozen=True):
     Attributes:
         holders: The nodes that might hold it, each with the entry it reported, or None if it reported none.
         in_force: The configurations in force at the node that acknowledged or committed the entry.
-        held: The entry in that node's log, if known.
+        log_entry: The entry in that node's log, if known.
         leads: That node's `leads` note, if it is the leader.
     """
 
     holders: Mapping[str, LogEntry | None]
     in_force: Sequence[Members]
-    held: LogEntry | None
+    log_entry: LogEntry | None
     leads: Note | None
 
 
@@ -179,8 +183,8 @@ class LogChange(msgspec.Struct, frozen=True):
         term: The node's current term when it reports them.
         elected: The node's log when it becomes the leader.
         quorum: The possible holders of the entry, for `acknowledged` and for a leader's `committed`.
-        all_logs: The logs of all nodes, if entries were lost or `settled` is set.
-        settled: A configuration that is now known to be committed for the first time.
+        all_logs: The logs of all nodes, if entries were lost or `committed_members` is set.
+        committed_members: A configuration that is now known to be committed for the first time.
     """
 
     placed: tuple[LogEntry, ...] = ()
@@ -191,7 +195,7 @@ class LogChange(msgspec.Struct, frozen=True):
     elected: KnownLog | None = None
     quorum: Quorum | None = None
     all_logs: Mapping[str, KnownLog] | None = None
-    settled: Members | None = None
+    committed_members: Members | None = None
 
 
 UNCHANGED: Final = LogChange()

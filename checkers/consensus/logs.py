@@ -57,7 +57,7 @@ def _explain_rewrite(leads: Note, note: Note, change: LogChange) -> Anomaly:
     headline = (
         f"{note.node} leads in term {number(leads, 'term')}, and {verb} its log from index {change.lost_from} on:"
     )
-    lost = [held.note for held in change.lost[:1]]
+    lost = [entry.note for entry in change.lost[:1]]
     return anomaly_from_notes(
         f"leader-{verb}", headline, leads, *lost, note, because="A leader may only append to its log."
     )
@@ -79,28 +79,28 @@ class LogMatching(LogProperty):
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Compare each added entry with the first entry seen at its index and term."""
-        for held in change.placed:
+        for entry in change.placed:
             self.judged += 1
-            anomaly = self._compare(held, note)
+            anomaly = self._compare(entry, note)
             if anomaly is not None:
                 return anomaly
         return None
 
-    def _compare(self, held: LogEntry, note: Note) -> Anomaly | None:
-        where = held.index, held.term
-        first = self._first.setdefault(where, held)
-        if first is held or (first.prefix is held.prefix and held.prefix is not None):
+    def _compare(self, entry: LogEntry, note: Note) -> Anomaly | None:
+        key = entry.index, entry.term
+        first = self._first.setdefault(key, entry)
+        if first is entry or (first.prefix is entry.prefix and entry.prefix is not None):
             return None
-        if not first.is_same_entry(held):
-            return _two_entries(first, held)
+        if not first.is_same_entry(entry):
+            return _explain_two_entries(first, entry)
         if first.prefix is None:
-            self._first[where] = held
-        elif held.prefix is not None and held.prefix is not first.prefix:
-            return _two_prefixes(first, held, note)
+            self._first[key] = entry
+        elif entry.prefix is not None and entry.prefix is not first.prefix:
+            return _explain_two_prefixes(first, entry, note)
         return None
 
 
-def _two_entries(first: LogEntry, second: LogEntry) -> Anomaly:
+def _explain_two_entries(first: LogEntry, second: LogEntry) -> Anomaly:
     return anomaly_from_notes(
         "two-entries",
         f"At index {first.index}, term {first.term}, {first.note.node} has {to_json(first.command)} "
@@ -111,13 +111,13 @@ def _two_entries(first: LogEntry, second: LogEntry) -> Anomaly:
     )
 
 
-def _two_prefixes(first: LogEntry, second: LogEntry, last: Note) -> Anomaly:
-    mine, theirs = _lowest_difference(first.prefix, second.prefix)
+def _explain_two_prefixes(first: LogEntry, second: LogEntry, last: Note) -> Anomaly:
+    left_entry, right_entry = _lowest_difference(first.prefix, second.prefix)
     notes = dict.fromkeys((first.note, second.note, last))
     return anomaly_from_notes(
         "two-prefixes",
-        f"{first.note.node} has the entry of index {first.index}, term {first.term}, after {_describe(mine)}; "
-        f"{second.note.node} has it after {_describe(theirs)}:",
+        f"{first.note.node} has the entry of index {first.index}, term {first.term}, after {_describe(left_entry)}; "
+        f"{second.note.node} has it after {_describe(right_entry)}:",
         *notes,
         because="Logs that share an entry must be identical up to that entry.",
     )
@@ -127,9 +127,9 @@ def _lowest_difference(left: LogPrefix | None, right: LogPrefix | None) -> tuple
     """Return the entries at the lowest index at which two logs differ, with None for a missing entry."""
     lefts, rights = _entries(left), _entries(right)
     for index in sorted({*lefts, *rights}):
-        mine, theirs = lefts.get(index), rights.get(index)
-        if mine is not theirs:
-            return mine, theirs
+        left_entry, right_entry = lefts.get(index), rights.get(index)
+        if left_entry is not right_entry:
+            return left_entry, right_entry
     return None, None
 
 
@@ -150,7 +150,7 @@ def _describe(entry: LogPrefix | None) -> str:
 class _Commit(NamedTuple):
     """An entry, the lowest term in which a node reported it as committed, and that note."""
 
-    held: LogEntry
+    log_entry: LogEntry
     term: int
     note: Note
 
@@ -173,7 +173,7 @@ class LeaderCompleteness(LogProperty):
 
     name = "leader-completeness"
     required_notes = ("committed", "leads", "appended")
-    settled: ClassVar[str] = "committed"
+    entry_status: ClassVar[str] = "committed"
 
     def _begin(self) -> None:
         super()._begin()
@@ -189,24 +189,24 @@ class LeaderCompleteness(LogProperty):
     def _elect(self, election: _Election) -> Anomaly | None:
         self._elections.append(election)
         self._highest_term = max(self._highest_term, election.term)
-        return self._first_gap(self._commits.values(), [election])
+        return self._find_missing_entry(self._commits.values(), [election])
 
     def _commit(self, note: Note, term: int, committed: Sequence[LogEntry]) -> Anomaly | None:
-        new_commits = [_Commit(held, term, note) for held in committed if self._is_new(held, term)]
-        self._commits.update({_key(commit.held): commit for commit in new_commits})
-        return self._first_gap(new_commits, self._elections) if term < self._highest_term else None
+        new_commits = [_Commit(entry, term, note) for entry in committed if self._is_new(entry, term)]
+        self._commits.update({_key(commit.log_entry): commit for commit in new_commits})
+        return self._find_missing_entry(new_commits, self._elections) if term < self._highest_term else None
 
-    def _is_new(self, held: LogEntry, term: int) -> bool:
-        known = self._commits.get(_key(held))
-        return known is None or term < known.term
+    def _is_new(self, entry: LogEntry, term: int) -> bool:
+        previous = self._commits.get(_key(entry))
+        return previous is None or term < previous.term
 
-    def _first_gap(self, commits: Iterable[_Commit], elections: Sequence[_Election]) -> Anomaly | None:
+    def _find_missing_entry(self, commits: Iterable[_Commit], elections: Sequence[_Election]) -> Anomaly | None:
         for commit in commits:
             for election in elections:
                 if election.term > commit.term:
                     self.judged += 1
-                    if _is_missing(commit.held, election):
-                        return _explain_incomplete(commit, election, self.settled)
+                    if _is_missing(commit.log_entry, election):
+                        return _explain_incomplete(commit, election, self.entry_status)
         return None
 
 
@@ -220,33 +220,33 @@ class KeepsAcknowledged(LeaderCompleteness):
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         if change.elected is not None:
             return super().examine(note, change)
-        if note.kind == "acknowledged" and change.quorum is not None and change.quorum.held is not None:
-            held = change.quorum.held
-            self._commits.setdefault(_key(held), _Commit(held, number(note, "term"), note))
+        if note.kind == "acknowledged" and change.quorum is not None and change.quorum.log_entry is not None:
+            entry = change.quorum.log_entry
+            self._commits.setdefault(_key(entry), _Commit(entry, number(note, "term"), note))
         return None
 
 
-def _key(held: LogEntry) -> Any:
+def _key(entry: LogEntry) -> Any:
     """Return a key that identifies the entry and, if known, the log before it."""
-    return held.entry if held.prefix is None else held.prefix
+    return entry.entry if entry.prefix is None else entry.prefix
 
 
-def _is_missing(held: LogEntry, election: _Election) -> bool:
-    there = election.log.known.get(held.index)
-    if there is None:
-        return held.index not in election.log.unknown
-    return not held.is_same_entry(there)
+def _is_missing(entry: LogEntry, election: _Election) -> bool:
+    leader_entry = election.log.known.get(entry.index)
+    if leader_entry is None:
+        return entry.index not in election.log.unknown
+    return not entry.is_same_entry(leader_entry)
 
 
-def _explain_incomplete(commit: _Commit, election: _Election, settled: str) -> Anomaly:
-    index, leader = commit.held.index, election.note.node
-    there = election.log.known.get(index)
-    has = f"has {to_json(there.command)} of term {there.term}" if there else "has nothing"
-    notes = [commit.held.note, commit.note, *([there.note] if there else []), election.note]
+def _explain_incomplete(commit: _Commit, election: _Election, status: str) -> Anomaly:
+    index, leader = commit.log_entry.index, election.note.node
+    leader_entry = election.log.known.get(index)
+    has = f"has {to_json(leader_entry.command)} of term {leader_entry.term}" if leader_entry else "has nothing"
+    notes = [commit.log_entry.note, commit.note, *([leader_entry.note] if leader_entry else []), election.note]
     return anomaly_from_notes(
         "incomplete-leader",
-        f"{to_json(commit.held.command)} of term {commit.held.term} is {settled} at index {index} in term {commit.term} "
-        f"at the latest, and {leader}, elected in term {election.term}, {has} there:",
+        f"{to_json(commit.log_entry.command)} of term {commit.log_entry.term} is {status} at index {index} "
+        f"in term {commit.term} at the latest, and {leader}, elected in term {election.term}, {has} there:",
         *notes,
-        because=f"An entry {settled} in a term must be in the log of every leader of a higher term.",
+        because=f"An entry {status} in a term must be in the log of every leader of a higher term.",
     )

@@ -53,51 +53,51 @@ class PromisesKept(SafetyProperty):
     required_notes = ("promised", "accepted")
 
     def _begin(self) -> None:
-        self._bounds: dict[str, dict[int | None, _Promise]] = {}
+        self._promises: dict[str, dict[int | None, _Promise]] = {}
         self._accepted: set[tuple[str, int, Ballot]] = set()
 
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind not in {"promised", "accepted", "restored"}:
             return None
-        ballot, bounds = ballot_of(note), self._bounds.setdefault(note.node, {})
+        ballot, promises = ballot_of(note), self._promises.setdefault(note.node, {})
         if note.kind == "accepted" and self._is_repeated(note, ballot):
             return None
         slot = _slot_of(note)
-        binding = [
-            bound
-            for place, bound in bounds.items()
-            if place is None or place == slot or (slot is None and note.kind == "promised")
+        applicable = [
+            promise
+            for promised_slot, promise in promises.items()
+            if promised_slot is None or promised_slot == slot or (slot is None and note.kind == "promised")
         ]
-        bound = max(binding, key=lambda each: each.ballot, default=None)
-        self.judged += bound is not None
-        if bound is not None and ballot < bound.ballot:
-            return _explain_broken_promise(bound, ballot, note)
+        promise = max(applicable, key=lambda each: each.ballot, default=None)
+        self.judged += promise is not None
+        if promise is not None and ballot < promise.ballot:
+            return _explain_broken_promise(promise, ballot, note)
         if note.kind != "accepted":
-            bounds[slot] = _Promise(ballot, note)
+            promises[slot] = _Promise(ballot, note)
         return None
 
     def _is_repeated(self, note: Note, ballot: Ballot) -> bool:
-        place = (note.node, number(note, "slot"), ballot)
-        is_known = place in self._accepted
-        self._accepted.add(place)
-        return is_known
+        key = (note.node, number(note, "slot"), ballot)
+        is_repeated = key in self._accepted
+        self._accepted.add(key)
+        return is_repeated
 
 
 def _slot_of(note: Note) -> int | None:
     """Return the slot of a note, or None if it applies to all slots."""
-    is_of_all = note.kind == "restored" or (note.kind == "promised" and len(note.facts) == 1)
-    return None if is_of_all else number(note, "slot")
+    applies_to_all_slots = note.kind == "restored" or (note.kind == "promised" and len(note.facts) == 1)
+    return None if applies_to_all_slots else number(note, "slot")
 
 
-def _explain_broken_promise(bound: _Promise, ballot: Ballot, note: Note) -> Anomaly:
-    did, kind = {
+def _explain_broken_promise(promise: _Promise, ballot: Ballot, note: Note) -> Anomaly:
+    verb, kind = {
         "promised": ("promises", "promise-went-back"),
         "accepted": ("accepts at", "accepted-below-promise"),
         "restored": ("restarts with a promise of", "promise-lost"),
     }[note.kind]
-    headline = f"{note.node} {did} {format_ballot(ballot)} after promising {format_ballot(bound.ballot)}:"
+    headline = f"{note.node} {verb} {format_ballot(ballot)} after promising {format_ballot(promise.ballot)}:"
     return anomaly_from_notes(
-        kind, headline, bound.note, note, because="An acceptor must ignore ballots below its promise."
+        kind, headline, promise.note, note, because="An acceptor must ignore ballots below its promise."
     )
 
 
@@ -110,19 +110,19 @@ class _AcceptanceCounter(SafetyProperty):
 
     def _begin(self) -> None:
         self._votes: dict[int, _Votes] = {}
-        self._seen: dict[str, None] = {}
+        self._acceptors: dict[str, None] = {}
 
     def _add(self, note: Note) -> tuple[Ballot, dict[str, Note]]:
         """Record an acceptance, and return its ballot and all acceptances of the same slot, ballot and value."""
-        self._seen[note.node] = None
+        self._acceptors[note.node] = None
         votes, ballot = self._votes.setdefault(number(note, "slot"), {}), ballot_of(note)
-        alike = votes.setdefault(ballot, {}).setdefault(identity(note.fact("value")), {})
-        alike.setdefault(note.node, note)
-        return ballot, alike
+        voters = votes.setdefault(ballot, {}).setdefault(identity(note.fact("value")), {})
+        voters.setdefault(note.node, note)
+        return ballot, voters
 
     @property
     def _size(self) -> int:
-        return len(self.nodes or self._seen)
+        return len(self.nodes or self._acceptors)
 
     def _is_majority(self, voters: Iterable[str]) -> bool:
         return 2 * len(tuple(voters)) > self._size
@@ -165,18 +165,18 @@ class ChosenByQuorum(_AcceptanceCounter):
 
     def _decide(self, note: Note) -> Anomaly | None:
         self.judged += 1
-        slot, wanted = number(note, "slot"), identity(note.fact("value"))
+        slot, value = number(note, "slot"), identity(note.fact("value"))
         ballots = self._votes.get(slot, {})
-        voters = {ballot: values[wanted] for ballot, values in ballots.items() if wanted in values}
+        voters = {ballot: values[value] for ballot, values in ballots.items() if value in values}
         if any(self._is_majority(each) for each in voters.values()):
             return None
-        most = max(voters.values(), key=len, default={})
+        largest_group = max(voters.values(), key=len, default={})
         headline = (
-            f"{note.node} decides {to_json(note.fact('value'))} for slot {slot}, which only {len(most)} of {self._size} nodes "
-            "had accepted at one ballot:"
+            f"{note.node} decides {to_json(note.fact('value'))} for slot {slot}, "
+            f"which only {len(largest_group)} of {self._size} nodes had accepted at one ballot:"
         )
         rule = "A value is chosen when a majority has accepted it at one ballot."
-        return anomaly_from_notes("no-quorum", headline, *most.values(), note, because=rule)
+        return anomaly_from_notes("no-quorum", headline, *largest_group.values(), note, because=rule)
 
 
 class _Chosen(NamedTuple):
@@ -204,15 +204,15 @@ class ChosenStays(_AcceptanceCounter):
         if note.kind != "accepted":
             return None
         slot, value = number(note, "slot"), identity(note.fact("value"))
-        ballot, alike = self._add(note)
+        ballot, voters = self._add(note)
         chosen = self._chosen.get(slot)
         if chosen is not None:
             self.judged += 1
         if chosen is not None and ballot > chosen.ballot and value != chosen.value:
             return _explain_overruled(slot, chosen, ballot, note)
-        if self._is_majority(alike) and (chosen is None or ballot < chosen.ballot):
+        if self._is_majority(voters) and (chosen is None or ballot < chosen.ballot):
             self.judged += 1
-            self._chosen[slot] = _Chosen(ballot, value, tuple(alike.values()))
+            self._chosen[slot] = _Chosen(ballot, value, tuple(voters.values()))
             return self._check_higher_ballots(slot, self._chosen[slot])
         return None
 

@@ -28,7 +28,7 @@ class NotedReplica:
 
     def __init__(self, prefixes: Prefixes) -> None:
         self._prefixes = prefixes
-        self._held: list[LogEntry] = []
+        self._entries: list[LogEntry] = []
         self._indices: list[int] = []
         self.log: dict[int, LogEntry] = {}
         self.unknown = EMPTY_RANGE
@@ -42,14 +42,14 @@ class NotedReplica:
     @property
     def last_index(self) -> int:
         """The last index of the log, or 0 if it is empty."""
-        known = self._held[-1].index if self._held else 0
-        return max(known, self.unknown.stop - 1) if self.unknown else known
+        last_known = self._entries[-1].index if self._entries else 0
+        return max(last_known, self.unknown.stop - 1) if self.unknown else last_known
 
     def may_hold(self, index: int, term: int) -> bool:
         """Return whether the disk might have an entry of this term at this index."""
-        held = self.log.get(index)
-        if held is not None:
-            return held.term == term
+        entry = self.log.get(index)
+        if entry is not None:
+            return entry.term == term
         return index in self.unknown or (self.is_silent and index > self.last_index)
 
     def current_log(self) -> KnownLog:
@@ -61,28 +61,28 @@ class NotedReplica:
     def append(self, note: Note) -> LogChange:
         """Store the entry of an `appended` note. Later entries stay, because a node notes truncation separately."""
         index, term, command = number(note, "index"), number(note, "term"), note.facts[2]
-        there = self.log.get(index)
-        if there is not None and there.term == term and is_same(there.command, command):
+        existing = self.log.get(index)
+        if existing is not None and existing.term == term and is_same(existing.command, command):
             return UNCHANGED
         if self._committed >= index:
             self._committed = index - 1
         if not self._indices or index > self._indices[-1]:
             return LogChange((self._put(index, term, command, note),))
-        above = [held for held in self._take(index) if held is not there]
+        above = [entry for entry in self._remove_from(index) if entry is not existing]
         placed = [self._put(index, term, command, note)]
-        placed += [self._put(held.index, held.term, held.command, held.note) for held in above]
-        if there is None:
+        placed += [self._put(entry.index, entry.term, entry.command, entry.note) for entry in above]
+        if existing is None:
             return LogChange(tuple(placed))
-        return LogChange(placed=tuple(placed), lost=(there,), lost_from=index)
+        return LogChange(placed=tuple(placed), lost=(existing,), lost_from=index)
 
     def truncate(self, first: int) -> LogChange:
         """Remove all entries from index `first` on."""
-        had = self.last_index
+        old_last_index = self.last_index
         self.unknown = range(self.unknown.start, max(self.unknown.start, min(self.unknown.stop, first)))
-        lost = self._take(first)
+        lost = self._remove_from(first)
         self._committed, self.snapshot_index = min(self._committed, first - 1), min(self.snapshot_index, first - 1)
         self.configurations.truncate(first)
-        return LogChange(lost=tuple(lost), lost_from=first) if lost or had >= first else UNCHANGED
+        return LogChange(lost=tuple(lost), lost_from=first) if lost or old_last_index >= first else UNCHANGED
 
     def commit(self, last: int) -> LogChange:
         """Mark all entries up to index `last` as committed."""
@@ -91,31 +91,32 @@ class NotedReplica:
         begin, end = bisect_right(self._indices, self._committed), bisect_right(self._indices, last)
         self._committed = last
         self.configurations.commit(last)
-        return LogChange((), (), None, tuple(self._held[begin:end]), self.term) if begin < end else UNCHANGED
+        return LogChange((), (), None, tuple(self._entries[begin:end]), self.term) if begin < end else UNCHANGED
 
     def compact(self, index: int) -> LogChange:
         """Record a snapshot up to `index`. Entries in that range that were never noted exist but are unknown."""
         self._extend_snapshot(index)
-        self._fill(index)
+        self._extend_with_unknown(index)
         return UNCHANGED
 
     def install(self, note: Note) -> LogChange:
-        """Record a received snapshot. Later entries stay if the log has the snapshot's last entry, and are lost otherwise.
+        """Record a received snapshot.
 
-        If the entry at that index is unknown, the later entries become unknown too.
+        Later entries stay if the log has the snapshot's last entry, and are lost if it has another entry or none at
+        that index. If the entry at that index is unknown, the later entries become unknown too.
         """
         index, term = number(note, "index"), number(note, "term")
-        there, had, was_unknown = self.log.get(index), self.last_index, index in self.unknown
+        existing, old_last_index, was_unknown = self.log.get(index), self.last_index, index in self.unknown
         self._extend_snapshot(index)
-        if there is not None and there.term == term:
+        if existing is not None and existing.term == term:
             return UNCHANGED
         lost = self._replace(index, self._prefixes.of(index, term), note)
-        if there is None and was_unknown:
-            self._fill(had)
+        if existing is None and was_unknown:
+            self._extend_with_unknown(old_last_index)
             return UNCHANGED
-        if not lost and had <= index:
+        if not lost and old_last_index <= index:
             return UNCHANGED
-        lost_from = min([index + 1, *(held.index for held in lost)])
+        lost_from = min([index + 1, *(entry.index for entry in lost)])
         self._committed = min(self._committed, lost_from - 1)
         return LogChange(lost=tuple(lost), lost_from=lost_from)
 
@@ -128,9 +129,9 @@ class NotedReplica:
         change = self.truncate(last + 1)
         if last == snapshot_index > self.snapshot_index:
             first = self.snapshot_index + 1
-            self._take(first)
+            self._remove_from(first)
             self.unknown = range(min(first, self.unknown.start) if self.unknown else first, last + 1)
-        self._fill(last)
+        self._extend_with_unknown(last)
         self.snapshot_index = snapshot_index
         self.configurations.commit(snapshot_index)
         return change
@@ -158,48 +159,48 @@ class NotedReplica:
         self.snapshot_index = max(self.snapshot_index, index)
         self.configurations.commit(index)
 
-    def _fill(self, last: int) -> None:
+    def _extend_with_unknown(self, last: int) -> None:
         """Extend the log with unknown entries up to index `last`."""
-        had = self.last_index
-        if had < last:
-            self.unknown = range(self.unknown.start if self.unknown else had + 1, last + 1)
+        old_last_index = self.last_index
+        if old_last_index < last:
+            self.unknown = range(self.unknown.start if self.unknown else old_last_index + 1, last + 1)
 
     def _replace(self, last: int, prefix: LogPrefix | None, note: Note) -> list[LogEntry]:
         """Replace the log with `prefix` (or, if None, with unknown entries up to `last`), and return the lost entries.
 
         The old entry at `last` is always lost, because the new one has a different term.
         """
-        fresh: list[LogPrefix] = []
+        missing_prefixes: list[LogPrefix] = []
         self.unknown = EMPTY_RANGE if prefix else range(1, last + 1)
-        while prefix is not None and not ((held := self.log.get(prefix.index)) and held.prefix is prefix):
-            fresh.append(prefix)
+        while prefix is not None and not ((entry := self.log.get(prefix.index)) and entry.prefix is prefix):
+            missing_prefixes.append(prefix)
             prefix = prefix.below
-        taken = self._take(prefix.index + 1 if prefix else 1)
-        for each in reversed(fresh):
-            self._hold(LogEntry(each.index, each.term, each.command, note, each))
-        return [held for held in taken if held.index == last or not self.may_hold(held.index, held.term)]
+        removed = self._remove_from(prefix.index + 1 if prefix else 1)
+        for each in reversed(missing_prefixes):
+            self._store(LogEntry(each.index, each.term, each.command, note, each))
+        return [entry for entry in removed if entry.index == last or not self.may_hold(entry.index, entry.term)]
 
-    def _take(self, first: int) -> list[LogEntry]:
-        if not self._held or self._indices[-1] < first:
+    def _remove_from(self, first: int) -> list[LogEntry]:
+        if not self._entries or self._indices[-1] < first:
             return []
         at = bisect_left(self._indices, first)
-        taken = self._held[at:]
-        del self._held[at:], self._indices[at:]
-        for held in taken:
-            del self.log[held.index]
-        return taken
+        removed = self._entries[at:]
+        del self._entries[at:], self._indices[at:]
+        for entry in removed:
+            del self.log[entry.index]
+        return removed
 
     def _put(self, index: int, term: int, command: Value, note: Note) -> LogEntry:
-        return self._hold(LogEntry(index, term, command, note, self._prefix(index, term, command)))
+        return self._store(LogEntry(index, term, command, note, self._prefix(index, term, command)))
 
-    def _hold(self, held: LogEntry) -> LogEntry:
-        self._held.append(held)
-        self._indices.append(held.index)
-        self.log[held.index] = held
-        return held
+    def _store(self, entry: LogEntry) -> LogEntry:
+        self._entries.append(entry)
+        self._indices.append(entry.index)
+        self.log[entry.index] = entry
+        return entry
 
     def _prefix(self, index: int, term: int, command: Value) -> LogPrefix | None:
-        below = self._held[-1] if self._held else None
+        below = self._entries[-1] if self._entries else None
         if below is not None and below.prefix is None:
             return None
         after = below.index if below is not None else 0

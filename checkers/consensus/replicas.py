@@ -40,18 +40,18 @@ class Replicas:
         self._prefixes = Prefixes()
         self._replicas: dict[str, NotedReplica] = {}
         self._initial_members = Members(0, tuple(nodes)) if nodes else None
-        self._settled: Members | None = None
+        self._committed_members: Members | None = None
 
     def __getitem__(self, node: str) -> NotedReplica:
-        found = self._replicas.get(node)
-        if found is None:
-            found = self._replicas[node] = NotedReplica(self._prefixes)
-        return found
+        replica = self._replicas.get(node)
+        if replica is None:
+            replica = self._replicas[node] = NotedReplica(self._prefixes)
+        return replica
 
     def in_force(self, node: str) -> Sequence[Members]:
         """Return a node's configurations, from the last one known to be committed to the current one."""
-        founders = self._initial_members or Members(0, tuple(self._replicas))
-        return self[node].configurations.in_force() or (founders,)
+        initial_members = self._initial_members or Members(0, tuple(self._replicas))
+        return self[node].configurations.in_force() or (initial_members,)
 
     def observe(self, note: Note) -> LogChange:
         """Process a note, and return its effect on the node's log."""
@@ -72,35 +72,37 @@ class Replicas:
             replica.start()
         if not replica.is_silent or note.kind in LIFECYCLE or note.kind in TRANSPORT:
             return UNCHANGED
-        settled = _recover(replica, note)
+        recovery = _recover(replica, note)
         change = UNCHANGED if handler is None else handler(replica, note)
-        return replace(change, lost=settled.lost, lost_from=settled.lost_from)
+        return replace(change, lost=recovery.lost, lost_from=recovery.lost_from)
 
     def _with_all_logs(self, note: Note, change: LogChange) -> LogChange:
-        settled = self[note.node].configurations.last_committed
-        if settled is not None and (self._settled is None or settled.index > self._settled.index):
-            self._settled = settled
+        committed = self[note.node].configurations.last_committed
+        if committed is not None and (
+            self._committed_members is None or committed.index > self._committed_members.index
+        ):
+            self._committed_members = committed
         else:
-            settled = None
-        if settled is None and change.lost_from is None:
+            committed = None
+        if committed is None and change.lost_from is None:
             return change
         all_logs = {node: replica.current_log() for node, replica in self._replicas.items()}
-        return replace(change, all_logs=all_logs, settled=settled)
+        return replace(change, all_logs=all_logs, committed_members=committed)
 
     def _with_quorum(self, note: Note, change: LogChange) -> LogChange:
         index, replica = note.facts[0], self[note.node]
         if type(index) is not int:
             return change
-        held = replica.log.get(index)
+        entry = replica.log.get(index)
         if note.kind == "acknowledged":
             term = number(note, "term")
-        elif held is not None and replica.leads is not None:
-            term = held.term
+        elif entry is not None and replica.leads is not None:
+            term = entry.term
         else:
             return change
-        known = self._replicas.items()
-        holders = {node: other.log.get(index) for node, other in known if other.may_hold(index, term)}
-        return replace(change, quorum=Quorum(holders, self.in_force(note.node), held, replica.leads))
+        replicas = self._replicas.items()
+        holders = {node: other.log.get(index) for node, other in replicas if other.may_hold(index, term)}
+        return replace(change, quorum=Quorum(holders, self.in_force(note.node), entry, replica.leads))
 
 
 QUORUM_NOTES: Final = frozenset({"acknowledged", "committed"})
@@ -152,15 +154,15 @@ class _ChangeCache:
     """A one-entry cache of a trace's log changes, which suffices because checkers run one after another."""
 
     def __init__(self) -> None:
-        self._of: tuple[Trace, Sequence[LogChange]] = (Trace(), ())
+        self._cached: tuple[Trace, Sequence[LogChange]] = (Trace(), ())
 
     def __call__(self, trace: Trace) -> Sequence[LogChange]:
         """Return the log change of each note in the trace."""
-        known, changes = self._of
-        if known is not trace:
+        cached_trace, changes = self._cached
+        if cached_trace is not trace:
             observe = Replicas(trace.nodes).observe
             changes = [observe(note) for note in trace]
-            self._of = trace, changes
+            self._cached = trace, changes
         return changes
 
 

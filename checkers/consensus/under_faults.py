@@ -28,9 +28,9 @@ class Tenure(NamedTuple):
     leads: Note
     end_ns: int
 
-    def within(self, cut: Partition) -> int:
+    def overlap_ns(self, partition: Partition) -> int:
         """Return the overlap with a partition in nanoseconds."""
-        return min(self.end_ns, cut.end_ns) - max(self.leads.time, cut.begin_ns)
+        return min(self.end_ns, partition.end_ns) - max(self.leads.time, partition.begin_ns)
 
 
 class StableLeaderInPartitions:
@@ -57,24 +57,24 @@ class StableLeaderInPartitions:
         timeout_ns, timeline = nanoseconds(self.timeout, evidence), Timeline(evidence)
         nodes = evidence.trace.nodes
         crashes = [time.begin_ns for times in timeline.down.values() for time in times]
-        found = [
-            (cut, majority)
-            for cut in timeline.partitions(nodes)
-            if cut.end_ns - cut.begin_ns >= self.least * timeout_ns
-            and (majority := cut.connected_majority(nodes))
-            and not any(cut.begin_ns <= crashed_ns <= cut.end_ns for crashed_ns in crashes)
+        eligible = [
+            (partition, majority)
+            for partition in timeline.partitions(nodes)
+            if partition.end_ns - partition.begin_ns >= self.least * timeout_ns
+            and (majority := partition.connected_majority(nodes))
+            and not any(partition.begin_ns <= crashed_ns <= partition.end_ns for crashed_ns in crashes)
         ]
-        if not found:
+        if not eligible:
             reason = "nothing to check: no partition lasted long enough and left a majority connected"
             return Undecided(reason, checker=self.name)
         tenures = list(_tenures(evidence.trace, timeline.ended_ns))
-        for cut, majority in found:
-            in_touch = [tenure for tenure in tenures if cut.reaches_majority(tenure.leads.node, nodes)]
-            longest = max((tenure.within(cut) for tenure in in_touch), default=0)
+        for partition, majority in eligible:
+            connected = [tenure for tenure in tenures if partition.reaches_majority(tenure.leads.node, nodes)]
+            longest = max((tenure.overlap_ns(partition) for tenure in connected), default=0)
             if longest <= self.few * timeout_ns:
-                anomaly = _explain_unstable(cut, majority, max(longest, 0), timeout_ns, evidence.trace)
+                anomaly = _explain_unstable(partition, majority, max(longest, 0), timeout_ns, evidence.trace)
                 return Refuted(anomaly, checker=self.name, method=METHOD, evidence={"timeout_ns": timeout_ns})
-        stats = {"partitions": len(found), "timeout_ns": timeout_ns}
+        stats = {"partitions": len(eligible), "timeout_ns": timeout_ns}
         return Upheld(checker=self.name, method=METHOD, evidence=stats)
 
 
@@ -100,12 +100,12 @@ def _ends(note: Note, leads: Note) -> bool:
 
 
 def _explain_unstable(
-    cut: Partition, majority: Iterable[str], longest_ns: int, timeout_ns: int, trace: Trace
+    partition: Partition, majority: Iterable[str], longest_ns: int, timeout_ns: int, trace: Trace
 ) -> Anomaly:
-    elections = [note for note in trace.of_kind("leads") if cut.begin_ns <= note.time <= cut.end_ns]
-    hit = ", ".join(f"{sender}>{receiver}" for sender, receiver in sorted(cut.links))
+    elections = [note for note in trace.of_kind("leads") if partition.begin_ns <= note.time <= partition.end_ns]
+    links = ", ".join(f"{sender}>{receiver}" for sender, receiver in sorted(partition.links))
     lines = (
-        f"From {milliseconds(cut.begin_ns)} to {milliseconds(cut.end_ns)} partitions cut these links: {hit}.",
+        f"From {milliseconds(partition.begin_ns)} to {milliseconds(partition.end_ns)} partitions cut these links: {links}.",
         f"{', '.join(majority)} are a majority, and the links between them are intact.",
         f"Elections in that time, {len(elections)} in all:",
         *map(quote, elections[:QUOTED_NOTES_MAX]),
@@ -145,9 +145,9 @@ class DecidesUnderDelays:
             return Undecided(
                 "nothing to check: no client requested a decision long enough before the heal", checker=self.name
             )
-        losing = sorted({fault.kind for fault in timeline.faults} & LOSSY_FAULTS)
-        if losing:
-            return Undecided(f"nothing to check: messages may be lost to {', '.join(losing)}", checker=self.name)
+        lossy = sorted({fault.kind for fault in timeline.faults} & LOSSY_FAULTS)
+        if lossy:
+            return Undecided(f"nothing to check: messages may be lost to {', '.join(lossy)}", checker=self.name)
         if timeline.most_down(end_ns) > 1:
             return Undecided("nothing to check: more than one node was down at a time", checker=self.name)
         decided = [
@@ -191,26 +191,26 @@ class DecidesWithDuelingProposers:
 
     def check(self, trace: Trace, /) -> Verdict:
         """Return the verdict, which is Undecided if there were too few proposers or ballots."""
-        begun: dict[str, dict[Ballot, Note]] = {}
+        ballots_by_node: dict[str, dict[Ballot, Note]] = {}
         for note in trace.of_kind("promised"):
             ballot = ballot_of(note)
             if ballot[1] == note.node:
-                begun.setdefault(note.node, {}).setdefault(ballot, note)
-        stats = {"ballots": {node: len(ballots) for node, ballots in begun.items()}}
-        if len(begun) < 2:
+                ballots_by_node.setdefault(note.node, {}).setdefault(ballot, note)
+        stats = {"ballots": {node: len(ballots) for node, ballots in ballots_by_node.items()}}
+        if len(ballots_by_node) < 2:
             return Undecided("nothing to check: fewer than two nodes proposed", checker=self.name, evidence=stats)
         if trace.of_kind("decided"):
             return Upheld(checker=self.name, evidence=stats)
-        rivals = {node: ballots for node, ballots in begun.items() if len(ballots) >= ROUNDS_MIN}
-        if len(rivals) < 2:
+        proposers = {node: ballots for node, ballots in ballots_by_node.items() if len(ballots) >= ROUNDS_MIN}
+        if len(proposers) < 2:
             return Undecided(f"no two nodes started {ROUNDS_MIN} ballots", checker=self.name, evidence=stats)
-        return Refuted(_explain_duel(rivals, trace), checker=self.name, evidence=stats)
+        return Refuted(_explain_duel(proposers, trace), checker=self.name, evidence=stats)
 
 
-def _explain_duel(rivals: dict[str, dict[Ballot, Note]], trace: Trace) -> Anomaly:
-    lasts = sorted((list(ballots.values())[-1] for ballots in rivals.values()), key=lambda note: note.time)
-    firsts = sorted((next(iter(ballots.values())) for ballots in rivals.values()), key=lambda note: note.time)
-    counts = " and ".join(f"{node} {len(ballots)}" for node, ballots in rivals.items())
+def _explain_duel(proposers: dict[str, dict[Ballot, Note]], trace: Trace) -> Anomaly:
+    lasts = sorted((list(ballots.values())[-1] for ballots in proposers.values()), key=lambda note: note.time)
+    firsts = sorted((next(iter(ballots.values())) for ballots in proposers.values()), key=lambda note: note.time)
+    counts = " and ".join(f"{node} {len(ballots)}" for node, ballots in proposers.items())
     lines = (
         "Nothing is decided, because dueling proposers keep preempting each other:",
         *map(quote, firsts),

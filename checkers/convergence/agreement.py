@@ -27,7 +27,7 @@ class Convergent(CollectionChecker):
     """Checks that all final reads of a collection return the same multiset. O(total size of the reads)."""
 
     name = "convergent"
-    subjects = 2
+    preserved_operations = 2
 
     def find_violation(self, record: CollectionHistory) -> CheckResult:
         reason = record.why_not_quiescent()
@@ -36,24 +36,24 @@ class Convergent(CollectionChecker):
         pairs = [pair for reads in record.finals.values() for pair in pairwise(reads)]
         for one, other in pairs:
             if not one.has_same_elements(other):
-                return self._differ(one, other)
+                return self._explain_difference(one, other)
         return record.why_final_state_unknown() or (None if pairs else "no collection has two final reads to compare")
 
     @staticmethod
-    def _differ(one: CollectionRead, other: CollectionRead) -> Anomaly:
-        def only(here: CollectionRead, there: CollectionRead) -> str:
-            mine, theirs = here.counts, there.counts
-            more = [
+    def _explain_difference(one: CollectionRead, other: CollectionRead) -> Anomaly:
+        def describe_surplus(read: CollectionRead, compared: CollectionRead) -> str:
+            counts, compared_counts = read.counts, compared.counts
+            surplus = [
                 value
-                for value, element in zip(here.elements, here.identities, strict=True)
-                if mine[element] > theirs[element]
+                for value, element in zip(read.elements, read.identities, strict=True)
+                if counts[element] > compared_counts[element]
             ]
-            return f"Returned more often by {here}: {format_elements(more)}" if more else ""
+            return f"  returned more often by {read}: {format_elements(surplus)}" if surplus else ""
 
         lines = (
-            "These two final reads differ although the system was quiescent",
-            only(one, other),
-            only(other, one),
+            "These two final reads differ although the system was quiescent:",
+            describe_surplus(one, other),
+            describe_surplus(other, one),
         )
         return Anomaly(
             kind="divergent-finals",
@@ -89,15 +89,17 @@ class Lossless(CollectionChecker):
             if not finals:
                 return f"no final read covers the collection of {update}"
             element = identity(update.argument)
-            without = next((read for read in finals if (element in read.shown) is not required.is_add), None)
-            if without is not None:
-                return self._lost(
-                    required, without, [read for read in finals if (element in read.shown) is required.is_add]
+            violating_read = next((read for read in finals if (element in read.shown) is not required.is_add), None)
+            if violating_read is not None:
+                return self._explain_lost_update(
+                    required, violating_read, [read for read in finals if (element in read.shown) is required.is_add]
                 )
         return record.why_final_state_unknown() or None
 
     @staticmethod
-    def _lost(required: RequiredUpdate, without: CollectionRead, others: Sequence[CollectionRead]) -> Anomaly:
+    def _explain_lost_update(
+        required: RequiredUpdate, violating_read: CollectionRead, others: Sequence[CollectionRead]
+    ) -> Anomaly:
         update, element = required.update, to_json(required.update.argument)
         does, does_not = ("does", "does not contain") if required.is_add else ("does not", "contains")
         summary = f"No final read contains {element}" if required.is_add else f"Every final read contains {element}"
@@ -106,10 +108,10 @@ class Lossless(CollectionChecker):
             explanation=(
                 *(f"{each} completed at event {each.completion}" for each in required.because),
                 f"{update} was acknowledged at event {update.completion}",
-                f"{without.sentence()} is final and {does_not} {element}",
-                f"{others[0].sentence()} is final and {does}" if others else summary,
+                f"{violating_read.capitalized()} is final and {does_not} {element}",
+                f"{others[0].capitalized()} is final and {does}" if others else summary,
             ),
-            operations=(update, *required.because, without.operation, *(read.operation for read in others[:1])),
+            operations=(update, *required.because, violating_read.operation, *(read.operation for read in others[:1])),
         )
 
 
@@ -120,30 +122,32 @@ def required_updates(record: CollectionHistory) -> Iterator[RequiredUpdate]:
         removals = record.removals.get(element_of(add), [])
         if add.outcome is Kind.OK and all(_covers(add, remove) for remove in removals):
             yield RequiredUpdate(add, True, tuple(removals))
-    shown_by = _readers(record) if record.removes else {}
+    first_reads = _first_reads(record) if record.removes else {}
     for remove in record.removes:
         key, element = element_of(remove)
-        adds = record.attempts.get((key, element), [])
+        adds = record.additions.get((key, element), [])
         if remove.outcome is not Kind.OK or not (adds or element in initial):
             continue
-        seen = shown_by.get((key, replica_of(remove), element))
+        observing_read = first_reads.get((key, replica_of(remove), element))
         if all(_covers(remove, add) for add in adds):
             yield RequiredUpdate(remove, False, tuple(adds))
-        elif len(adds) == 1 and element not in initial and seen is not None and seen.precedes(remove):
-            yield RequiredUpdate(remove, False, (adds[0], seen))
+        elif (
+            len(adds) == 1 and element not in initial and observing_read is not None and observing_read.precedes(remove)
+        ):
+            yield RequiredUpdate(remove, False, (adds[0], observing_read))
 
 
-def _readers(record: CollectionHistory) -> dict[tuple[Hashable, Hashable, Hashable], Operation]:
+def _first_reads(record: CollectionHistory) -> dict[tuple[Hashable, Hashable, Hashable], Operation]:
     """Return the first read to complete that returned each removed element, by (collection, replica, element)."""
     removed: dict[Hashable, set[Hashable]] = {}
     for key, element in record.removals:
         removed.setdefault(key, set()).add(element)
-    found: dict[tuple[Hashable, Hashable, Hashable], Operation] = {}
-    for key, place, reads in record.by_replica():
+    first_reads: dict[tuple[Hashable, Hashable, Hashable], Operation] = {}
+    for key, replica, reads in record.by_replica():
         for read in reads:
             for element in removed.get(key, set()) & read.shown:
-                found.setdefault((key, place, element), read.operation)
-    return found
+                first_reads.setdefault((key, replica, element), read.operation)
+    return first_reads
 
 
 def _covers(later: Operation, earlier: Operation) -> bool:
@@ -154,4 +158,4 @@ def _covers(later: Operation, earlier: Operation) -> bool:
 def count_contested(record: CollectionHistory) -> int:
     """Count the added and removed elements that replicas may keep or drop, as long as they agree."""
     required = {element_of(each.update) for each in required_updates(record)}
-    return sum(element in record.removals and element not in required for element in record.attempts)
+    return sum(element in record.removals and element not in required for element in record.additions)

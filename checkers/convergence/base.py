@@ -25,7 +25,7 @@ class CollectionChecker:
     removes: tuple[str, ...] = ("remove",)
     read: str = "read"
     name: ClassVar[str]
-    subjects: ClassVar[int] = 1
+    preserved_operations: ClassVar[int] = 1
     """The number of leading operations of an anomaly that shrinking must preserve."""
 
     def check(self, history: History, /) -> Verdict:
@@ -35,16 +35,16 @@ class CollectionChecker:
             MalformedHistory: A read did not return an array.
         """
         record = self.record(history)
-        found = self.find_violation(record)
-        about: dict[str, Any] = {
+        result = self.find_violation(record)
+        metadata: dict[str, Any] = {
             "checker": self.name,
             "operations": len(record.adds) + len(record.removes) + len(record.reads),
             "evidence": counts(record),
             "notes": history.remarks,
         }
-        if isinstance(found, Anomaly):
-            return Refuted(self.shrink(found, history), **about)
-        return conclude(undecided_reason=found or "", **about)
+        if isinstance(result, Anomaly):
+            return Refuted(self.shrink(result, history), **metadata)
+        return conclude(undecided_reason=result or "", **metadata)
 
     def record(self, history: History) -> CollectionHistory:
         return CollectionHistory(history, adds=self.adds, removes=self.removes, read=self.read)
@@ -59,13 +59,13 @@ class CollectionChecker:
         excerpt = history.without(each for each in history.operations if each.invocation not in involved)
 
         def fails(part: History) -> bool:
-            found = self.find_violation(self.record(part))
-            return isinstance(found, Anomaly) and self._signature(found) == self._signature(anomaly)
+            result = self.find_violation(self.record(part))
+            return isinstance(result, Anomaly) and self._signature(result) == self._signature(anomaly)
 
         return replace(anomaly, history=minimal_history(excerpt, fails))
 
     def _signature(self, anomaly: Anomaly) -> tuple[str, list[int]]:
-        return anomaly.kind, [operation.invocation for operation in anomaly.operations[: self.subjects]]
+        return anomaly.kind, [operation.invocation for operation in anomaly.operations[: self.preserved_operations]]
 
 
 def counts(record: CollectionHistory) -> dict[str, int]:

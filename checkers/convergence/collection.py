@@ -39,14 +39,16 @@ class CollectionRead:
 
     __slots__ = ("elements", "identities", "key", "operation", "shown")
 
-    def __init__(self, operation: Operation, elements: tuple[Value, ...], alike: CollectionRead | None = None) -> None:
+    def __init__(
+        self, operation: Operation, elements: tuple[Value, ...], equal_read: CollectionRead | None = None
+    ) -> None:
         self.operation, self.elements = operation, elements
         self.key: Hashable = identity(operation.key)
-        if alike is None:
+        if equal_read is None:
             self.identities: tuple[Hashable, ...] = identities(elements)
             self.shown: frozenset[Hashable] = frozenset(self.identities)
         else:
-            self.identities, self.shown = alike.identities, alike.shown
+            self.identities, self.shown = equal_read.identities, equal_read.shown
 
     @property
     def counts(self) -> Counter[Hashable]:
@@ -58,8 +60,8 @@ class CollectionRead:
         if self.elements is other.elements:
             return True
         sizes = (len(self.elements), len(self.shown)), (len(other.elements), len(other.shown))
-        once = all(many == few for many, few in sizes)
-        return self.shown == other.shown if once else self.counts == other.counts
+        has_no_duplicates = all(total == distinct for total, distinct in sizes)
+        return self.shown == other.shown if has_no_duplicates else self.counts == other.counts
 
     def value_of(self, element: Hashable) -> Value:
         """Return the original value of a hashable element key."""
@@ -69,7 +71,7 @@ class CollectionRead:
         where = f" at {self.operation.node}" if self.operation.node else ""
         return f"the read of process {self.operation.process}{where} (event {self.operation.invocation})"
 
-    def sentence(self) -> str:
+    def capitalized(self) -> str:
         """Return `str(self)` with a capital first letter."""
         text = str(self)
         return text[0].upper() + text[1:]
@@ -96,7 +98,7 @@ class CollectionHistory:
     # --- updates that may have taken effect
 
     @cached_property
-    def attempts(self) -> dict[tuple[Hashable, Hashable], list[Operation]]:
+    def additions(self) -> dict[tuple[Hashable, Hashable], list[Operation]]:
         """The adds that did not fail, by (collection, element), in invocation order."""
         return _by_element(self.adds)
 
@@ -115,8 +117,8 @@ class CollectionHistory:
     def by_replica(self) -> Iterator[tuple[Hashable, Hashable, list[CollectionRead]]]:
         """Yield (collection, replica, reads), with the reads in completion order."""
         in_order = sorted(self.reads, key=lambda read: read.operation.ended or 0)
-        for (key, place), reads in group_by(in_order, lambda read: (read.key, replica_of(read.operation))).items():
-            yield key, place, reads
+        for (key, replica), reads in group_by(in_order, lambda read: (read.key, replica_of(read.operation))).items():
+            yield key, replica, reads
 
     # --- quiescence
 
@@ -129,17 +131,17 @@ class CollectionHistory:
         return self._quiescence.why_final_state_unknown(self._read_operations, (*self.adds, *self.removes))
 
 
-def _successful_reads(asked: Sequence[Operation], history: History) -> list[CollectionRead]:
+def _successful_reads(operations: Sequence[Operation], history: History) -> list[CollectionRead]:
     """Return the successful reads. Reads with equal results share their derived sets."""
-    found: list[CollectionRead] = []
-    alike: dict[int, CollectionRead] = {}  # keyed by id(), because a history interns equal values
-    for operation in asked:
+    reads: list[CollectionRead] = []
+    by_result: dict[int, CollectionRead] = {}  # keyed by id(), because a history interns equal values
+    for operation in operations:
         if operation.outcome is Kind.OK:
             elements = elements_of(operation, history)
-            read = CollectionRead(operation, elements, alike.get(id(operation.result)))
-            alike.setdefault(id(operation.result), read)
-            found.append(read)
-    return found
+            read = CollectionRead(operation, elements, by_result.get(id(operation.result)))
+            by_result.setdefault(id(operation.result), read)
+            reads.append(read)
+    return reads
 
 
 def _by_element(updates: Sequence[Operation]) -> dict[tuple[Hashable, Hashable], list[Operation]]:

@@ -50,13 +50,13 @@ def _visibility(history: History, outside: Outside) -> Verdict:
         "operations": len(history.pairing),
         "notes": history.remarks,
     }
-    if outside == "nothing" and (found := check_converged(history, adds=ADDS, read=READ)) is not None:
-        evidence = {**found.counts, **found.times.evidence()}
-        return Upheld(**metadata, method=_METHOD, evidence=evidence, witness=_witness(found.shown))
+    if outside == "nothing" and (converged := check_converged(history, adds=ADDS, read=READ)) is not None:
+        evidence = {**converged.counts, **converged.times.evidence()}
+        return Upheld(**metadata, method=_METHOD, evidence=evidence, witness=_witness(converged.shown))
     actions = {operation.action for operation in history.operations}
     if outside == "anything":
-        excerpt = "not applicable: an excerpt may lack updates and does not establish quiescence"
-        return Undecided(excerpt, **metadata)
+        reason = "not applicable: an excerpt may lack updates and does not establish quiescence"
+        return Undecided(reason, **metadata)
     if actions <= {*ADDS, *REMOVES, READ} and not any(map(_is_scalar_read, history.operations)):
         return _check_collections(history, outside, metadata)
     if actions <= {*WRITES, *READS}:
@@ -80,20 +80,20 @@ def _check_collections(history: History, outside: Outside, metadata: dict[str, A
     ):
         if outside == "start" and isinstance(checker, EVERY_READ_CHECKERS):
             continue
-        found = checker.find_violation(record)
-        if isinstance(found, Anomaly):
-            return Refuted(checker.shrink(found, history), **metadata)
-        reason = reason or found or ""
+        result = checker.find_violation(record)
+        if isinstance(result, Anomaly):
+            return Refuted(checker.shrink(result, history), **metadata)
+        reason = reason or result or ""
     if reason or not record.adds:
         return Undecided(reason or "no operation adds to the collection", is_vacuous=not reason, **metadata)
-    times = visibility_latencies(record)
-    metadata["evidence"] |= times.evidence()
+    latencies = visibility_latencies(record)
+    metadata["evidence"] |= latencies.evidence()
     shown = {key: reads[0].elements for key, reads in record.finals.items()}
     return Upheld(**metadata, witness=_witness(shown))
 
 
 def _check_registers(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
-    registers = RegisterRecord(history, knows_start=outside == "nothing")
+    registers = RegisterRecord(history, is_initial_known=outside == "nothing")
     finals = sum(map(len, registers.finals.values()))
     metadata |= {
         "method": "final reads after quiescence, checked against the writes",
@@ -101,12 +101,12 @@ def _check_registers(history: History, outside: Outside, metadata: dict[str, Any
     }
     if outside == "start":
         metadata["notes"] = (*history.remarks, "a value that no operation wrote is assumed to be the initial value")
-    found = registers.find()
-    if found is None and registers.writes:
+    result = registers.find()
+    if result is None and registers.writes:
         return Upheld(**metadata, witness=registers.final_values)
-    if isinstance(found, Anomaly):
-        return Refuted(found, **metadata)
-    return conclude(undecided_reason=found or "", vacuous="no operation writes", **metadata)
+    if isinstance(result, Anomaly):
+        return Refuted(result, **metadata)
+    return conclude(undecided_reason=result or "", vacuous="no operation writes", **metadata)
 
 
 def _strong(visibility: Verdict) -> Verdict:
@@ -134,9 +134,14 @@ def _assumption_notes(record: CollectionHistory, outside: Outside) -> tuple[str,
             (read.key, element)
             for read in record.reads
             for element in read.shown - initial
-            if (read.key, element) not in record.attempts
+            if (read.key, element) not in record.additions
         }
-        notes.append(f"{len(unknown)} elements that no operation added are assumed to be initial elements")
+        elements = (
+            "1 element that no operation added is"
+            if len(unknown) == 1
+            else f"{len(unknown)} elements that no operation added are"
+        )
+        notes.append(f"{elements} assumed to be in the initial state")
         notes.append("phantom and duplicate elements are not checked, because the initial state is unknown")
     return tuple(notes)
 

@@ -74,11 +74,17 @@ class Delivered:
             return Undecided("not applicable: two acknowledged messages have the same text", checker="delivered")
         if not evidence.trace.of_kind("posted"):
             return Undecided("the trace contains no message", checker="delivered")
-        ends = timeline.ended_ns
-        dues = [due for due in self._dues(timeline, timeline.heal_ns, acknowledged) if due.shown or due.deadline < ends]
-        return self._check(dues, evidence.trace, timeline.heal_ns, ends)
+        end_ns = timeline.ended_ns
+        due_messages = [
+            due
+            for due in self._due_messages(timeline, timeline.heal_ns, acknowledged)
+            if due.shown or due.deadline < end_ns
+        ]
+        return self._check(due_messages, evidence.trace, timeline.heal_ns, end_ns)
 
-    def _dues(self, timeline: Timeline, heal_ns: int, acknowledged: Iterable[Operation]) -> Iterator[DueMessage]:
+    def _due_messages(
+        self, timeline: Timeline, heal_ns: int, acknowledged: Iterable[Operation]
+    ) -> Iterator[DueMessage]:
         trace = timeline.evidence.trace
         shown = _shown_permanently(trace)
         nodes = [node for node in trace.nodes if not timeline.is_dead(node)]
@@ -87,36 +93,37 @@ class Delivered:
             for node in nodes:
                 yield DueMessage(add, node, deadline, shown.get((node, identity(add.argument))))
 
-    def _check(self, dues: list[DueMessage], trace: Trace, heal_ns: int, ends: int) -> Verdict:
-        late = next((due for due in dues if due.is_late), None)
-        missing = next((due for due in dues if due.shown is None), None)
-        changed = next(note for note in reversed(trace) if note.kind in CHANGES)
-        about = _metadata(dues, heal_ns)
-        if missing is not None and ends - changed.time >= self.still_ns:
-            return Refuted(self._stuck(missing, trace, changed, ends), **about)
+    def _check(self, due_messages: list[DueMessage], trace: Trace, heal_ns: int, end_ns: int) -> Verdict:
+        late = next((due for due in due_messages if due.is_late), None)
+        missing = next((due for due in due_messages if due.shown is None), None)
+        last_change = next(note for note in reversed(trace) if note.kind in CHANGES)
+        metadata = _metadata(due_messages, heal_ns)
+        if missing is not None and end_ns - last_change.time >= self.still_ns:
+            return Refuted(self._explain_stuck(missing, trace, last_change, end_ns), **metadata)
         if late is not None:
-            return Refuted(self._late(late, trace), **about)
+            return Refuted(self._explain_late(late, trace), **metadata)
         if missing is not None:
-            reason = f"{to_json(missing.add.argument)} is missing at {missing.node}, but {changed.node} was still active at the end"
-            return Undecided(reason, until_ns=heal_ns + EXTENSION_BOUNDS_MAX * self.bound_ns, **about)
+            reason = f"{to_json(missing.add.argument)} is missing at {missing.node}, but {last_change.node} was still active at the end"
+            return Undecided(reason, until_ns=heal_ns + EXTENSION_BOUNDS_MAX * self.bound_ns, **metadata)
         return conclude(
-            undecided_reason="" if dues else "no acknowledged message was due before the end of the run", **about
+            undecided_reason="" if due_messages else "no acknowledged message was due before the end of the run",
+            **metadata,
         )
 
-    def _stuck(self, due: DueMessage, trace: Trace, changed: Note, ends: int) -> Anomaly:
+    def _explain_stuck(self, due: DueMessage, trace: Trace, last_change: Note, end_ns: int) -> Anomaly:
         return Anomaly(
             kind="stuck",
             explanation=(
                 *_opening_lines(due),
-                f"{due.node} does not show it when the run ends at {milliseconds(ends)}",
-                f"Nothing has changed at any node since {milliseconds(changed.time)} ({format_note(changed)})",
+                f"{due.node} does not show it when the run ends at {milliseconds(end_ns)}",
+                f"Nothing has changed at any node since {milliseconds(last_change.time)} ({format_note(last_change)})",
                 f"After {milliseconds(self.still_ns)} without a change, no more messages can arrive",
             ),
             operations=(due.add,),
-            facts=tuple(_post(due, trace)),
+            facts=tuple(_posted_notes(due, trace)),
         )
 
-    def _late(self, due: DueMessage, trace: Trace) -> Anomaly:
+    def _explain_late(self, due: DueMessage, trace: Trace) -> Anomaly:
         assert due.shown is not None
         return Anomaly(
             kind="late",
@@ -125,18 +132,18 @@ class Delivered:
                 f"{due.node} shows it only from {milliseconds(due.shown.time)} on, {milliseconds(due.shown.time - due.deadline)} late",
             ),
             operations=(due.add,),
-            facts=(*_post(due, trace), due.shown),
+            facts=(*_posted_notes(due, trace), due.shown),
         )
 
 
-def _metadata(dues: list[DueMessage], heal_ns: int) -> dict[str, Any]:
+def _metadata(due_messages: list[DueMessage], heal_ns: int) -> dict[str, Any]:
     """Return the verdict metadata. Convergence time starts at the heal or the acknowledgement, whichever is later."""
-    taken = [due.shown.time - max(heal_ns, due.add.completed_ns or 0) for due in dues if due.shown]
+    durations_ns = [due.shown.time - max(heal_ns, due.add.completed_ns or 0) for due in due_messages if due.shown]
     return {
         "checker": "delivered",
         "method": "the trace, within a bound",
-        "operations": len({due.add.invocation for due in dues}),
-        "evidence": {"due": len(dues), "took_ns": max(0, *taken, 0)},
+        "operations": len({due.add.invocation for due in due_messages}),
+        "evidence": {"due": len(due_messages), "took_ns": max(0, *durations_ns, 0)},
     }
 
 
@@ -145,15 +152,17 @@ def missing_at_heal(evidence: Evidence, adds: Iterable[str]) -> int:
     heal = Timeline(evidence).heal_ns
     if heal is None:
         return 0
-    wanted = set(adds)
-    until = Trace((note for note in evidence.trace if note.time <= heal), nodes=evidence.trace.nodes)
-    shown = _shown_permanently(until)
+    add_actions = set(adds)
+    before_heal = Trace((note for note in evidence.trace if note.time <= heal), nodes=evidence.trace.nodes)
+    shown = _shown_permanently(before_heal)
     acknowledged = (
         operation
         for operation in evidence.history.operations
-        if operation.action in wanted and operation.outcome is Kind.OK and (operation.completed_ns or 0) <= heal
+        if operation.action in add_actions and operation.outcome is Kind.OK and (operation.completed_ns or 0) <= heal
     )
-    return sum((node, identity(operation.argument)) not in shown for operation in acknowledged for node in until.nodes)
+    return sum(
+        (node, identity(operation.argument)) not in shown for operation in acknowledged for node in before_heal.nodes
+    )
 
 
 def _shown_permanently(trace: Trace) -> dict[tuple[str, Hashable], Note]:
@@ -166,10 +175,10 @@ def _shown_permanently(trace: Trace) -> dict[tuple[str, Hashable], Note]:
         elif note.kind == "shown":
             text = texts.get(identity(note.fact("message")))
             shown.setdefault(note.node, {}).setdefault(text, note)
-    return {(node, text): note for node, mine in shown.items() for text, note in mine.items()}
+    return {(node, text): note for node, by_text in shown.items() for text, note in by_text.items()}
 
 
-def _post(due: DueMessage, trace: Trace) -> list[Note]:
+def _posted_notes(due: DueMessage, trace: Trace) -> list[Note]:
     return [note for note in trace.of_kind("posted") if identity(note.fact("text")) == identity(due.add.argument)][:1]
 
 

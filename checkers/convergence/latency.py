@@ -4,8 +4,8 @@ An update is visible at a replica from the first read after which every read the
 order. Its latency runs from its acknowledgement to that read's invocation, and is 0 if the read was invoked earlier. If
 the update was not visible at the last read, the latency is *censored*: only a lower bound is known.
 
-Elements with several updates of one kind, or added again after a remove, are skipped because reads of them are
-ambiguous.
+An element is skipped if it has several updates of one kind or was added again after a remove, because a read then does
+not show which update it reflects.
 """
 
 from __future__ import annotations
@@ -41,8 +41,8 @@ class Latencies:
 
     def quantile_ns(self, share: float) -> int | None:
         """Return a quantile of the latencies, or None if it is censored or there are no latencies."""
-        place = max(0, ceil(share * (len(self.visible_ns) + len(self.censored_ns))) - 1)
-        return int(self.visible_ns[place]) if place < len(self.visible_ns) else None
+        index = max(0, ceil(share * (len(self.visible_ns) + len(self.censored_ns))) - 1)
+        return int(self.visible_ns[index]) if index < len(self.visible_ns) else None
 
     def evidence(self) -> dict[str, int | None]:
         """Return the counts and quantiles for a verdict; empty if there are no latencies."""
@@ -62,14 +62,14 @@ def visibility_latencies(record: CollectionHistory) -> Latencies:
     visible: list[int] = []
     censored: list[int] = []
     for key, _, reads in record.by_replica():
-        timeless = next((read for read in reads if read.operation.invoked_ns is None), None)
-        if timeless is not None:
-            return Latencies(inapplicable=f"{timeless.operation} has no timestamp")
-        seen = _changes(reads)
+        untimed = next((read for read in reads if read.operation.invoked_ns is None), None)
+        if untimed is not None:
+            return Latencies(inapplicable=f"{untimed.operation} has no timestamp")
+        summary = _summarize_reads(reads)
         for update in updates.get(key, ()):
-            waited = seen.wait_ns(update)
-            if waited is not None:
-                is_censored, took_ns = waited
+            latency = summary.latency_ns(update)
+            if latency is not None:
+                is_censored, took_ns = latency
                 (censored if is_censored else visible).append(took_ns)
     if not visible and not censored:
         return Latencies(inapplicable="no read followed an acknowledged update")
@@ -85,52 +85,52 @@ class _Update(NamedTuple):
     operation: Operation
 
 
-class _Seen(NamedTuple):
+class _ReadSummary(NamedTuple):
     """A summary of the reads at one replica.
 
     Attributes:
         last_ns: The invocation time of the last read.
-        there: For each present element, the invocation time of the read since which it has been present.
-        gone: For each element that disappeared, the invocation time of the read since which it has been absent.
+        present_since: For each present element, the invocation time of the read since which it has been present.
+        absent_since: For each element that disappeared, the invocation time of the read since which it has been absent.
     """
 
     last_ns: int
-    there: dict[Hashable, int]
-    gone: dict[Hashable, int]
+    present_since: dict[Hashable, int]
+    absent_since: dict[Hashable, int]
 
-    def wait_ns(self, update: _Update) -> tuple[bool, int] | None:
+    def latency_ns(self, update: _Update) -> tuple[bool, int] | None:
         """Return (is censored, latency), or None if no read followed the update."""
         acknowledged_ns, element, is_add, _ = update
         if acknowledged_ns > self.last_ns:
             return None
         if is_add:
-            since = self.there.get(element)
+            since = self.present_since.get(element)
         else:
-            since = None if element in self.there else self.gone.get(element, acknowledged_ns)
+            since = None if element in self.present_since else self.absent_since.get(element, acknowledged_ns)
         return (True, self.last_ns - acknowledged_ns) if since is None else (False, max(0, since - acknowledged_ns))
 
 
-def _changes(reads: Sequence[CollectionRead]) -> _Seen:
-    there: dict[Hashable, int] = {}
-    gone: dict[Hashable, int] = {}
+def _summarize_reads(reads: Sequence[CollectionRead]) -> _ReadSummary:
+    present_since: dict[Hashable, int] = {}
+    absent_since: dict[Hashable, int] = {}
     began_ns = 0
     for read in sorted(reads, key=lambda each: each.operation.began):
         began_ns = read.operation.invoked_ns or 0
-        for element in there.keys() - read.shown:
-            del there[element]
-            gone[element] = began_ns
-        for element in read.shown - there.keys():
-            there[element] = began_ns
-            gone.pop(element, None)
-    return _Seen(began_ns, there, gone)
+        for element in present_since.keys() - read.shown:
+            del present_since[element]
+            absent_since[element] = began_ns
+        for element in read.shown - present_since.keys():
+            present_since[element] = began_ns
+            absent_since.pop(element, None)
+    return _ReadSummary(began_ns, present_since, absent_since)
 
 
 def _unambiguous_updates(record: CollectionHistory) -> Iterator[_Update]:
     """Yield the acknowledged updates whose visibility a read determines unambiguously."""
-    for at, (operation, *others) in record.attempts.items():
-        if not others and operation.outcome is Kind.OK and at not in record.removals:
-            yield _Update(operation.completed_ns or 0, at[1], True, operation)
-    for at, (operation, *others) in record.removals.items():
-        before = all(add.precedes(operation) for add in record.attempts.get(at, ()))
+    for key_and_element, (operation, *others) in record.additions.items():
+        if not others and operation.outcome is Kind.OK and key_and_element not in record.removals:
+            yield _Update(operation.completed_ns or 0, key_and_element[1], True, operation)
+    for key_and_element, (operation, *others) in record.removals.items():
+        before = all(add.precedes(operation) for add in record.additions.get(key_and_element, ()))
         if not others and operation.outcome is Kind.OK and before:
-            yield _Update(operation.completed_ns or 0, at[1], False, operation)
+            yield _Update(operation.completed_ns or 0, key_and_element[1], False, operation)

@@ -62,12 +62,14 @@ class MergedEverywhere:
             return Undecided(reason, checker="taken-in-everywhere")
         trace = Trace((note for note in evidence.trace if note.time <= final), nodes=evidence.trace.nodes)
         acknowledged = {identity(self.name_of(each)): each for each in updates if each.outcome is Kind.OK}
-        dues = list(self._dues(trace, min(quiet, final - self.bound_ns), acknowledged))
-        if not dues or not trace.of_kind("merged"):
+        due_updates = list(self._due_updates(trace, min(quiet, final - self.bound_ns), acknowledged))
+        if not due_updates or not trace.of_kind("merged"):
             return Undecided("no replica noted a merged update", is_vacuous=True, checker="taken-in-everywhere")
-        return _check(dues, trace, timeline, final)
+        return _check(due_updates, trace, timeline, final)
 
-    def _dues(self, trace: Trace, until_ns: int, acknowledged: Mapping[Hashable, Operation]) -> Iterator[DueUpdate]:
+    def _due_updates(
+        self, trace: Trace, until_ns: int, acknowledged: Mapping[Hashable, Operation]
+    ) -> Iterator[DueUpdate]:
         first: dict[Hashable, tuple[Value, Note]] = {}
         for note in trace.of_kind("merged"):
             for update in merged_updates(note):
@@ -95,38 +97,38 @@ class WithinSomeBound:
             for update in merged_updates(note):
                 merged.setdefault(identity(update), {}).setdefault(note.node, note)
         everywhere = [list(notes.values()) for notes in merged.values() if len(notes) == len(evidence.trace.nodes)]
-        waits = [(notes[0], notes[-1]) for notes in everywhere]
-        if not waits:
+        first_and_last = [(notes[0], notes[-1]) for notes in everywhere]
+        if not first_and_last:
             return Undecided("no update reached every replica", is_vacuous=True, checker="within-some-bound")
-        first, last = max(waits, key=lambda ends: ends[1].time - ends[0].time)
+        first, last = max(first_and_last, key=lambda ends: ends[1].time - ends[0].time)
         took_ns = last.time - first.time
-        about: dict[str, Any] = {"checker": "within-some-bound", "evidence": {"took_ns": took_ns}}
+        metadata: dict[str, Any] = {"checker": "within-some-bound", "evidence": {"took_ns": took_ns}}
         if took_ns <= max(self.bounds_ns):
-            return Upheld(**about)
+            return Upheld(**metadata)
         bounds = ", ".join(map(milliseconds, self.bounds_ns))
         lines = (
             f"{first.node} merged an update at {milliseconds(first.time)}",
             f"The last replica, {last.node}, merged it at {milliseconds(last.time)}",
             f"That took {milliseconds(took_ns)}, longer than any of the bounds {bounds}",
         )
-        return Refuted(Anomaly(kind="late", explanation=lines, facts=(first, last)), **about)
+        return Refuted(Anomaly(kind="late", explanation=lines, facts=(first, last)), **metadata)
 
 
-def _check(dues: list[DueUpdate], trace: Trace, timeline: Timeline, final_ns: int) -> Verdict:
-    sums = UpdateTracker()
+def _check(due_updates: list[DueUpdate], trace: Trace, timeline: Timeline, final_ns: int) -> Verdict:
+    tracker = UpdateTracker()
     for note in trace:
-        sums.observe(note)
-    nodes = [node for node in trace.nodes or sums.of_node if not timeline.is_dead(node)]
-    about: dict[str, Any] = {
+        tracker.observe(note)
+    nodes = [node for node in trace.nodes or tracker.of_node if not timeline.is_dead(node)]
+    metadata: dict[str, Any] = {
         "checker": "taken-in-everywhere",
         "method": "sets of updates when the final phase begins",
-        "evidence": {"updates": len(dues), "replicas": len(nodes)},
+        "evidence": {"updates": len(due_updates), "replicas": len(nodes)},
     }
-    for due in dues:
+    for due in due_updates:
         for node in nodes:
-            if identity(due.update) not in sums.at(node).updates:
-                return Refuted(_explain_missing(due, node, trace, final_ns), **about)
-    return Upheld(**about)
+            if identity(due.update) not in tracker.at(node).updates:
+                return Refuted(_explain_missing(due, node, trace, final_ns), **metadata)
+    return Upheld(**metadata)
 
 
 def _explain_missing(due: DueUpdate, node: str, trace: Trace, final_ns: int) -> Anomaly:

@@ -29,12 +29,12 @@ class Quiescence:
         self._timeline = Timeline(Evidence(history))
         self._by_time = history.header.order == "time"
         phases = self._timeline.phases.items()
-        self._at = {phase: self._place(event.index, event.time) for phase, event in phases}
+        self._phase_positions = {phase: self._place(event.index, event.time) for phase, event in phases}
 
     @property
     def places(self) -> tuple[int, int, int]:
         """The positions of heal, quiet and final, which must all be declared."""
-        heal, quiet, final = (self._at[phase] for phase in DECLARED)
+        heal, quiet, final = (self._phase_positions[phase] for phase in DECLARED)
         return heal, quiet, final
 
     def _place(self, index: int, time: int | None) -> int:
@@ -45,11 +45,11 @@ class Quiescence:
 
     def is_final(self, operation: Operation) -> bool:
         """Return whether the operation was invoked in the final phase."""
-        return "final" in self._at and self._began(operation) > self._at["final"]
+        return "final" in self._phase_positions and self._began(operation) > self._phase_positions["final"]
 
     def why_not_quiescent(self, updates: Sequence[Operation]) -> str:
         """Return why the system was not quiescent during the final reads, or "" if it was."""
-        missing = [phase for phase in DECLARED if phase not in self._at]
+        missing = [phase for phase in DECLARED if phase not in self._phase_positions]
         if missing:
             return f"quiescence is not declared: there is no phase {missing[0]!r}"
         heal, quiet, final = self.places
@@ -58,18 +58,16 @@ class Quiescence:
         fault = next((event for event in self._timeline.events if self._is_fault_after(event, heal)), None)
         if fault is not None:
             return f"the declared quiescence does not hold: {fault.action} at event {fault.index} comes after the heal"
-        busy = next((each for each in updates if self._is_open(each, quiet, final)), None)
-        if busy is not None:
-            return (
-                f"the declared quiescence does not hold: {busy} had not completed when the quiet or final phase began"
-            )
+        late_update = next((each for each in updates if self._is_late_update(each, quiet, final)), None)
+        if late_update is not None:
+            return f"the declared quiescence does not hold: {late_update} had not completed when the quiet or final phase began"
         return ""
 
     def _is_fault_after(self, event: Event, heal: int) -> bool:
         is_fault = event.process == "nemesis" and not event.action.startswith("undo-") and event.action != "forsake"
         return is_fault and self._place(event.index, event.time) > heal
 
-    def _is_open(self, update: Operation, quiet: int, final: int) -> bool:
+    def _is_late_update(self, update: Operation, quiet: int, final: int) -> bool:
         """Return whether an update was invoked after `quiet` or was still pending at `final`."""
         ended = None if update.completion is None else self._place(update.completion, update.completed_ns)
         return self._began(update) > quiet or ended is None or ended > final
@@ -80,8 +78,10 @@ class Quiescence:
         unsuccessful = next((read for read in finals if read.outcome is not Kind.OK), None)
         if unsuccessful is not None:
             return f"{unsuccessful}: a final read did not succeed"
-        seen = {read.node for read in finals} | self._timeline.permanently_crashed
-        unread = next((each for each in (*updates, *reads) if each.node is not None and each.node not in seen), None)
+        exempt_or_read = {read.node for read in finals} | self._timeline.permanently_crashed
+        unread = next(
+            (each for each in (*updates, *reads) if each.node is not None and each.node not in exempt_or_read), None
+        )
         return "" if unread is None else f"{unread.node} was not read in the final phase"
 
 
@@ -108,9 +108,9 @@ class AfterSettling:
         if heal is None or final is None:
             return Undecided("quiescence is not declared: the phases heal and final are missing or have no timestamps")
         ends = [each.completed_ns for each in history.operations if each.action in self.updates and each.completed_ns]
-        rest = final - max(heal, *ends, 0)
-        if rest < self.rest_ns:
+        quiet_ns = final - max(heal, *ends, 0)
+        if quiet_ns < self.rest_ns:
             return Undecided(
-                f"replicas had only {milliseconds(rest)} to converge; the bound is {milliseconds(self.rest_ns)}"
+                f"replicas had only {milliseconds(quiet_ns)} to converge; the bound is {milliseconds(self.rest_ns)}"
             )
         return self.checker(evidence)

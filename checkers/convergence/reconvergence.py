@@ -39,39 +39,39 @@ class Reconverges(BoundedLiveness):
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return the most severe verdict among the divergences."""
-        healed = Timeline(evidence).heal_ns
-        if healed is None or len({note.node for note in evidence.trace.of_kind("state")}) < 2:
+        heal_ns = Timeline(evidence).heal_ns
+        if heal_ns is None or len({note.node for note in evidence.trace.of_kind("state")}) < 2:
             reason = "nothing to check: no heal after which two replicas could converge"
             return Undecided(reason, is_vacuous=True, checker=self.name)
-        found = [
-            self._check(each, healed, evidence)
+        verdicts = [
+            self._check(each, heal_ns, evidence)
             for each in divergences(evidence.trace)
-            if each.ended is None or each.ended.time > healed
+            if each.ended is None or each.ended.time > heal_ns
         ]
-        longest = max((verdict.evidence.get("took_ns", 0) for verdict in found), default=0)
-        stats = {"separations": len(found), "took_ns": longest}
-        return most_severe(found, Upheld(checker=self.name, method=METHOD, evidence=stats))
+        longest = max((verdict.evidence.get("took_ns", 0) for verdict in verdicts), default=0)
+        stats = {"separations": len(verdicts), "took_ns": longest}
+        return most_severe(verdicts, Upheld(checker=self.name, method=METHOD, evidence=stats))
 
-    def _check(self, divergence: Divergence, healed_ns: int, evidence: Evidence) -> Verdict:
-        since_ns = max(healed_ns, divergence.began.time)
+    def _check(self, divergence: Divergence, heal_ns: int, evidence: Evidence) -> Verdict:
+        since_ns = max(heal_ns, divergence.began.time)
         deadline = self.deadline(evidence, since_ns)
-        happened = None if divergence.ended is None else divergence.ended.time
-        return deadline.verdict("convergence of all replicas", happened, facts=divergence.states)
+        converged_ns = None if divergence.ended is None else divergence.ended.time
+        return deadline.verdict("convergence of all replicas", converged_ns, facts=divergence.states)
 
 
 def divergences(trace: Trace) -> Iterator[Divergence]:
     """Yield the intervals in which the live replicas had different states, in order."""
-    held: dict[str, Any] = {}
+    digests: dict[str, Any] = {}
     last: dict[str, Note] = {}
     began: Note | None = None
     for note in trace.of_kind("state", *LIFECYCLE):
         if note.kind == "crash":
-            held.pop(note.node, None)
+            digests.pop(note.node, None)
             last.pop(note.node, None)
         else:
-            held[note.node] = identity(note.fact("digest")) if note.kind == "state" else None
+            digests[note.node] = identity(note.fact("digest")) if note.kind == "state" else None
             last[note.node] = note
-        if len(set(held.values())) > 1:
+        if len(set(digests.values())) > 1:
             began = began or note
         elif began is not None:
             yield Divergence(began, note, tuple(last.values()))

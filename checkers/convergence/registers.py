@@ -46,11 +46,11 @@ class RegisterRecord:
 
     Attributes:
         history: The whole history.
-        knows_start: Whether the initial values are known. If not, any unwritten value may be the initial value.
+        is_initial_known: Whether the initial values are known. If not, any unwritten value may be the initial value.
     """
 
     history: History
-    knows_start: bool = True
+    is_initial_known: bool = True
 
     @cached_property
     def writes(self) -> list[Operation]:
@@ -75,17 +75,17 @@ class RegisterRecord:
 
     def find(self) -> CheckResult:
         """Return an anomaly with a minimal history, the reason why the verdict is undecided, or None."""
-        found = self._find_violation()
-        if not isinstance(found, Anomaly):
-            return found
-        involved = {operation.invocation for operation in found.operations}
+        result = self._find_violation()
+        if not isinstance(result, Anomaly):
+            return result
+        involved = {operation.invocation for operation in result.operations}
         excerpt = self.history.without(each for each in self.history.operations if each.invocation not in involved)
 
         def fails(part: History) -> bool:
-            again = RegisterRecord(part, self.knows_start)._find_violation()  # noqa: SLF001  # same class
-            return isinstance(again, Anomaly) and again.kind == found.kind
+            part_result = RegisterRecord(part, self.is_initial_known)._find_violation()  # noqa: SLF001  # same class
+            return isinstance(part_result, Anomaly) and part_result.kind == result.kind
 
-        return replace(found, history=minimal_history(excerpt, fails))
+        return replace(result, history=minimal_history(excerpt, fails))
 
     def _find_violation(self) -> CheckResult:
         quiescence = Quiescence(self.history)
@@ -93,18 +93,18 @@ class RegisterRecord:
         if reason:
             return reason
         pairs = [pair for reads in self.finals.values() for pair in pairwise(reads)]
-        apart = next(((one, two) for one, two in pairs if identity(one.result) != identity(two.result)), None)
-        if apart is not None:
-            return _explain_divergence(*apart)
+        divergent = next(((one, two) for one, two in pairs if identity(one.result) != identity(two.result)), None)
+        if divergent is not None:
+            return _explain_divergence(*divergent)
         written = {element_of(write) for write in self.writes}
         acknowledged = {identity(write.key): write for write in reversed(self.writes) if write.outcome is Kind.OK}
         for key, (read, *_) in self.finals.items():
-            is_initial = not self.knows_start or _is_initial(read, self.history)
+            is_initial = not self.is_initial_known or _is_initial(read, self.history)
             if (key, identity(read.result)) not in written and not (is_initial and key not in acknowledged):
                 return _explain_invalid_read(read, acknowledged[key] if is_initial else None)
-        unseen = next((write for key, write in acknowledged.items() if key not in self.finals), None)
-        if unseen is not None:
-            return f"no final read covers the register of {unseen}"
+        unread = next((write for key, write in acknowledged.items() if key not in self.finals), None)
+        if unread is not None:
+            return f"no final read covers the register of {unread}"
         return quiescence.why_final_state_unknown(self.reads, self.writes) or (
             None if pairs else "no register has two final reads to compare"
         )
@@ -124,9 +124,9 @@ def _explain_divergence(one: Operation, other: Operation) -> Anomaly:
     return Anomaly(
         kind="divergent-finals",
         explanation=(
-            "These two final reads differ although the system was quiescent",
-            _format_read(one),
-            _format_read(other),
+            "These two final reads differ although the system was quiescent:",
+            f"  {_format_read(one)}",
+            f"  {_format_read(other)}",
         ),
         operations=(one, other),
     )
@@ -137,7 +137,7 @@ def _explain_invalid_read(read: Operation, write: Operation | None) -> Anomaly:
         return Anomaly(
             kind="phantom",
             explanation=(
-                f"{_format_read(read)} is final",
+                f"{_format_read(read, capitalize=True)} is final",
                 f"{to_json(read.result)} was never written, or every write of it failed",
             ),
             operations=(read,),
@@ -146,15 +146,16 @@ def _explain_invalid_read(read: Operation, write: Operation | None) -> Anomaly:
         kind="missing-update",
         explanation=(
             f"{write} was acknowledged at event {write.completion}",
-            f"{_format_read(read)} is final and returns the initial value",
+            f"{_format_read(read, capitalize=True)} is final and returns the initial value",
         ),
         operations=(write, read),
     )
 
 
-def _format_read(read: Operation) -> str:
+def _format_read(read: Operation, *, capitalize: bool = False) -> str:
     where = f" at {read.node}" if read.node else ""
-    return f"{str(read)[0].upper()}{str(read)[1:]}{where} (event {read.invocation})"
+    text = f"{read}{where} (event {read.invocation})"
+    return text[0].upper() + text[1:] if capitalize else text
 
 
 class NewestWins:
@@ -169,8 +170,8 @@ class NewestWins:
         writes = {element_of(write): write for write in registers.writes}
         newest: dict[Hashable, Operation] = {}
         for write in registers.writes:
-            known = newest.get(identity(write.key))
-            if write.outcome is Kind.OK and (known is None or write.began > known.began):
+            previous = newest.get(identity(write.key))
+            if write.outcome is Kind.OK and (previous is None or write.began > previous.began):
                 newest[identity(write.key)] = write
         checked = 0
         for key, reads in registers.finals.items():

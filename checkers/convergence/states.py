@@ -57,11 +57,11 @@ class UpdateTracker:
 
     def _hash(self, name: Hashable, update: Value) -> int:
         """Return a cached hash of the update that is stable across processes."""
-        known = self._hashes.get(name)
-        if known is None:
+        cached = self._hashes.get(name)
+        if cached is None:
             digest = blake2b(to_json(update).encode(), digest_size=16).digest()
-            known = self._hashes[name] = int.from_bytes(digest, "big")
-        return known
+            cached = self._hashes[name] = int.from_bytes(digest, "big")
+        return cached
 
 
 class _State(NamedTuple):
@@ -80,23 +80,23 @@ class StronglyConvergent(SafetyProperty):
     observed_notes = frozenset({"merged", "state", *LIFECYCLE})
 
     def _begin(self) -> None:
-        self._sums = UpdateTracker()
+        self._tracker = UpdateTracker()
         self._states: dict[tuple[int, int], _State] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Compare a state with the first state noted for the same set of updates."""
         if note.kind != "state":
-            self._sums.observe(note)
+            self._tracker.observe(note)
             return None
-        merged = self._sums.at(note.node)
-        here = _State(note, merged.updates, len(merged.updates))
-        known = self._states.setdefault((merged.total, here.size), here)
-        if known is here:
+        merged = self._tracker.at(note.node)
+        state = _State(note, merged.updates, len(merged.updates))
+        first = self._states.setdefault((merged.total, state.size), state)
+        if first is state:
             return None
         self.judged += 1
-        if identity(known.note.fact("digest")) == identity(note.fact("digest")) or not _same_updates(known, here):
+        if identity(first.note.fact("digest")) == identity(note.fact("digest")) or not _same_updates(first, state):
             return None
-        return _explain_divergence(known, here)
+        return _explain_divergence(first, state)
 
 
 def _same_updates(one: _State, other: _State) -> bool:
@@ -115,9 +115,9 @@ def _explain_divergence(one: _State, other: _State) -> Anomaly:
 
 def _first_difference(one: Note, other: Note) -> str:
     """Describe the first differing field, in the field order of the first state."""
-    mine, theirs = _fields(one), _fields(other)
-    for name in dict.fromkeys([*mine, *theirs]):
-        values = [to_json(fields[name]) if name in fields else "nothing" for fields in (mine, theirs)]
+    one_fields, other_fields = _fields(one), _fields(other)
+    for name in dict.fromkeys([*one_fields, *other_fields]):
+        values = [to_json(fields[name]) if name in fields else "nothing" for fields in (one_fields, other_fields)]
         if values[0] != values[1]:
             return f"The first field in which they differ is {name}: {values[0]} at {one.node}, {values[1]} at {other.node}"
     return "Their digests differ, but all reported fields are equal"

@@ -39,36 +39,38 @@ class FinalState:
             InvalidFinalState: A final read differs from it, it lacks an acknowledged add that was never removed, or it
                 has an element that was never added.
         """
-        finals, tried, acknowledged, removed = 0, set(self._initial(history)), set[Any](), set[Any]()
-        for begin, end in _event_pairs(history):
-            at = (identity(begin.key), identity(begin.value))
-            failed = end is not None and end.kind is Kind.FAIL
-            if begin.action in self.adds and not failed:
-                tried.add(at)
-                if end is not None and end.kind is Kind.OK:
-                    acknowledged.add(at)
-            elif begin.action in self.removes and not failed:
-                removed.add(at)
+        finals, added, acknowledged, removed = 0, set(self._initial(history)), set[Any](), set[Any]()
+        for invocation, completion in _event_pairs(history):
+            key_and_element = (identity(invocation.key), identity(invocation.value))
+            failed = completion is not None and completion.kind is Kind.FAIL
+            if invocation.action in self.adds and not failed:
+                added.add(key_and_element)
+                if completion is not None and completion.kind is Kind.OK:
+                    acknowledged.add(key_and_element)
+            elif invocation.action in self.removes and not failed:
+                removed.add(key_and_element)
         shown = {key: Counter(map(identity, elements)) for key, elements in self.shown.items()}
         by_time = history.header.order == "time"
         final = next((event for event in history.nemesis() if event.action == "final"), None)
-        for begin, end in _event_pairs(history):
+        for invocation, completion in _event_pairs(history):
             if (
-                begin.action == self.read
-                and end is not None
-                and end.kind is Kind.OK
-                and _follows(final, begin, by_time)
+                invocation.action == self.read
+                and completion is not None
+                and completion.kind is Kind.OK
+                and _follows(final, invocation, by_time)
             ):
                 finals += 1
-                elements = end.value if isinstance(end.value, tuple) else ()
-                _require(Counter(map(identity, elements)) == shown[identity(begin.key)], f"event {begin.index}")
+                elements = completion.value if isinstance(completion.value, tuple) else ()
+                _require(
+                    Counter(map(identity, elements)) == shown[identity(invocation.key)], f"event {invocation.index}"
+                )
         _require(finals > 0, "there is no final read")
         _require(
             all(shown[key][element] > 0 for key, element in acknowledged - removed), "an acknowledged add is missing"
         )
         _require(
             all(
-                (key, element) in tried or (None, element) in tried
+                (key, element) in added or (None, element) in added
                 for key, counts in shown.items()
                 for element in counts
             ),
@@ -84,23 +86,23 @@ class FinalState:
 
 def _event_pairs(history: History) -> Iterator[tuple[Event, Event | None]]:
     """Yield each client invocation with its completion, in completion order, and then the pending ones."""
-    begun: dict[Any, Event] = {}
+    pending: dict[Any, Event] = {}
     for event in history:
         if event.process not in history.clients:
             continue
         if event.kind is Kind.INVOKE:
-            begun[event.process] = event
-        elif event.process in begun:
-            yield begun.pop(event.process), event
-    for event in begun.values():
+            pending[event.process] = event
+        elif event.process in pending:
+            yield pending.pop(event.process), event
+    for event in pending.values():
         yield event, None
 
 
-def _follows(final: Event | None, begin: Event, by_time: bool) -> bool:  # noqa: FBT001  # private, one caller
+def _follows(final: Event | None, invocation: Event, by_time: bool) -> bool:  # noqa: FBT001  # private, one caller
     """Return whether a read was invoked after the final phase began."""
     if final is None:
         return False
-    return (begin.time or 0) > (final.time or 0) if by_time else begin.index > final.index
+    return (invocation.time or 0) > (final.time or 0) if by_time else invocation.index > final.index
 
 
 def _require(holds: object, what: str) -> None:

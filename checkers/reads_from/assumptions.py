@@ -25,7 +25,7 @@ INITIAL_STATES_MAX: Final = 2_000
 
 
 def explaining_assumption(
-    traced: ReadsFrom,
+    relation: ReadsFrom,
     counterexample: History | None,
     outside: Outside,
     holds: Callable[[ReadsFrom], bool],
@@ -35,7 +35,7 @@ def explaining_assumption(
     """Return the assumption that would explain a counterexample, or None if it refutes in any case.
 
     Args:
-        traced: The reads-from relation of the whole history.
+        relation: The reads-from relation of the whole history.
         counterexample: The counterexample, including every write that it reads from.
         outside: The possible sources of values other than the history's writes.
         holds: Returns whether the model allows a subhistory with a given reads-from relation.
@@ -43,15 +43,15 @@ def explaining_assumption(
     """
     if outside == "nothing" or counterexample is None:
         return None
-    part = _closure(traced, np.isin(traced.invocations, counterexample.columns.index) & (traced.numbers >= 0))
+    part = _closure(relation, np.isin(relation.invocations, counterexample.columns.index) & (relation.numbers >= 0))
     if "internal" not in ignore and any(read.kind == "internal" for read in part.read_anomalies):
         return None
     if outside == "anything":
         return f"no order explains these operations unless an external client wrote {_format_values_read(part)} again"
-    if "intermediate" in ignore and len((apart := _without_intermediate_reads(part)).reads) < len(part.reads):
-        if holds(apart):
+    if "intermediate" in ignore and len((reduced := _without_intermediate_reads(part)).reads) < len(part.reads):
+        if holds(reduced):
             return "no order explains these operations unless a read returned an intermediate write of a transaction"
-        part = apart
+        part = reduced
     for tried, (key, other) in enumerate(
         _alternative_initial_states(part, allow_intermediate="intermediate" in ignore)
     ):
@@ -61,10 +61,10 @@ def explaining_assumption(
     return None
 
 
-def _closure(traced: ReadsFrom, chosen: npt.NDArray[np.bool_]) -> ReadsFrom:
+def _closure(relation: ReadsFrom, chosen: npt.NDArray[np.bool_]) -> ReadsFrom:
     """Return the subhistory of the chosen transactions, closed under reads-from."""
-    while (part := restrict(traced, np.flatnonzero(chosen))) is None:
-        sources = traced.reads[chosen[traced.reads[:, 0]], 2]
+    while (part := restrict(relation, np.flatnonzero(chosen))) is None:
+        sources = relation.reads[chosen[relation.reads[:, 0]], 2]
         chosen[sources[sources >= 0]] = True
     return part
 
@@ -103,8 +103,8 @@ def _without_intermediate_reads(part: ReadsFrom) -> ReadsFrom:
         read = identity(part.keys[key]), identity(_written(part, source, key))
         return bool(writers.get(read, set()) - {int(part.numbers[reader])})
 
-    stays = [not may_be_intermediate(*read) for read in part.reads.tolist()]
-    return replace(part, reads=part.reads[np.array(stays, dtype=np.bool_)])
+    is_retained = [not may_be_intermediate(*read) for read in part.reads.tolist()]
+    return replace(part, reads=part.reads[np.array(is_retained, dtype=np.bool_)])
 
 
 def _overwritten(transaction: Operation) -> Iterator[tuple[Hashable, Hashable]]:
@@ -125,8 +125,8 @@ def _alternative_initial_states(part: ReadsFrom, *, allow_intermediate: bool) ->
     """Yield the subhistory under alternative initial states, each with one key whose initial value changed.
 
     An alternative picks one written value per key as its initial value, and a subset of that value's readers as readers
-    of the initial value. It conflicts with reads of the previously assumed initial value, unless `allow_intermediate` allows
-    those to have seen intermediate writes.
+    of the initial value. It is skipped if another read returned the previously assumed initial value, unless
+    `allow_intermediate` allows that read to have seen an intermediate write.
     """
     by_source: dict[int, dict[int, list[int]]] = {}
     for row, (_, key, source) in enumerate(part.reads.tolist()):
@@ -136,28 +136,31 @@ def _alternative_initial_states(part: ReadsFrom, *, allow_intermediate: bool) ->
         [(key, ()), *((key, rows) for each in sources.values() for rows in _nonempty_subsets(each))]
         for key, sources in by_source.items()
     ]
-    everything = np.arange(len(part))
+    all_rows = np.arange(len(part))
     for chosen in product(*choices):
         rows = [row for _, of_key in chosen for row in of_key]
         if not rows:
             continue
         reads = part.reads.copy()
         reads[rows, 2] = INITIAL
-        other = restrict(replace(part, reads=reads), everything)
+        other = restrict(replace(part, reads=reads), all_rows)
         if other is None:
             continue
         changed = {key: int(part.reads[of_key[0], 2]) for key, of_key in chosen if of_key}
         others = [key for key, source in changed.items() if not _wrote_initial(part, source, key)]
         before = part.reads[np.isin(part.reads[:, 1], others) & (part.reads[:, 2] == INITIAL), 0]
-        began_twice = np.any(np.isin(part.numbers[before], other.numbers))
-        if allow_intermediate or not began_twice:
+        has_two_initial_values = np.any(np.isin(part.numbers[before], other.numbers))
+        if allow_intermediate or not has_two_initial_values:
             yield part.keys[next(iter(changed))], other
 
 
 def _wrote_initial(part: ReadsFrom, source: int, key: int) -> bool:
     """Return whether `source` wrote the assumed initial value of the key."""
     value = _written(part, source, key)
-    return any(same(started, part.keys[key]) and same(held, value) for started, held in part.initial_values)
+    return any(
+        same(initial_key, part.keys[key]) and same(initial_value, value)
+        for initial_key, initial_value in part.initial_values
+    )
 
 
 def _nonempty_subsets(rows: Sequence[int]) -> Iterator[tuple[int, ...]]:

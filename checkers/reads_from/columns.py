@@ -25,7 +25,7 @@ def infer_from_columns(history: History, outside: Outside) -> ReadsFrom | None:
     """
     columns, pairing = history.columns, history.pairing
     begins, ends = pairing.invocation, pairing.completion
-    is_read, is_write, is_delete = (columns.has_action(named)[begins] for named in (READS, WRITES, DELETES))
+    is_read, is_write, is_delete = (columns.has_action(actions)[begins] for actions in (READS, WRITES, DELETES))
     if not np.all(is_read | is_write | is_delete):
         return None
     values = columns.values
@@ -40,18 +40,20 @@ def infer_from_columns(history: History, outside: Outside) -> ReadsFrom | None:
     writers = np.flatnonzero(~is_read & (kind != CODES[Kind.FAIL]))
     readers = np.flatnonzero(is_read & is_ok & (result != uninformative))
     argument = columns.value[begins[writers]]
-    leaves_null = is_delete[writers] | (argument == ABSENT) | (argument == null)
-    written = np.where(leaves_null, start if null_restores_initial(history) else null, argument).astype(np.int64)
+    writes_null = is_delete[writers] | (argument == ABSENT) | (argument == null)
+    written = np.where(writes_null, start if null_restores_initial(history) else null, argument).astype(np.int64)
     seen = result[readers].astype(np.int64)
     is_initial = (seen == start) & (outside == "nothing")
-    times, write = match_writes((key[readers], seen), (key[writers], written))
-    if not np.all(times + is_initial == 1):
+    match_count, write = match_writes((key[readers], seen), (key[writers], written))
+    if not np.all(match_count + is_initial == 1):
         return None
     source = np.append(writers, INITIAL)[write]
-    counts = is_ok.copy()
-    counts[source[~is_initial]] = True
-    writers = writers[counts[writers]]
-    return build_reads_from(history, counts, is_ok, (writers, key[writers]), (readers, key[readers], source), values)
+    took_effect = is_ok.copy()
+    took_effect[source[~is_initial]] = True
+    writers = writers[took_effect[writers]]
+    return build_reads_from(
+        history, took_effect, is_ok, (writers, key[writers]), (readers, key[readers], source), values
+    )
 
 
 def match_writes(reads: tuple[Codes, Numbers], writes: tuple[Codes, Numbers]) -> tuple[Numbers, Numbers]:
@@ -59,19 +61,19 @@ def match_writes(reads: tuple[Codes, Numbers], writes: tuple[Codes, Numbers]) ->
 
     Both arguments are (keys, values). O(n) if no value is written twice, and O(n log n) otherwise.
     """
-    (asked, seen), (key, written) = reads, writes
+    (read_key, seen), (key, written) = reads, writes
     size = max(int(codes.max(initial=-1)) for codes in (seen, written)) + 1
-    times = np.bincount(written, minlength=size)
-    if times.max(initial=0) > 1:  # a value identifies its write only together with the key
-        cells = np.concatenate((key, asked)) * np.int64(size) + np.concatenate((written, seen))
-        cell = np.unique(cells, return_inverse=True)[1]
-        written, seen = cell[: len(key)], cell[len(key) :]
-        times = np.bincount(written, minlength=len(cell))
-    place = np.full(len(times), -1)
-    place[written] = np.arange(len(written))
-    found = place[seen]
-    is_it = (found >= 0) & (np.append(key, ABSENT)[found] == asked)
-    return np.where(is_it, times[seen], 0), np.where(is_it, found, -1)
+    match_count = np.bincount(written, minlength=size)
+    if match_count.max(initial=0) > 1:  # a value identifies its write only together with the key
+        pair_codes = np.concatenate((key, read_key)) * np.int64(size) + np.concatenate((written, seen))
+        pair = np.unique(pair_codes, return_inverse=True)[1]
+        written, seen = pair[: len(key)], pair[len(key) :]
+        match_count = np.bincount(written, minlength=len(pair))
+    write_of_value = np.full(len(match_count), -1)
+    write_of_value[written] = np.arange(len(written))
+    write = write_of_value[seen]
+    is_match = (write >= 0) & (np.append(key, ABSENT)[write] == read_key)
+    return np.where(is_match, match_count[seen], 0), np.where(is_match, write, -1)
 
 
 def _code_of(value: Value, values: Sequence[Value]) -> int:
@@ -81,18 +83,18 @@ def _code_of(value: Value, values: Sequence[Value]) -> int:
 
 def build_reads_from(
     history: History,
-    counts: npt.NDArray[np.bool_],
+    took_effect: npt.NDArray[np.bool_],
     is_ok: npt.NDArray[np.bool_],
     writes: tuple[Codes, Codes],
     reads: tuple[Codes, Codes, Codes],
     key_names: Sequence[Value],
 ) -> ReadsFrom:
     """Build a `ReadsFrom` with renumbered transactions, sessions and keys. Keys are given as indices of `key_names`."""
-    (writers, written), (readers, asked, source) = writes, reads
+    (writers, written), (readers, read_key, source) = writes, reads
     columns, pairing = history.columns, history.pairing
-    inside = np.flatnonzero(counts)
-    place = np.cumsum(counts) - 1
-    begins = pairing.invocation[inside]
+    effective = np.flatnonzero(took_effect)
+    row_of = np.cumsum(took_effect) - 1
+    begins = pairing.invocation[effective]
     # Negative codes distinguish processes from sessions and are still valid indices.
     process = columns.process[begins] - len(columns.processes)
     names, session = renumber_codes(np.where(columns.session[begins] == ABSENT, process, columns.session[begins]))
@@ -102,19 +104,19 @@ def build_reads_from(
         dtype=np.int64,
     )
     session = merged[session]
-    keys, key = renumber_codes(np.concatenate((written, asked)))
-    is_definite = is_ok[inside]
+    keys, key = renumber_codes(np.concatenate((written, read_key)))
+    is_definite = is_ok[effective]
     return ReadsFrom(
         history=history,
-        numbers=inside,
+        numbers=effective,
         sessions=sessions.values,
         session=session,
         is_definite=is_definite,
-        began=pairing.began[inside],
-        ended=np.where(is_definite, pairing.ended[inside], NEVER),
+        began=pairing.began[effective],
+        ended=np.where(is_definite, pairing.ended[effective], NEVER),
         keys=[None if each == ABSENT else key_names[each] for each in keys.tolist()],
-        writes=np.stack((place[writers], key[: len(writers)]), axis=1),
+        writes=np.stack((row_of[writers], key[: len(writers)]), axis=1),
         reads=np.stack(
-            (place[readers], key[len(writers) :], np.where(source == INITIAL, INITIAL, place[source])), axis=1
+            (row_of[readers], key[len(writers) :], np.where(source == INITIAL, INITIAL, row_of[source])), axis=1
         ),
     )

@@ -21,123 +21,125 @@ AnomalyFinder: TypeAlias = Callable[[ReadsFrom], Anomaly | None]
 """A deterministic function that returns an anomaly of a history, or None."""
 
 
-def verdict_metadata(traced: ReadsFrom, *, checker: str, consistency: str, method: str) -> dict[str, Any]:
+def verdict_metadata(relation: ReadsFrom, *, checker: str, consistency: str, method: str) -> dict[str, Any]:
     """Return the keyword arguments common to all verdicts on a history.
 
     `operations` counts the operations known to have taken effect, and `evidence` counts what was checked.
     """
-    inside = traced.numbers >= 0
-    promoted = int(np.count_nonzero(inside & ~traced.is_definite))
+    is_recorded = relation.numbers >= 0
+    promoted = int(np.count_nonzero(is_recorded & ~relation.is_definite))
     evidence = {
-        "sessions": int(np.count_nonzero(np.bincount(traced.session[inside]))),
-        "keys": len(traced.keys),
-        "reads": len(traced.reads) + len(traced.read_anomalies),
-        "writes": int(np.count_nonzero(inside[traced.writes[:, 0]])),
+        "sessions": int(np.count_nonzero(np.bincount(relation.session[is_recorded]))),
+        "keys": len(relation.keys),
+        "reads": len(relation.reads) + len(relation.read_anomalies),
+        "writes": int(np.count_nonzero(is_recorded[relation.writes[:, 0]])),
     }
     return {
         "checker": checker,
         "consistency": consistency,
         "method": method,
-        "operations": int(np.count_nonzero(inside)),
+        "operations": int(np.count_nonzero(is_recorded)),
         "evidence": evidence | ({"promoted": promoted} if promoted else {}),
-        "notes": (*traced.history.remarks, *assumption_notes(traced)),
+        "notes": (*relation.history.remarks, *assumption_notes(relation)),
     }
 
 
-def assumption_notes(traced: ReadsFrom) -> tuple[str, ...]:
+def assumption_notes(relation: ReadsFrom) -> tuple[str, ...]:
     """Return notes on the assumptions about values that no operation wrote."""
-    return format_assumptions(traced.initial_values, int(np.count_nonzero(traced.numbers < 0)))
+    return format_assumptions(relation.initial_values, int(np.count_nonzero(relation.numbers < 0)))
 
 
-def format_assumptions(started_as: Sequence[tuple[Value, Value]], outside: int) -> tuple[str, ...]:
+def format_assumptions(initial_values: Sequence[tuple[Value, Value]], external_count: int) -> tuple[str, ...]:
     """Return notes on the assumed initial values and on the number of externally written values."""
     phrases = [
         f"the initial value{'' if key is None else f' of key {to_json(key)}'} is assumed to be {to_json(value)}"
-        for key, value in started_as[:3]
+        for key, value in initial_values[:3]
     ]
-    more = len(started_as) - len(phrases)
-    started = ("; ".join([*phrases, *([f"likewise for {more} more keys"] if more else [])]),) if phrases else ()
-    external = (f"{outside} of the values read are assumed to come from external writes",) if outside else ()
-    return (*started, *external)
+    more = len(initial_values) - len(phrases)
+    initial = ("; ".join([*phrases, *([f"likewise for {more} more keys"] if more else [])]),) if phrases else ()
+    external = (
+        (f"{external_count} of the values read are assumed to come from external writes",) if external_count else ()
+    )
+    return (*initial, *external)
 
 
 def not_applicable(problem: NotApplicable, history: History, **about: str) -> Undecided:
     """Return the verdict for a history without a reads-from relation, naming the operations responsible."""
-    named = "".join(f"\n  {operation}" for operation in problem.operations)
-    return undecided_on(history, f"not applicable: {problem}{named}", **about)
+    listed = "".join(f"\n  {operation}" for operation in problem.operations)
+    return undecided_on(history, f"not applicable: {problem}{listed}", **about)
 
 
-def minimal_anomaly(traced: ReadsFrom, involved: Iterable[int], find: AnomalyFinder) -> Anomaly:
+def minimal_anomaly(relation: ReadsFrom, involved: Iterable[int], find: AnomalyFinder) -> Anomaly:
     """Shrink an anomaly until removing any one operation loses an anomaly of that kind.
 
     Every candidate subhistory is closed under reads-from, so shrinking creates no thin-air reads. The result is the
     anomaly of the final subhistory, with that subhistory as its `history`.
 
     Args:
-        traced: A history that has the anomaly.
+        relation: A history that has the anomaly.
         involved: Transactions that suffice to exhibit it. External writes are ignored.
         find: Finds the anomaly in a history.
     """
-    parts = Subhistories(traced)
+    parts = Subhistories(relation)
     chosen = frozenset(parts.invocations[each] for each in involved) - {OUTSIDE}
-    found = parts.find_in(parts.closed(chosen), find)
-    if found is None:
-        found = find(traced)
+    anomaly = parts.find_in(parts.closure(chosen), find)
+    if anomaly is None:
+        anomaly = find(relation)
         chosen = frozenset(parts.invocations) - {OUTSIDE}
-    if found is None:
+    if anomaly is None:
         raise ValueError("cannot shrink a history that has no anomaly")
-    shown, smaller = found, parts.smaller(chosen)
-    while (part := next(smaller, None)) is not None:
-        again = parts.find_in(parts.closed(part), find)
-        if again is not None and again.kind == shown.kind:
-            chosen, shown, smaller = part, again, parts.smaller(part)
-    return replace(shown, history=parts.history(parts.closed(chosen)))
+    smallest, candidates = anomaly, parts.smaller_candidates(chosen)
+    while (part := next(candidates, None)) is not None:
+        candidate = parts.find_in(parts.closure(part), find)
+        if candidate is not None and candidate.kind == smallest.kind:
+            chosen, smallest, candidates = part, candidate, parts.smaller_candidates(part)
+    return replace(smallest, history=parts.history(parts.closure(chosen)))
 
 
-def attach_history(traced: ReadsFrom, anomaly: Anomaly) -> Anomaly:
+def attach_history(relation: ReadsFrom, anomaly: Anomaly) -> Anomaly:
     """Attach a history of the anomaly's operations, closed under reads-from."""
-    parts = Subhistories(traced)
-    return replace(anomaly, history=parts.history(parts.closed([each.invocation for each in anomaly.operations])))
+    parts = Subhistories(relation)
+    return replace(anomaly, history=parts.history(parts.closure([each.invocation for each in anomaly.operations])))
 
 
 class Subhistories:
     """Subhistories that are closed under reads-from. Operations are identified by invocation index."""
 
-    def __init__(self, traced: ReadsFrom) -> None:
-        self._traced = traced
-        self.invocations: list[int] = traced.invocations.tolist()
+    def __init__(self, relation: ReadsFrom) -> None:
+        self._traced = relation
+        self.invocations: list[int] = relation.invocations.tolist()
         self._rows = {invocation: row for row, invocation in enumerate(self.invocations)}
         self._sources: dict[int, set[int]] = {}
-        for reader, _, source in traced.reads.tolist():
+        for reader, _, source in relation.reads.tolist():
             if source != INITIAL and self.invocations[source] != OUTSIDE:
                 self._sources.setdefault(self.invocations[reader], set()).add(self.invocations[source])
-        for read in traced.read_anomalies:
+        for read in relation.read_anomalies:
             if read.writer is not None:
                 self._sources.setdefault(self.invocations[read.reader], set()).add(read.writer.invocation)
 
-    def closed(self, chosen: Collection[int]) -> frozenset[int]:
+    def closure(self, chosen: Collection[int]) -> frozenset[int]:
         """Return the closure of `chosen` under reads-from."""
-        todo, found = list(chosen), set(chosen)
-        while todo:
-            new = self._sources.get(todo.pop(), set()) - found
-            found |= new
-            todo += new
-        return frozenset(found)
+        stack, closure = list(chosen), set(chosen)
+        while stack:
+            new = self._sources.get(stack.pop(), set()) - closure
+            closure |= new
+            stack += new
+        return frozenset(closure)
 
-    def smaller(self, chosen: Collection[int]) -> Iterator[frozenset[int]]:
+    def smaller_candidates(self, chosen: Collection[int]) -> Iterator[frozenset[int]]:
         """Yield smaller candidates: each drops one operation, first with and then without the writes only it read."""
-        whole = self.closed(chosen)
+        whole = self.closure(chosen)
         for each in sorted(chosen):
             rest = frozenset(chosen) - {each}
             for part in (rest, rest | self._sources.get(each, set())):
-                if self.closed(part) < whole:
+                if self.closure(part) < whole:
                     yield part
 
     def history(self, chosen: Collection[int]) -> History:
         history = self._traced.history
         pairing = history.pairing
-        inside = np.isin(history.columns.index[pairing.invocation], list(chosen))
-        rows = np.concatenate((pairing.invocation[inside], pairing.completion[inside]))
+        is_chosen = np.isin(history.columns.index[pairing.invocation], list(chosen))
+        rows = np.concatenate((pairing.invocation[is_chosen], pairing.completion[is_chosen]))
         return history.at_rows(rows[rows != ABSENT].tolist())
 
     def find_in(self, chosen: Collection[int], find: AnomalyFinder) -> Anomaly | None:
@@ -147,10 +149,10 @@ class Subhistories:
         return None if part is None else find(part)
 
 
-def operations_of(traced: ReadsFrom, transactions: Iterable[int]) -> tuple[Operation, ...]:
+def operations_of(relation: ReadsFrom, transactions: Iterable[int]) -> tuple[Operation, ...]:
     """Return the operations of these transactions in invocation order, omitting external writes."""
-    numbers = traced.numbers[sorted({*transactions})]
-    return operations_at(traced.history, numbers[numbers >= 0])
+    numbers = relation.numbers[sorted({*transactions})]
+    return operations_at(relation.history, numbers[numbers >= 0])
 
 
 class Hop(NamedTuple):
@@ -170,24 +172,24 @@ class Hop(NamedTuple):
     support: tuple[Hop, ...] = ()
 
 
-def rows_of(traced: ReadsFrom, hops: Sequence[Hop], read: int = -1) -> list[int]:
+def rows_of(relation: ReadsFrom, hops: Sequence[Hop], read: int = -1) -> list[int]:
     """Return the transactions that the edges, their reads and the additional `read` involve."""
     reads = [each for each in (read, *(hop.read for hop in hops)) if each >= 0]
     ends = {row for hop in hops for row in (hop.before, hop.after)}
-    return sorted(ends.union(*traced.reads[reads][:, (0, 2)].tolist()) - {INITIAL})
+    return sorted(ends.union(*relation.reads[reads][:, (0, 2)].tolist()) - {INITIAL})
 
 
 class Explainer:
     """Formats transactions, keys and sessions for explanations. Operations are named by invocation index."""
 
-    def __init__(self, traced: ReadsFrom) -> None:
-        self.traced = traced
+    def __init__(self, relation: ReadsFrom) -> None:
+        self.relation = relation
 
     def node(self, row: int) -> Any:
         """Return the graph vertex of a transaction: its invocation index, or a label for an external write."""
-        if self.traced.numbers[row] < 0:
-            return f"outside {row - int((self.traced.numbers >= 0).sum()) + 1}"
-        return int(self.traced.invocations[row])
+        if self.relation.numbers[row] < 0:
+            return f"outside {row - int((self.relation.numbers >= 0).sum()) + 1}"
+        return int(self.relation.invocations[row])
 
     def name(self, row: int) -> str:
         node = self.node(row)
@@ -195,11 +197,11 @@ class Explainer:
 
     def key(self, read: int) -> str:
         """Return ` of key "x"` for a read, or an empty string if the history has no keys."""
-        key = self.traced.keys[int(self.traced.reads[read, 1])]
+        key = self.relation.keys[int(self.relation.reads[read, 1])]
         return "" if key is None else f" of key {to_json(key)}"
 
     def session(self, row: int) -> str:
-        return to_json(self.traced.sessions[int(self.traced.session[row])])
+        return to_json(self.relation.sessions[int(self.relation.session[row])])
 
     def follows(self, before: int, after: int) -> str:
         """Describe a session-order edge."""
@@ -211,37 +213,37 @@ class Explainer:
 
     def introduction(self, rows: Sequence[int]) -> list[str]:
         """Return the opening lines, which list the transactions and say why the indeterminate ones count."""
-        pending = (row for row in rows if self.traced.numbers[row] >= 0 and not self.traced.is_definite[row])
+        pending = (row for row in rows if self.relation.numbers[row] >= 0 and not self.relation.is_definite[row])
         return [
-            *(f"#{each.invocation} is {each}" for each in operations_of(self.traced, rows)),
+            *(f"#{each.invocation} is {each}" for each in operations_of(self.relation, rows)),
             *(f"{self.name(row)} is indeterminate, but it took effect because its value was read" for row in pending),
         ]
 
     def anomaly(self, kind: str, rows: Sequence[int], lines: Iterable[str], hops: Iterable[tuple[Hop, str]]) -> Anomaly:
         """Build an anomaly from its transactions, its explanation lines, and its edges with their reasons."""
         edges = tuple(Edge(self.node(hop.before), self.node(hop.after), hop.kind, why) for hop, why in hops)
-        return Anomaly(kind, (*self.introduction(rows), *lines), operations_of(self.traced, rows), edges=edges)
+        return Anomaly(kind, (*self.introduction(rows), *lines), operations_of(self.relation, rows), edges=edges)
 
 
-def unless_vacuous(traced: ReadsFrom, upheld: Upheld) -> Verdict:
+def unless_vacuous(relation: ReadsFrom, upheld: Upheld) -> Verdict:
     """Return `upheld`, or a vacuous verdict if no completed operation read a value."""
-    if np.any(traced.is_definite[traced.reads[:, 0]]):
+    if np.any(relation.is_definite[relation.reads[:, 0]]):
         return upheld
-    return vacuous(upheld, vacuity_reason(traced.history.operations))
+    return vacuous(upheld, vacuity_reason(relation.history.operations))
 
 
 def vacuity_reason(operations: Sequence[Operation]) -> str:
     """Return the reason why a check of these operations is vacuous."""
-    outcomes_of = Counter(operation.outcome for operation in operations)
-    number = "the only operation" if len(operations) == 1 else f"none of the {len(operations)} operations"
-    if outcomes_of[Kind.OK]:
+    outcome_counts = Counter(operation.outcome for operation in operations)
+    subject = "the only operation" if len(operations) == 1 else f"none of the {len(operations)} operations"
+    if outcome_counts[Kind.OK]:
         missing = "no operation read a value, so no result could have been wrong"
     elif not operations:
         missing = "there is no operation"
-    elif outcomes_of[Kind.FAIL]:
-        missing = f"{number} {'failed' if len(operations) == 1 else 'succeeded'}"
+    elif outcome_counts[Kind.FAIL]:
+        missing = f"{subject} {'failed' if len(operations) == 1 else 'succeeded'}"
     else:
-        missing = f"{number} got {'no' if len(operations) == 1 else 'a'} response"
+        missing = f"{subject} got {'no' if len(operations) == 1 else 'a'} response"
     return f"nothing was proven: {missing}"
 
 

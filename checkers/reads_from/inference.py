@@ -46,22 +46,22 @@ def reads_from(history: History, *, outside: Outside = "nothing") -> ReadsFrom:
             both a write and the initial value.
         MalformedHistory: The events cannot be paired, or a transaction is not a list of reads and writes.
     """
-    known: dict[Outside, ReadsFrom | NotApplicable] = vars(history).setdefault("reads_from", {})
-    if outside not in known:
+    cache: dict[Outside, ReadsFrom | NotApplicable] = vars(history).setdefault("reads_from", {})
+    if outside not in cache:
         try:
-            known[outside] = _infer(history, outside)
+            cache[outside] = _infer(history, outside)
         except NotApplicable as problem:
-            known[outside] = problem
-    found = known[outside]
-    if isinstance(found, NotApplicable):
-        raise NotApplicable(str(found), found.operations)
-    return found
+            cache[outside] = problem
+    cached = cache[outside]
+    if isinstance(cached, NotApplicable):
+        raise NotApplicable(str(cached), cached.operations)
+    return cached
 
 
 def _infer(history: History, outside: Outside) -> ReadsFrom:
-    for trace in (infer_from_columns, infer_from_transactions):
-        if (found := trace(history, outside)) is not None:
-            return found
+    for fast_path in (infer_from_columns, infer_from_transactions):
+        if (relation := fast_path(history, outside)) is not None:
+            return relation
     return infer_from_operations(history, outside)
 
 
@@ -97,9 +97,8 @@ class _Inference:
         for value in history.columns.values:  # use the same codes as the columns
             self.table.code(value)
         self.null = self.table.code(None)
-        self.uninformative = (
-            self.null if history.header.nil_read == "unknown" else ABSENT
-        )  # a result that carries no information
+        # The code of a result that carries no information.
+        self.uninformative = self.null if history.header.nil_read == "unknown" else ABSENT
         initial = history.header.initial
         self.initial = self.null if isinstance(initial, Missing) else self.table.code(initial)
         self.absent = self.initial if null_restores_initial(history) else self.null
@@ -123,7 +122,7 @@ class _Inference:
         self.read_anomalies: list[tuple[ReadAnomalyKind, int, int, int, int | None]] = []
         self.initial_values: dict[int, int] = {}
         self.fixed: set[int] = set()
-        self.from_outside: dict[tuple[int, int], int] = {}
+        self.external_writes: dict[tuple[int, int], int] = {}
 
     # --- read sets and write sets
 
@@ -205,29 +204,29 @@ class _Inference:
 
     def result(self) -> ReadsFrom:
         """Build the relation, promoting each indeterminate operation that an effective operation read from."""
-        todo = deque(number for number, is_ok in enumerate(self.is_ok) if is_ok)
-        counted = set(todo)
-        traced: dict[int, list[tuple[int, int]]] = {}
-        while todo:
-            number = todo.popleft()
-            mine = traced[number] = []
+        queue = deque(number for number, is_ok in enumerate(self.is_ok) if is_ok)
+        effective = set(queue)
+        sources: dict[int, list[tuple[int, int]]] = {}
+        while queue:
+            number = queue.popleft()
+            own_sources = sources[number] = []
             for key, value in self.transactions[number].reads:
                 source = self._source(number, key, value)
                 if source is None:
                     continue
-                mine.append((key, source))
-                if source >= 0 and source not in counted:
-                    counted.add(source)
-                    todo.append(source)
+                own_sources.append((key, source))
+                if source >= 0 and source not in effective:
+                    effective.add(source)
+                    queue.append(source)
             self.read_anomalies += [("internal", number, *read, number) for read in self.transactions[number].internal]
-        return self._build(sorted(counted), traced)
+        return self._build(sorted(effective), sources)
 
     def _source(self, number: int, key: int, value: int) -> int | None:
         """Return the source of a read: an operation, INITIAL, an external write (below INITIAL), or None if anomalous."""
         written = key, value
         finals, intermediates = self.writers.get(written, []), self.overwriters.get(written, [])
-        left = finals if self.outside != "nothing" else dict.fromkeys((*finals, *intermediates))
-        others = [each for each in left if each != number]
+        candidates = finals if self.outside != "nothing" else dict.fromkeys((*finals, *intermediates))
+        others = [each for each in candidates if each != number]
         is_initial = self.outside == "nothing" and value == self.initial
         if len(others) + is_initial > 1:
             raise self._ambiguous(number, written, others)
@@ -236,7 +235,7 @@ class _Inference:
         if others and others[0] in finals:
             return others[0]
         if self.outside == "anything" and not (finals or intermediates):
-            return INITIAL - 1 - self.from_outside.setdefault(written, len(self.from_outside))
+            return INITIAL - 1 - self.external_writes.setdefault(written, len(self.external_writes))
         if self.outside == "start" and self.initial_values.setdefault(key, value) == value:
             if self.is_ok[number] and not (finals or intermediates):
                 self.fixed.add(key)
@@ -269,33 +268,39 @@ class _Inference:
             tuple(self._operation(number) for number in [*writers[:3], reader]),
         )
 
-    def _build(self, counted: Sequence[int], traced: Mapping[int, Sequence[tuple[int, int]]]) -> ReadsFrom:
+    def _build(self, effective: Sequence[int], sources: Mapping[int, Sequence[tuple[int, int]]]) -> ReadsFrom:
         """Build a `ReadsFrom` with renumbered transactions, sessions and keys."""
         pairing, sessions, keys = self.history.pairing, Table(), Table()
-        place = {number: at for at, number in enumerate(counted)} | {INITIAL: INITIAL}
-        place |= {INITIAL - 1 - each: len(counted) + each for each in range(len(self.from_outside))}
-        inside = np.array(counted, dtype=np.int64)
-        outside = len(self.from_outside)
-        session = [sessions.code(name) for name in self._session_names(inside)]
-        writes = [(place[number], keys.code(key)) for number in counted for key in self.transactions[number].writes]
-        writes += [(len(counted) + at, keys.code(key)) for (key, _), at in self.from_outside.items()]
-        reads = [(place[number], keys.code(key), place[source]) for number in counted for key, source in traced[number]]
-        is_definite = np.array([self.is_ok[number] for number in counted] + [False] * outside, dtype=np.bool_)
+        row_of = {number: at for at, number in enumerate(effective)} | {INITIAL: INITIAL}
+        row_of |= {INITIAL - 1 - each: len(effective) + each for each in range(len(self.external_writes))}
+        recorded = np.array(effective, dtype=np.int64)
+        external_count = len(self.external_writes)
+        session = [sessions.code(name) for name in self._session_names(recorded)]
+        writes = [(row_of[number], keys.code(key)) for number in effective for key in self.transactions[number].writes]
+        writes += [(len(effective) + at, keys.code(key)) for (key, _), at in self.external_writes.items()]
+        reads = [
+            (row_of[number], keys.code(key), row_of[source]) for number in effective for key, source in sources[number]
+        ]
+        is_definite = np.array([self.is_ok[number] for number in effective] + [False] * external_count, dtype=np.bool_)
         return ReadsFrom(
             history=self.history,
-            numbers=np.concatenate((inside, np.full(outside, -1))),
-            sessions=[*sessions.values, *[None] * outside],
-            session=np.array([*session, *range(len(sessions.values), len(sessions.values) + outside)], dtype=np.int64),
+            numbers=np.concatenate((recorded, np.full(external_count, -1))),
+            sessions=[*sessions.values, *[None] * external_count],
+            session=np.array(
+                [*session, *range(len(sessions.values), len(sessions.values) + external_count)], dtype=np.int64
+            ),
             is_definite=is_definite,
-            began=np.concatenate((pairing.began[inside], np.full(outside, -1))),
-            ended=np.where(is_definite, np.concatenate((pairing.ended[inside], np.full(outside, NEVER))), NEVER),
+            began=np.concatenate((pairing.began[recorded], np.full(external_count, -1))),
+            ended=np.where(
+                is_definite, np.concatenate((pairing.ended[recorded], np.full(external_count, NEVER))), NEVER
+            ),
             keys=[self._value(code) for code in keys.values],
             writes=np.array(writes, dtype=np.int64).reshape(-1, 2),
             reads=np.array(reads, dtype=np.int64).reshape(-1, 3),
             read_anomalies=tuple(
                 ReadAnomaly(
                     kind,
-                    place[reader],
+                    row_of[reader],
                     self._value(key),
                     self._value(value),
                     None if writer is None else self._operation(writer),
@@ -306,8 +311,8 @@ class _Inference:
             fixed=frozenset(at for at, key in enumerate(keys.values) if key in self.fixed),
         )
 
-    def _session_names(self, inside: Numbers) -> Iterator[Value]:
-        columns, begins = self.history.columns, self.history.pairing.invocation[inside]
+    def _session_names(self, recorded: Numbers) -> Iterator[Value]:
+        columns, begins = self.history.columns, self.history.pairing.invocation[recorded]
         for session, process in zip(columns.session[begins].tolist(), columns.process[begins].tolist(), strict=True):
             yield columns.processes[process] if session == ABSENT else columns.sessions[session]
 

@@ -21,10 +21,17 @@ INITIAL: Final = -1
 OUTSIDE: Final = -1
 """The invocation index of an external write."""
 NEVER: Final = int(np.iinfo(np.int64).max)
+"""The completion position of a transaction that never completed."""
 
 Numbers: TypeAlias = npt.NDArray[np.int64]
 ReadAnomalyKind: TypeAlias = Literal["thin-air", "aborted", "intermediate", "internal", "future"]
 Outside: TypeAlias = Literal["nothing", "start", "anything"]
+"""What may explain a value that no recorded operation wrote.
+
+- `nothing`: the history is complete, and starts from the header's initial value (null by default).
+- `start`: the initial state is unknown, so such a value may be the key's initial value.
+- `anything`: the history is an excerpt, so a client that was not recorded may have made an *external write*.
+"""
 
 READS: Final = frozenset({"read", "get"})
 WRITES: Final = frozenset({"write", "put"})
@@ -156,48 +163,53 @@ def operations_at(history: History, numbers: Numbers) -> tuple[Operation, ...]:
     return operations(history.columns, history.pairing.take(numbers))
 
 
-def restrict(traced: ReadsFrom, chosen: Numbers) -> ReadsFrom | None:
+def restrict(relation: ReadsFrom, chosen: Numbers) -> ReadsFrom | None:
     """Restrict the relation to the chosen transactions, or return None if a read would lose its write.
 
     External writes stay if they are still read. The result keeps the whole history and its real-time positions. O(n).
     """
-    inside = traced.numbers < 0
-    inside[chosen] = True
-    reads = traced.reads[inside[traced.reads[:, 0]]]
-    if not np.all(inside[reads[reads[:, 2] >= 0, 2]]):
+    is_included = relation.numbers < 0
+    is_included[chosen] = True
+    reads = relation.reads[is_included[relation.reads[:, 0]]]
+    if not np.all(is_included[reads[reads[:, 2] >= 0, 2]]):
         return None
-    rows = np.flatnonzero(_effective(traced, inside))
-    place = np.full(len(traced), -1)
-    place[rows] = np.arange(len(rows))
-    reads, writes = traced.reads[place[traced.reads[:, 0]] >= 0], traced.writes[place[traced.writes[:, 0]] >= 0]
+    rows = np.flatnonzero(_effective(relation, is_included))
+    new_row = np.full(len(relation), -1)
+    new_row[rows] = np.arange(len(rows))
+    reads, writes = (
+        relation.reads[new_row[relation.reads[:, 0]] >= 0],
+        relation.writes[new_row[relation.writes[:, 0]] >= 0],
+    )
     keys, key = renumber_codes(np.concatenate((writes[:, 1], reads[:, 1])))
-    sessions, session = renumber_codes(traced.session[rows])
-    source = np.where(reads[:, 2] >= 0, place[reads[:, 2]], reads[:, 2])
+    sessions, session = renumber_codes(relation.session[rows])
+    source = np.where(reads[:, 2] >= 0, new_row[reads[:, 2]], reads[:, 2])
     return replace(
-        traced,
-        numbers=traced.numbers[rows],
-        sessions=[traced.sessions[each] for each in sessions.tolist()],
+        relation,
+        numbers=relation.numbers[rows],
+        sessions=[relation.sessions[each] for each in sessions.tolist()],
         session=session,
-        is_definite=traced.is_definite[rows],
-        began=traced.began[rows],
-        ended=traced.ended[rows],
-        keys=[traced.keys[each] for each in keys.tolist()],
-        writes=np.stack((place[writes[:, 0]], key[: len(writes)]), axis=1),
-        reads=np.stack((place[reads[:, 0]], key[len(writes) :], source), axis=1),
-        fixed=frozenset(at for at, key in enumerate(keys.tolist()) if key in traced.fixed),
+        is_definite=relation.is_definite[rows],
+        began=relation.began[rows],
+        ended=relation.ended[rows],
+        keys=[relation.keys[each] for each in keys.tolist()],
+        writes=np.stack((new_row[writes[:, 0]], key[: len(writes)]), axis=1),
+        reads=np.stack((new_row[reads[:, 0]], key[len(writes) :], source), axis=1),
+        fixed=frozenset(at for at, key in enumerate(keys.tolist()) if key in relation.fixed),
         read_anomalies=tuple(
-            read._replace(reader=int(place[read.reader])) for read in traced.read_anomalies if place[read.reader] >= 0
+            read._replace(reader=int(new_row[read.reader]))
+            for read in relation.read_anomalies
+            if new_row[read.reader] >= 0
         ),
     )
 
 
-def _effective(traced: ReadsFrom, inside: npt.NDArray[np.bool_]) -> npt.NDArray[np.bool_]:
-    """Return which transactions in `inside` took effect: the completed ones and, transitively, their sources."""
-    reader, _, source = traced.reads[traced.reads[:, 2] >= 0].T
-    counts = inside & traced.is_definite
+def _effective(relation: ReadsFrom, is_included: npt.NDArray[np.bool_]) -> npt.NDArray[np.bool_]:
+    """Return which transactions in `is_included` took effect: the completed ones and, transitively, their sources."""
+    reader, _, source = relation.reads[relation.reads[:, 2] >= 0].T
+    took_effect = is_included & relation.is_definite
     while True:
-        grown = counts.copy()
-        grown[source[counts[reader]]] = True
-        if np.array_equal(grown, counts):
-            return counts
-        counts = grown
+        extended = took_effect.copy()
+        extended[source[took_effect[reader]]] = True
+        if np.array_equal(extended, took_effect):
+            return took_effect
+        took_effect = extended

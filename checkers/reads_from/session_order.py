@@ -31,9 +31,9 @@ def confirm_session_order(history: History, verdict: Verdict, check: Callable[[H
     orders = getattr(verdict.witness, "orders", None)
     if orders is not None and has_common_order(history, [order[order >= 0].tolist() for _, order in orders]):
         return verdict
-    again = check(history.as_timed())
-    if isinstance(again, Upheld):
-        return again
+    exact_verdict = check(history.as_timed())
+    if isinstance(exact_verdict, Upheld):
+        return exact_verdict
     return Undecided(
         "the clock error is too large to determine whether a valid order also respects session order",
         **finding_fields(verdict, evidence={}),
@@ -52,23 +52,23 @@ def has_common_order(history: History, orders: Iterable[Sequence[int]]) -> bool:
             ((each.ended, True, index) for index, each in operations.items() if each.ended is not None),
         )
     )
-    after: dict[int, list[int]] = {}
+    successors: dict[int, list[int]] = {}
     for place, (_, is_end, index) in enumerate(moments):
         moment = -1 - place  # negative, to differ from operation indices
-        after.setdefault(moment, []).append(moment - 1)
-        before, behind = (index, moment) if is_end else (moment, index)
-        after.setdefault(before, []).append(behind)
+        successors.setdefault(moment, []).append(moment - 1)
+        source, target = (index, moment) if is_end else (moment, index)
+        successors.setdefault(source, []).append(target)
     latest: dict[Any, Operation] = {}
     for each in history.operations:
         if each.invocation not in operations:
             continue
-        before_it = latest.get(identity(each.session))
-        if before_it is not None and (before_it.completed_ns or 0) <= (each.invoked_ns or 0):
-            after.setdefault(before_it.invocation, []).append(each.invocation)
+        previous = latest.get(identity(each.session))
+        if previous is not None and (previous.completed_ns or 0) <= (each.invoked_ns or 0):
+            successors.setdefault(previous.invocation, []).append(each.invocation)
         if each.ended is not None:
             latest[identity(each.session)] = each
     for order in orders:
         for one, other in pairwise(order):
-            after.setdefault(one, []).append(other)
-    _, cyclic = topological_sort(after)
+            successors.setdefault(one, []).append(other)
+    _, cyclic = topological_sort(successors)
     return not cyclic

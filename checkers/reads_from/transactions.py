@@ -34,39 +34,41 @@ def infer_from_transactions(history: History, outside: Outside) -> ReadsFrom | N
     kind = np.where(ends == ABSENT, CODES[Kind.INFO], columns.kind[ends])
     is_ok = kind == CODES[Kind.OK]
     has_result = is_ok & (columns.value[ends] != ABSENT)
-    inside = np.flatnonzero(kind != CODES[Kind.FAIL])
-    code = np.where(has_result, columns.value[ends], columns.value[begins])[inside]
+    not_failed = np.flatnonzero(kind != CODES[Kind.FAIL])
+    code = np.where(has_result, columns.value[ends], columns.value[begins])[not_failed]
     initial = history.header.initial
     steps = _Steps.of(columns.values, code, None if isinstance(initial, Missing) else initial)
     if steps is None:
         return None
-    steps = steps.take(np.flatnonzero(steps.is_write | has_result[inside][steps.transaction]))
-    found = steps.external_steps()
-    if found is None:
+    steps = steps.take(np.flatnonzero(steps.is_write | has_result[not_failed][steps.transaction]))
+    external = steps.external_steps()
+    if external is None:
         return None
-    first, final, reads = found
+    first, final, reads = external
     is_initial = (steps.value[reads] == steps.initial) & (outside == "nothing")
     writes = np.flatnonzero(steps.is_write)
-    times, found_write = match_writes((steps.key[reads], steps.value[reads]), (steps.key[writes], steps.value[writes]))
-    if not np.all(times + is_initial == 1):
+    match_count, matched_write = match_writes(
+        (steps.key[reads], steps.value[reads]), (steps.key[writes], steps.value[writes])
+    )
+    if not np.all(match_count + is_initial == 1):
         return None
-    write = writes[found_write[~is_initial]]
+    write = writes[matched_write[~is_initial]]
     reader, writer = steps.transaction[reads], steps.transaction[write]
     is_final = np.zeros(len(steps.key), dtype=np.bool_)
     is_final[final] = True
     if not np.all(is_final[write]) or np.any(writer == reader[~is_initial]):
         return None
     source = np.full(len(reads), INITIAL)
-    source[~is_initial] = inside[writer]
-    counts = is_ok.copy()
-    counts[inside[writer]] = True
-    first = first[counts[inside[steps.transaction[first]]]]
+    source[~is_initial] = not_failed[writer]
+    took_effect = is_ok.copy()
+    took_effect[not_failed[writer]] = True
+    first = first[took_effect[not_failed[steps.transaction[first]]]]
     return build_reads_from(
         history,
-        counts,
+        took_effect,
         is_ok,
-        (inside[steps.transaction[first]], steps.key[first]),
-        (inside[reader], steps.key[reads], source),
+        (not_failed[steps.transaction[first]], steps.key[first]),
+        (not_failed[reader], steps.key[reads], source),
         steps.keys,
     )
 
@@ -143,9 +145,9 @@ class _Steps:
         latest = np.maximum.accumulate(np.where(is_write, row, -1))
         before = np.append(-1, latest)[: len(group)]
         has_before = before >= begin
-        again = np.flatnonzero(~is_write)
+        reads = np.flatnonzero(~is_write)
         value = self.value[by_group]
-        if np.any(value[np.where(has_before, before, begin)[again]] != value[again]):
+        if np.any(value[np.where(has_before, before, begin)[reads]] != value[reads]):
             return None
         is_last = np.append(is_new[1:], True)[: len(group)]
         first = by_group[is_write & ~has_before]

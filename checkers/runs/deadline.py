@@ -52,8 +52,8 @@ class Deadline:
     def verdict(self, what: str, happened_ns: int | None, *, facts: Sequence[Note] = ()) -> Verdict:
         """Return the verdict for an event that happened at `happened_ns`, or never if that is None."""
         if happened_ns is not None and happened_ns <= self.at_ns:
-            took = {"bound_ns": self.bound_ns, "took_ns": max(0, happened_ns - self.since_ns)}
-            return Upheld(checker=self.checker, method=METHOD, evidence=took)
+            evidence = {"bound_ns": self.bound_ns, "took_ns": max(0, happened_ns - self.since_ns)}
+            return Upheld(checker=self.checker, method=METHOD, evidence=evidence)
         if happened_ns is not None:
             explanation = (
                 self.describe(what),

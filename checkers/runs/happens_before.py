@@ -66,11 +66,11 @@ class HappensBefore:
         self.posts: list[Posted] = []
         self.deliveries = 0
         self.inapplicable = ""
-        self._numbers = {name: number for number, name in enumerate(names)}
-        self._found: dict[Hashable, Posted] = {}
+        self._node_indices = {name: number for number, name in enumerate(names)}
+        self._by_message: dict[Hashable, Posted] = {}
         self._of_node: list[list[Posted]] = [[] for _ in names]
         self._events: list[list[tuple[int, Note, Posted]]] = [[] for _ in names]
-        self._knowledge = [[0] * len(names) for _ in names]
+        self._clocks = [[0] * len(names) for _ in names]
         for at, note in enumerate(trace):
             if note.kind == "posted":
                 self._post(at, note)
@@ -78,16 +78,16 @@ class HappensBefore:
                 self._deliver(at, note)
 
     def _post(self, at: int, note: Note) -> None:
-        node = self._numbers[note.node]
+        node = self._node_indices[note.node]
         message = note.fact("message")
-        known = self._found.get(identity(message))
-        if known is not None:
-            if (known.note.node, known.note.facts) != (note.node, note.facts):
+        earlier_post = self._by_message.get(identity(message))
+        if earlier_post is not None:
+            if (earlier_post.note.node, earlier_post.note.facts) != (note.node, note.facts):
                 self.inapplicable = self.inapplicable or f"two messages have the id {to_json(message)}"
             return
-        self._knowledge[node][node] += 1
-        post = Posted(at, note, message, node, self._knowledge[node][node], tuple(self._knowledge[node]))
-        self._found[identity(message)] = post
+        self._clocks[node][node] += 1
+        post = Posted(at, note, message, node, self._clocks[node][node], tuple(self._clocks[node]))
+        self._by_message[identity(message)] = post
         self.posts.append(post)
         self._of_node[node].append(post)
         self._events[node].append((at, note, post))
@@ -98,9 +98,12 @@ class HappensBefore:
             message = to_json(note.fact("message"))
             self.inapplicable = self.inapplicable or f"{note.node} delivers {message}, which was never posted"
             return
-        node = self._numbers[note.node]
+        node = self._node_indices[note.node]
         self.deliveries += 1
-        self._knowledge[node] = [max(mine, its) for mine, its in zip(self._knowledge[node], post.past, strict=True)]
+        self._clocks[node] = [
+            max(local_count, message_count)
+            for local_count, message_count in zip(self._clocks[node], post.past, strict=True)
+        ]
         self._events[node].append((at, note, post))
 
     # --- queries
@@ -111,7 +114,7 @@ class HappensBefore:
 
     def find(self, message: Value) -> Posted | None:
         """Return the post of the message with this id, or None."""
-        return self._found.get(identity(message))
+        return self._by_message.get(identity(message))
 
     def of_node(self, node: int) -> Sequence[Posted]:
         """Return the messages of a node, in the order in which it posted them."""
@@ -133,7 +136,7 @@ class HappensBefore:
                 if earlier.at not in successor and earlier.at != last.at:
                     successor[earlier.at] = (note, later)
                     queue.append(earlier)
-        return tuple(_along(first, last, successor))
+        return tuple(_follow_chain(first, last, successor))
 
     def _before(self, post: Posted, visited: list[int]) -> Iterator[tuple[Note, Posted]]:
         """Return the unvisited posts and deliveries that precede `post` at its node, latest first."""
@@ -144,7 +147,7 @@ class HappensBefore:
         return ((note, earlier) for _, note, earlier in reversed(events[begin:end]))
 
 
-def _along(first: Posted, last: Posted, successor: dict[int, tuple[Note, Posted]]) -> Iterator[Note]:
+def _follow_chain(first: Posted, last: Posted, successor: dict[int, tuple[Note, Posted]]) -> Iterator[Note]:
     """Yield each post on the chain, followed by its delivery at the node of the next post."""
     post = first
     while post.at != last.at:

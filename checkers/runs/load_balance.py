@@ -47,9 +47,9 @@ class BalancedRequests:
             return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
         counts = Counter(str(operation.node) for operation in completed)
         node, count = counts.most_common(1)[0]
-        counted = {"answered": dict(sorted(counts.items())), "most": limit}
+        stats = {"answered": dict(sorted(counts.items())), "most": limit}
         if count <= limit:
-            return Upheld(checker=self.name, method=METHOD, operations=len(completed), evidence=counted)
+            return Upheld(checker=self.name, method=METHOD, operations=len(completed), evidence=stats)
         explanation = (
             f"{node} served {count} of {len(completed)} operations in a cluster of {nodes} nodes",
             f"The limit is {limit:.1f}: twice an equal share, plus one per client",
@@ -59,7 +59,7 @@ class BalancedRequests:
             Anomaly("one-does-it-all", explanation, operations=served),
             checker=self.name,
             method=METHOD,
-            evidence=counted,
+            evidence=stats,
         )
 
 

@@ -131,8 +131,8 @@ def describe_message_chain(facts: Sequence[Note], trace: Trace) -> tuple[str, ..
     if not begin.precedes(end):
         return (f"In between, no message from {first.node} reached {last.node}, directly or indirectly.",)
     steps = order.path(begin, end)[1:-1]
-    sent, taken = steps[::2], steps[1::2]
-    lines = (_format_message(post, delivery) for post, delivery in zip(sent, taken, strict=True))
+    sent, delivered = steps[::2], steps[1::2]
+    lines = (_format_message(post, delivery) for post, delivery in zip(sent, delivered, strict=True))
     return (f"Message chain from {first.node} to {last.node}:", *(f"  {line}" for line in lines))
 
 

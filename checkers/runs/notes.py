@@ -28,10 +28,10 @@ def number(note: Note, name: str) -> int:
         MalformedHistory: If the fact is missing or is not an integer.
     """
     place = FACT_INDEX[note.kind, name]
-    found = note.facts[place] if place < len(note.facts) else None
-    if type(found) is not int:
+    value = note.facts[place] if place < len(note.facts) else None
+    if type(value) is not int:
         raise malformed_note(note, name, "is not an integer")
-    return found
+    return value
 
 
 def milliseconds(time_ns: int) -> str:

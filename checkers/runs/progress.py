@@ -45,31 +45,31 @@ class Progress(BoundedLiveness):
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Check the run. It is refuted as late or stuck, or undecided if it ended too early."""
         timeline = Timeline(evidence)
-        healed = timeline.heal_ns
-        if healed is None:
+        heal_ns = timeline.heal_ns
+        if heal_ns is None:
             return Undecided("nothing to check: the history has no heal phase", checker=self.name, method=METHOD)
-        required = self._required(evidence, healed)
+        required = self._required(evidence, heal_ns)
         succeeded = [operation for operation in required if operation.outcome is Kind.OK]
         bound_ns = nanoseconds(self.bound, evidence)
         outages = list(_outages(required))
         lengths_ns = [_length_ns(outage, timeline.ended_ns) for outage in outages]
-        long = [outage for outage, length_ns in zip(outages, lengths_ns, strict=True) if length_ns > bound_ns]
-        if long:
-            return self._check_outage(next((outage for outage in long if outage.recovered), long[0]), evidence)
+        too_long = [outage for outage, length_ns in zip(outages, lengths_ns, strict=True) if length_ns > bound_ns]
+        if too_long:
+            return self._check_outage(next((outage for outage in too_long if outage.recovered), too_long[0]), evidence)
         if not succeeded:
             reason = "nothing to check: no operation invoked after the heal succeeded, and none waited past the bound"
             return Undecided(reason, checker=self.name, method=METHOD)
         measured = {"bound_ns": bound_ns, "answered": len(succeeded), "took_ns": max(lengths_ns)}
         return Upheld(checker=self.name, method=METHOD, operations=len(required), evidence=measured)
 
-    def _required(self, evidence: Evidence, healed_ns: int) -> list[Operation]:
+    def _required(self, evidence: Evidence, heal_ns: int) -> list[Operation]:
         """Return the operations invoked after the heal that are required to succeed."""
         down = Timeline(evidence).down
         return [
             operation
             for operation in evidence.history.operations
             if operation.invoked_ns is not None
-            and operation.invoked_ns >= healed_ns
+            and operation.invoked_ns >= heal_ns
             and (operation.outcome is Kind.OK or not is_during(operation, down[operation.node or ""]))
             and self.counts(operation, evidence)
         ]
@@ -84,7 +84,7 @@ class Progress(BoundedLiveness):
         explanation = (
             deadline.describe("a successful response"),
             "The response was late:",
-            *(f"  {_timed(operation)}" for operation in shown),
+            *(f"  {_format_with_times(operation)}" for operation in shown),
         )
         return deadline.refuted("late", explanation, operations=shown)
 
@@ -117,7 +117,7 @@ def _end_ns(operation: Operation) -> int:
     return FOREVER if operation.completed_ns is None else operation.completed_ns
 
 
-def _timed(operation: Operation) -> str:
+def _format_with_times(operation: Operation) -> str:
     begin = f"invoked at {milliseconds(_begin_ns(operation))}"
     if operation.completed_ns is None:
         return f"{begin}, never completed: {operation}"

@@ -18,7 +18,7 @@ RequestOutcome: TypeAlias = Literal[
 ]
 """The outcome of a request, relative to a response time bound.
 
-- `classify_requests`: succeeded within the bound.
+- `answered`: succeeded within the bound.
 - `late`: succeeded after the bound.
 - `refused`: failed.
 - `unanswered`: got no response within the bound.
@@ -59,12 +59,15 @@ class Row(NamedTuple):
     """Statistics of the requests to one side of one partition, or of those outside any partition if `cut` is None.
 
     Attributes:
-        cut, side: See `NodeRequest`.
-        begin_ns, end_ns: The interval of the partition, or 0 and 0 if `cut` is None.
+        cut: The index of the partition, or None.
+        side: The nodes on this side of the partition.
+        begin_ns: The start of the partition, or 0 if `cut` is None.
+        end_ns: The end of the partition, or 0 if `cut` is None.
         asked: The number of requests that required a response: those answered, late, refused or unanswered.
         answered: The number of those that succeeded within the bound.
         fates: The number of requests with each outcome.
-        median_ns, longest_ns: Response times of the answered requests, or None if there are none.
+        median_ns: The median response time of the answered requests, or None if there are none.
+        longest_ns: Their longest response time, or None if there are none.
     """
 
     cut: int | None
@@ -109,19 +112,19 @@ class RequestTable:
 
     def _row(self, requests: Sequence[NodeRequest]) -> Row:
         first = requests[0]
-        cut = None if first.cut is None else self.cuts[first.cut]
-        fates = Counter(request.outcome for request in requests)
-        waits = sorted(request.waited_ns for request in requests if request.outcome == "answered")
+        partition = None if first.cut is None else self.cuts[first.cut]
+        outcome_counts = Counter(request.outcome for request in requests)
+        response_times_ns = sorted(request.waited_ns for request in requests if request.outcome == "answered")
         return Row(
             cut=first.cut,
             side=first.side,
-            begin_ns=0 if cut is None else cut.begin_ns,
-            end_ns=0 if cut is None else cut.end_ns,
-            asked=len(waits) + sum(request.outcome in UNAVAILABLE_OUTCOMES for request in requests),
-            answered=len(waits),
-            fates=dict(sorted(fates.items())),
-            median_ns=waits[(len(waits) - 1) // 2] if waits else None,
-            longest_ns=waits[-1] if waits else None,
+            begin_ns=0 if partition is None else partition.begin_ns,
+            end_ns=0 if partition is None else partition.end_ns,
+            asked=len(response_times_ns) + sum(request.outcome in UNAVAILABLE_OUTCOMES for request in requests),
+            answered=len(response_times_ns),
+            fates=dict(sorted(outcome_counts.items())),
+            median_ns=response_times_ns[(len(response_times_ns) - 1) // 2] if response_times_ns else None,
+            longest_ns=response_times_ns[-1] if response_times_ns else None,
         )
 
 
@@ -138,30 +141,34 @@ def classify_requests(history: History, *, bound_ns: int, nodes: Sequence[str] =
     timeline = Timeline(Evidence(history))
     all_nodes = tuple(nodes) or _nodes(timeline)
     partitions = [*timeline.partitions(all_nodes)]
-    sides = [_sides(cut, all_nodes) for cut in partitions]
-    apart: dict[tuple[Process, str], Sequence[Period]] = {}
+    sides = [_sides(partition, all_nodes) for partition in partitions]
+    disconnected: dict[tuple[Process, str], Sequence[Period]] = {}
     requests: list[NodeRequest] = []
-    unplaced, at = 0, 0
+    unplaced, partition_index = 0, 0
     operations = [each for each in history.operations if each.invoked_ns is not None]
     for operation in sorted(operations, key=lambda each: each.invoked_ns or 0):
         began, node = operation.invoked_ns or 0, operation.node
         if node is None:
             unplaced += 1
             continue
-        while at < len(partitions) and partitions[at].end_ns <= began:
-            at += 1
-        inside = at < len(partitions) and partitions[at].begin_ns <= began
+        while partition_index < len(partitions) and partitions[partition_index].end_ns <= began:
+            partition_index += 1
+        is_partitioned = partition_index < len(partitions) and partitions[partition_index].begin_ns <= began
         link = operation.session, node
-        if link not in apart:
-            apart[link] = _disconnected_periods(*link, timeline)
-        fate, waited_ns = _classify(operation, bound_ns, timeline.ended_ns, timeline.halted[node], apart[link])
-        side = sides[at].get(node, (node,)) if inside else all_nodes
-        requests.append(NodeRequest(operation, node, fate, waited_ns, at if inside else None, side))
+        if link not in disconnected:
+            disconnected[link] = _disconnected_periods(*link, timeline)
+        outcome, waited_ns = _classify(
+            operation, bound_ns, timeline.ended_ns, timeline.halted[node], disconnected[link]
+        )
+        side = sides[partition_index].get(node, (node,)) if is_partitioned else all_nodes
+        requests.append(
+            NodeRequest(operation, node, outcome, waited_ns, partition_index if is_partitioned else None, side)
+        )
     return RequestTable(requests, partitions, unplaced + len(history.operations) - len(operations))
 
 
 def _classify(
-    operation: Operation, bound_ns: int, end_ns: int, halted: Sequence[Period], apart: Sequence[Period]
+    operation: Operation, bound_ns: int, end_ns: int, halted: Sequence[Period], disconnected: Sequence[Period]
 ) -> tuple[RequestOutcome, int]:
     """Return the outcome of a request and how long the client waited."""
     began = operation.invoked_ns or 0
@@ -172,7 +179,7 @@ def _classify(
     until = min(ended, began + bound_ns)
     if any(time.overlaps(began + 1, until) for time in halted):  # a node that restarts at the invocation must respond
         return "down", waited_ns
-    if any(time.overlaps(began + 1, until) for time in apart):
+    if any(time.overlaps(began + 1, until) for time in disconnected):
         return "cut-off", waited_ns
     if operation.outcome is Kind.FAIL:
         return "refused", waited_ns
@@ -187,26 +194,32 @@ def _disconnected_periods(session: Process, node: str, timeline: Timeline) -> Se
     A client is affected only by partitions that name it.
     """
     client = f"c{session}"
-    return [Period(cut.begin_ns, cut.end_ns) for cut in timeline.partitions((client, node), naming=client)]
+    return [
+        Period(partition.begin_ns, partition.end_ns) for partition in timeline.partitions((client, node), naming=client)
+    ]
 
 
 def _nodes(timeline: Timeline) -> tuple[str, ...]:
     """Return the nodes named by operations or by the sides or links of partitions."""
-    asked = {operation.node for operation in timeline.evidence.history.operations if operation.node is not None}
-    return tuple(sorted(asked.union(*(named_by(each.target) for each in timeline.faults if each.kind == "partition"))))
+    addressed = {operation.node for operation in timeline.evidence.history.operations if operation.node is not None}
+    return tuple(
+        sorted(addressed.union(*(named_by(each.target) for each in timeline.faults if each.kind == "partition")))
+    )
 
 
-def _sides(cut: Partition, nodes: Sequence[str]) -> dict[str, tuple[str, ...]]:
+def _sides(partition: Partition, nodes: Sequence[str]) -> dict[str, tuple[str, ...]]:
     """Map each node to its connected component, using only links that work in both directions."""
     side_of: dict[str, tuple[str, ...]] = {}
     for node in nodes:
         if node not in side_of:
             reached, frontier = {node}, [node]
             while frontier:
-                near = frontier.pop()
-                fresh = [other for other in nodes if other not in reached and cut.can_talk(near, other)]
-                reached.update(fresh)
-                frontier += fresh
+                current = frontier.pop()
+                neighbors = [
+                    other for other in nodes if other not in reached and partition.can_communicate(current, other)
+                ]
+                reached.update(neighbors)
+                frontier += neighbors
             side = tuple(other for other in nodes if other in reached)
             side_of |= dict.fromkeys(side, side)
     return side_of

@@ -58,7 +58,8 @@ class Partition(NamedTuple):
     """An interval during which the set of cut links is constant.
 
     Attributes:
-        begin_ns, end_ns: The start and end of the interval.
+        begin_ns: The start of the interval.
+        end_ns: The end of the interval.
         links: The cut links, as (sender, receiver) pairs.
     """
 
@@ -68,16 +69,16 @@ class Partition(NamedTuple):
 
     def connected_majority(self, nodes: Sequence[str]) -> tuple[str, ...]:
         """Return a majority of the nodes with no cut link between them, or () if there is none."""
-        smallest = len(nodes) // 2 + 1
-        return next((found for found in combinations(nodes, smallest) if self._is_connected(found)), ())
+        majority_size = len(nodes) // 2 + 1
+        return next((majority for majority in combinations(nodes, majority_size) if self._is_connected(majority)), ())
 
-    def can_talk(self, one: str, other: str) -> bool:
+    def can_communicate(self, one: str, other: str) -> bool:
         """Return whether the link between two nodes works in both directions."""
         return (one, other) not in self.links and (other, one) not in self.links
 
     def reaches_majority(self, node: str, nodes: Sequence[str]) -> bool:
         """Return whether the node can communicate directly with a majority, counting itself."""
-        return 2 * sum(self.can_talk(node, other) for other in nodes) > len(nodes)
+        return 2 * sum(self.can_communicate(node, other) for other in nodes) > len(nodes)
 
     def _is_connected(self, nodes: Collection[str]) -> bool:
         return not any(sender in nodes and receiver in nodes for sender, receiver in self.links)
@@ -125,25 +126,27 @@ class Timeline:
     @cached_property
     def faults(self) -> Sequence[ActiveFault]:
         """The active period of every fault on each of its targets."""
-        found: list[ActiveFault] = []
-        begun: dict[tuple[str, Value], list[int]] = {}
+        faults: list[ActiveFault] = []
+        start_times: dict[tuple[str, Value], list[int]] = {}
         for event in self.events:
             now_ns, kind = event.time or 0, event.action.removeprefix("undo-")
-            places = [(kind, target) for target in _targets(event.value)]
+            keys = [(kind, target) for target in _targets(event.value)]
             if kind == "heal":
-                places = [place for place in begun if place[0] != "forsake"]
+                keys = [key for key in start_times if key[0] != "forsake"]
             elif event.process == PHASES:
                 continue
             elif kind == event.action:
-                for place in places:
-                    begun.setdefault(place, []).append(now_ns)
+                for key in keys:
+                    start_times.setdefault(key, []).append(now_ns)
                 continue
-            for place in places:
-                since = begun.pop(place, [])
+            for key in keys:
+                ending = start_times.pop(key, [])
                 if kind not in {"heal", "crash"}:  # one restart ends all overlapping crashes of a node
-                    since, begun[place] = since[:1], since[1:]
-                found += [ActiveFault(*place, Period(began_ns, now_ns)) for began_ns in since]
-        return found + [ActiveFault(*place, Period(since_ns, FOREVER)) for place in begun for since_ns in begun[place]]
+                    ending, start_times[key] = ending[:1], ending[1:]
+                faults += [ActiveFault(*key, Period(began_ns, now_ns)) for began_ns in ending]
+        return faults + [
+            ActiveFault(*key, Period(since_ns, FOREVER)) for key in start_times for since_ns in start_times[key]
+        ]
 
     @property
     def permanently_crashed(self) -> frozenset[Value]:
@@ -157,18 +160,18 @@ class Timeline:
             nodes: The nodes whose links are considered.
             naming: If given, consider only partitions that name this node or client.
         """
-        hits = [
+        faults = [
             ActiveFault(kind, target, Period(time.begin_ns, min(time.end_ns, self.ended_ns + 1)))
             for kind, target, time in self.faults
             if kind == "partition" and (not naming or naming in named_by(target))
         ]
-        in_force: list[ActiveFault] = []
-        hits.sort(key=lambda hit: hit.time, reverse=True)
-        for begin_ns, end_ns in pairwise(sorted({at_ns for hit in hits for at_ns in hit.time})):
-            in_force = [hit for hit in in_force if hit.time.end_ns > begin_ns]
-            while hits and hits[-1].time.begin_ns <= begin_ns:
-                in_force.append(hits.pop())
-            links = frozenset(link for hit in in_force for link in _links(hit.target, nodes))
+        active: list[ActiveFault] = []
+        faults.sort(key=lambda fault: fault.time, reverse=True)
+        for begin_ns, end_ns in pairwise(sorted({at_ns for fault in faults for at_ns in fault.time})):
+            active = [fault for fault in active if fault.time.end_ns > begin_ns]
+            while faults and faults[-1].time.begin_ns <= begin_ns:
+                active.append(faults.pop())
+            links = frozenset(link for fault in active for link in _links(fault.target, nodes))
             if links:
                 yield Partition(begin_ns, end_ns, links)
 
@@ -177,24 +180,24 @@ class Timeline:
     @cached_property
     def halted(self) -> Mapping[str, Sequence[Period]]:
         """The periods in which a fault halted each node, according to the history."""
-        found: dict[str, list[Period]] = defaultdict(list)
+        periods: dict[str, list[Period]] = defaultdict(list)
         for fault in self.faults:
             if fault.kind in HALTING and isinstance(fault.target, str):
-                found[fault.target].append(fault.time)
-        return found
+                periods[fault.target].append(fault.time)
+        return periods
 
     @cached_property
     def down(self) -> Mapping[str, Sequence[Period]]:
         """The periods from each crash of a node to its restart, according to the trace."""
-        found: dict[str, list[Period]] = defaultdict(list)
+        periods: dict[str, list[Period]] = defaultdict(list)
         for note in self.evidence.trace.of_kind(*LIFECYCLE):
-            times = found[note.node]
+            times = periods[note.node]
             is_down = bool(times) and times[-1].end_ns == FOREVER
             if note.kind == "crash" and not is_down:
                 times.append(Period(note.time, FOREVER))
             elif note.kind != "crash" and is_down:
                 times[-1] = Period(times[-1].begin_ns, note.time)
-        return found
+        return periods
 
     def most_down(self, until_ns: int) -> int:
         """Return the largest number of nodes that were down simultaneously, up to `until_ns`."""

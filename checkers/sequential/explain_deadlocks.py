@@ -16,13 +16,13 @@ def involved_rows(deadlock: Deadlock) -> list[int]:
     return sorted({row for waiting, wait in waits for row in (waiting, *wait.others, *wait.assumed)})
 
 
-def explain_deadlock(traced: ReadsFrom, deadlock: Deadlock) -> Anomaly:
+def explain_deadlock(relation: ReadsFrom, deadlock: Deadlock) -> Anomaly:
     """Return the anomaly for a deadlock. Operations are named by the index of their invocation event."""
-    proof, explainer = deadlock.proof(), _Explainer(traced)
+    proof, explainer = deadlock.proof(), _Explainer(relation)
     rows = sorted({row for each in proof for row in (*each.waits, *each.early)})
     opening = "No order of these operations respects session order and explains all reads."
     lines = (opening, *explainer.introduction(rows), *(line for each in proof for line in explainer.cycle(each)))
-    return Anomaly("no-single-order", lines, operations_of(traced, rows))
+    return Anomaly("no-single-order", lines, operations_of(relation, rows))
 
 
 class _Explainer(Explainer):

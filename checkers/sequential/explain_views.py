@@ -23,27 +23,27 @@ class Proof(NamedTuple):
     closing: tuple[Hop, ...]
 
 
-def prove(past: CausalOrder, view: SessionView, *, is_causal: bool) -> Proof:
+def prove(causal_order: CausalOrder, view: SessionView, *, is_causal: bool) -> Proof:
     """Return the proof of a view's conflict. O(rows) for each inferred constraint that it uses."""
     if view.conflict is None:
         raise ValueError("the view has no conflict to prove")
-    paths = _Paths(past, view, is_causal=is_causal)
+    paths = _Paths(causal_order, view, is_causal=is_causal)
     links: dict[Hop, None] = {}
     row, source, read = view.conflict
-    reader = int(past.traced.reads[read, 0])
-    seen = paths.path(row, reader)
-    paths.support(seen, links)
+    reader = int(causal_order.relation.reads[read, 0])
+    to_reader = paths.path(row, reader)
+    paths.add_with_premises(to_reader, links)
     if source == INITIAL:
-        return Proof(tuple(links), (*_links(seen), Hop(reader, row, "rw", read)))
-    back = paths.path(source, row)
-    paths.support(back, links)
+        return Proof(tuple(links), (*_links(to_reader), Hop(reader, row, "rw", read)))
+    return_path = paths.path(source, row)
+    paths.add_with_premises(return_path, links)
     last = Hop(row, source, "conflict", read)
     if row == reader:
         last = Hop(source, row, "wr", read)
-        back = paths.path(row, source)
-        paths.support(back, links)
+        return_path = paths.path(row, source)
+        paths.add_with_premises(return_path, links)
     links[last] = None
-    return Proof(tuple(links), (*_links(back), last))
+    return Proof(tuple(links), (*_links(return_path), last))
 
 
 _Path: TypeAlias = tuple[tuple[Hop, int], ...]
@@ -57,78 +57,79 @@ def _links(path: _Path) -> tuple[Hop, ...]:
 class _Paths:
     """Shortest paths in a view. Inferred constraints follow the base edges, in order of discovery."""
 
-    def __init__(self, past: CausalOrder, view: SessionView, *, is_causal: bool) -> None:
-        traced = past.traced
-        own = np.isin(past.read_edges.after, view.reader)
+    def __init__(self, causal_order: CausalOrder, view: SessionView, *, is_causal: bool) -> None:
+        relation = causal_order.relation
+        is_own_read = np.isin(causal_order.read_edges.after, view.reader)
         if view.key is not None:
-            own &= traced.reads[past.read_edges.cause, 1] == view.key
-        chosen = np.flatnonzero(own | is_causal)
-        edges, given = past.session_edges, past.read_edges
-        self.view, self.traced = view, traced
-        reads = np.column_stack((given.before, given.after, given.cause))[chosen]
+            is_own_read &= relation.reads[causal_order.read_edges.cause, 1] == view.key
+        chosen = np.flatnonzero(is_own_read | is_causal)
+        session_edges, read_edges = causal_order.session_edges, causal_order.read_edges
+        self.view, self.relation = view, relation
+        reads = np.column_stack((read_edges.before, read_edges.after, read_edges.cause))[chosen]
         self.links = [
-            Hop(before, after, "so") for before, after in np.column_stack((edges.before, edges.after)).tolist()
+            Hop(before, after, "so")
+            for before, after in np.column_stack((session_edges.before, session_edges.after)).tolist()
         ]
         self.links += [Hop(before, after, "wr", read) for before, after, read in reads.tolist()]
-        self.given = len(self.links)
+        self.base_edge_count = len(self.links)
         self.links += [Hop(before, after, "conflict", read) for before, after, read in view.pairs.tolist()]
         ends = np.array([(link.before, link.after) for link in self.links], np.int64).reshape(-1, 2)
-        self.graph = Predecessors(len(traced), *ends.T)
+        self.graph = Predecessors(len(relation), *ends.T)
 
     def path(self, begin: int, end: int, pairs: int | None = None) -> _Path:
         """Return a shortest path that uses only the first `pairs` inferred constraints; empty if `begin == end`."""
-        limit = len(self.links) if pairs is None else self.given + pairs
-        found = [] if begin == end else self.graph.path(begin, end, below=limit)
-        assert found is not None, "saturation found this path"
-        return self._merged(found)
+        limit = len(self.links) if pairs is None else self.base_edge_count + pairs
+        edges = [] if begin == end else self.graph.path(begin, end, below=limit)
+        assert edges is not None, "saturation found this path"
+        return self._merge_session_edges(edges)
 
-    def _merged(self, edges: Sequence[int]) -> _Path:
+    def _merge_session_edges(self, edges: Sequence[int]) -> _Path:
         """Merge consecutive session-order edges."""
         merged: list[tuple[Hop, int]] = []
         for edge in edges:
-            link, pair = self.links[edge], edge - self.given
+            link, pair = self.links[edge], edge - self.base_edge_count
             if merged and link.kind == merged[-1][0].kind == "so":
                 merged[-1] = Hop(merged[-1][0].before, link.after, "so"), -1
             else:
                 merged.append((link, max(pair, -1)))
         return tuple(merged)
 
-    def support(self, path: _Path, links: dict[Hop, None]) -> None:
+    def add_with_premises(self, path: _Path, links: dict[Hop, None]) -> None:
         """Add the edges of a path to `links`, each inferred constraint after its premises."""
-        todo: list[tuple[Hop, int, bool]] = [(link, pair, False) for link, pair in reversed(path)]
-        while todo:
-            link, pair, is_ready = todo.pop()
+        stack: list[tuple[Hop, int, bool]] = [(link, pair, False) for link, pair in reversed(path)]
+        while stack:
+            link, pair, is_ready = stack.pop()
             if link in links:
                 continue
             if pair < 0 or is_ready:
                 links[link] = None
                 continue
-            todo.append((link, pair, True))
+            stack.append((link, pair, True))
             before, _, read = self.view.pairs[pair].tolist()
-            reader = int(self.traced.reads[read, 0])
-            todo += [(each, number, False) for each, number in reversed(self.path(before, reader, pair))]
+            reader = int(self.relation.reads[read, 0])
+            stack += [(each, number, False) for each, number in reversed(self.path(before, reader, pair))]
 
 
-def involved_rows(traced: ReadsFrom, proof: Proof) -> list[int]:
+def involved_rows(relation: ReadsFrom, proof: Proof) -> list[int]:
     """Return the transactions that suffice to exhibit the conflict."""
-    return rows_of(traced, (*proof.links, *proof.closing))
+    return rows_of(relation, (*proof.links, *proof.closing))
 
 
-def explain_view(traced: ReadsFrom, view: SessionView, proof: Proof) -> Anomaly:
+def explain_view(relation: ReadsFrom, view: SessionView, proof: Proof) -> Anomaly:
     """Return the anomaly for a view. Operations are named by the index of their invocation event."""
-    explainer = _Explainer(traced, view)
+    explainer = _Explainer(relation, view)
     lines = [explainer.link(link) for link in proof.links]
     last = proof.closing[-1]
     is_initial = last.kind == "rw"
     end = f"But {explainer.link(last)}" if is_initial else explainer.cycle(proof.closing)
     hops = [(link, explainer.link(link)) for link in dict.fromkeys((*proof.links, *proof.closing))]
     kind = "view-initial-read" if is_initial else "cyclic-view"
-    return explainer.anomaly(kind, involved_rows(traced, proof), (*lines, end), hops)
+    return explainer.anomaly(kind, involved_rows(relation, proof), (*lines, end), hops)
 
 
 class _Explainer(Explainer):
-    def __init__(self, traced: ReadsFrom, view: SessionView) -> None:
-        super().__init__(traced)
+    def __init__(self, relation: ReadsFrom, view: SessionView) -> None:
+        super().__init__(relation)
         self.reader = self.session(int(view.reader[0]))
 
     def link(self, link: Hop) -> str:
@@ -140,7 +141,7 @@ class _Explainer(Explainer):
                 return self.returned(link.before, link.after, link.read)
             case "rw":
                 return f"{before} read the initial value{self.key(link.read)}, so it comes before {after}"
-        reader = self.name(int(self.traced.reads[link.read, 0]))
+        reader = self.name(int(self.relation.reads[link.read, 0]))
         return (
             f"Session {self.reader} must order {before} before {after}, because its read {reader} returned "
             f"the value{self.key(link.read)} that {after} wrote, and {before} comes before {reader}"

@@ -10,6 +10,8 @@ predecessors.
 
 Precondition: the reads-from relation is known.
 
+See `causality.order` for the terms *row*, *chain* and *place*.
+
 Cost: close to O(m k) per view for m reads and k chains if the reads agree. The vector clocks only grow.
 """
 
@@ -62,15 +64,15 @@ class SessionView:
     conflict: ViewConflict | None
 
 
-def views(past: CausalOrder, *, is_causal: bool, by_key: bool) -> Iterator[SessionView]:
+def views(causal_order: CausalOrder, *, is_causal: bool, by_key: bool) -> Iterator[SessionView]:
     """Yield the saturated views of a history, stopping after the first that has no order.
 
     Args:
-        past: The causal order.
+        causal_order: The causal order.
         is_causal: Whether a view must respect the causal order rather than only session order.
         by_key: Whether each key has separate views.
     """
-    layout = Layout(past, is_causal=is_causal)
+    layout = Layout(causal_order, is_causal=is_causal)
     readers = list(layout.readers_by_key()) if by_key else [(None, reader) for reader in layout.readers()]
     if native.core is not None:
         yield from _saturate_in_core(native.core, layout, readers)
@@ -86,29 +88,31 @@ def _saturate_in_core(
     core: ModuleType, layout: Layout, readers: Sequence[tuple[int | None, Numbers]]
 ) -> Iterator[SessionView]:
     """Yield the views computed by the Rust core, which equal those of `Saturation`."""
-    past, traced = layout.past, layout.traced
-    rows = len(traced)
-    by_reader = np.argsort(traced.reads[:, 0], kind="stable")
-    reads = traced.reads[by_reader]
+    causal_order, relation = layout.causal_order, layout.relation
+    rows = len(relation)
+    by_reader = np.argsort(relation.reads[:, 0], kind="stable")
+    reads = relation.reads[by_reader]
     members = np.concatenate([np.zeros(0, np.int64), *(reader for _, reader in readers)])
-    found = core.causal_views(
-        (*map(contiguous, (past.chain, past.place)), layout.chains),
+    results = core.causal_views(
+        (*map(contiguous, (causal_order.chain, causal_order.place)), layout.chains),
         contiguous(layout.previous_rows),
         layout.clocks,
         (contiguous(reads[:, 1:]), contiguous(np.searchsorted(reads[:, 0], np.arange(rows + 1)))),
-        contiguous(traced.writes),
-        len(traced.keys),
+        contiguous(relation.writes),
+        len(relation.keys),
         (
             members,
             np.cumsum([0, *(len(reader) for _, reader in readers)], dtype=np.int64),
             np.array([-1 if key is None else key for key, _ in readers], dtype=np.int64),
         ),
     )
-    for (key, reader), (pairs, conflict) in zip(readers, found, strict=False):
-        shown = pairs.reshape(-1, 3)
-        shown[:, 2] = by_reader[shown[:, 2]]
-        stopped = None if conflict is None else ViewConflict(conflict[0], conflict[1], int(by_reader[conflict[2]]))
-        yield SessionView(reader, key, shown, stopped)
+    for (key, reader), (pairs, conflict) in zip(readers, results, strict=False):
+        constraints = pairs.reshape(-1, 3)
+        constraints[:, 2] = by_reader[constraints[:, 2]]
+        view_conflict = (
+            None if conflict is None else ViewConflict(conflict[0], conflict[1], int(by_reader[conflict[2]]))
+        )
+        yield SessionView(reader, key, constraints, view_conflict)
 
 
 class _Heads(NamedTuple):
@@ -130,18 +134,18 @@ class Saturation:
     def __init__(self, layout: Layout, reader: Numbers, key: int | None = None) -> None:
         self.layout, self.rows, self.key = layout, reader, key
         self.reader: list[int] = reader.tolist()
-        self.own: Numbers = np.zeros((len(reader), layout.chains), np.int64)
-        self.number = {row: at for at, row in enumerate(reader)}
-        self.done = 0
+        self.reader_clocks: Numbers = np.zeros((len(reader), layout.chains), np.int64)
+        self.reader_index = {row: at for at, row in enumerate(reader)}
+        self.advanced = 0
         self.heads: dict[int, _Heads] = {}
         self.pairs: list[tuple[int, int, int]] = []
-        self.returned: dict[int, int] = {}
+        self.last_source: dict[int, int] = {}
         self.dirty: list[int] = []
         self.is_dirty = [False] * len(reader)
 
     def run(self) -> SessionView:
         """Infer constraints until a fixed point or a conflict is reached."""
-        conflict = next((found for found in self._conflicts() if found is not None), None)
+        conflict = next((each for each in self._conflicts() if each is not None), None)
         return SessionView(self.rows, self.key, np.array(self.pairs, dtype=np.int64).reshape(-1, 3), conflict)
 
     def _conflicts(self) -> Iterator[ViewConflict | None]:
@@ -149,9 +153,9 @@ class Saturation:
             yield self._advance(at)
             self._mark_dirty(at)
             while self.dirty:
-                again = heappop(self.dirty)
-                self.is_dirty[again] = False
-                yield self._check(again)
+                dirty_index = heappop(self.dirty)
+                self.is_dirty[dirty_index] = False
+                yield self._check(dirty_index)
 
     # --- clocks
 
@@ -168,13 +172,13 @@ class Saturation:
         return clock
 
     def _clock(self, row: int) -> Numbers:
-        at = self.number.get(row)
-        if at is not None and at < self.done:
-            mine: Numbers = self.own[at]
-            return mine
-        return self._joined(self._base_clock(row))
+        at = self.reader_index.get(row)
+        if at is not None and at < self.advanced:
+            own_clock: Numbers = self.reader_clocks[at]
+            return own_clock
+        return self._join_heads(self._base_clock(row))
 
-    def _joined(self, clock: Numbers) -> Numbers:
+    def _join_heads(self, clock: Numbers) -> Numbers:
         """Join a clock in place with the clocks of the heads in it."""
         counts = clock.tolist()
         for chain, (places, clocks) in self.heads.items():
@@ -185,7 +189,7 @@ class Saturation:
                 np.maximum(clock, clocks[last], out=clock)
         return clock
 
-    def _holds(self, clock: Numbers, row: int) -> bool:
+    def _includes(self, clock: Numbers, row: int) -> bool:
         return bool(clock[self.layout.chain[row]] > self.layout.place[row])
 
     def _reads(self, row: int) -> Iterator[tuple[int, int, int]]:
@@ -193,17 +197,17 @@ class Saturation:
 
     def _advance(self, at: int) -> ViewConflict | None:
         """Order the reader's next transaction after its previous one and after the writes that it read."""
-        row, mine = self.reader[at], self.own[at]
+        row, own_clock = self.reader[at], self.reader_clocks[at]
         if at:
-            mine[:] = self.own[at - 1]
+            own_clock[:] = self.reader_clocks[at - 1]
         for read, _, source in self._reads(row):
             if source != INITIAL:
                 clock = self._clock(source)
-                if self._holds(clock, row):
+                if self._includes(clock, row):
                     return ViewConflict(row, source, read)
-                np.maximum(mine, clock, out=mine)
-        np.maximum(mine, self._joined(self._base_clock(row)), out=mine)
-        self.done = at + 1
+                np.maximum(own_clock, clock, out=own_clock)
+        np.maximum(own_clock, self._join_heads(self._base_clock(row)), out=own_clock)
+        self.advanced = at + 1
         return None
 
     # --- reads
@@ -211,25 +215,25 @@ class Saturation:
     def _check(self, at: int) -> ViewConflict | None:
         """Order each write that precedes a read before the write that the read returned."""
         row = self.reader[at]
-        counts = self.own[at].tolist()
+        counts = self.reader_clocks[at].tolist()
         counts[self.layout.chain[row]] = self.layout.place[row]
         for read, key, source in self._reads(row):
-            known = self._clock(source) if source != INITIAL else None
+            source_clock = self._clock(source) if source != INITIAL else None
             for before in self._candidates(key, counts):
-                if before == source or (known is not None and self._holds(known, before)):
+                if before == source or (source_clock is not None and self._includes(source_clock, before)):
                     continue
                 clock = self._clock(before)
-                if known is None or self._holds(clock, source):
+                if source_clock is None or self._includes(clock, source):
                     return ViewConflict(before, source, read)
-                known = np.maximum(known, clock)
+                source_clock = np.maximum(source_clock, clock)
                 self.pairs.append((before, source, read))
-                self._add(source, known)
-            self.returned[key] = source
+                self._add(source, source_clock)
+            self.last_source[key] = source
         return None
 
     def _candidates(self, key: int, counts: Sequence[int]) -> Iterator[int]:
         """Yield the last writer of the key in each chain, after the previous read's source, which often subsumes them."""
-        latest = self.returned.get(key, INITIAL)
+        latest = self.last_source.get(key, INITIAL)
         if latest != INITIAL and self.layout.place[latest] < counts[self.layout.chain[latest]]:
             yield latest
         for chain, places, rows in self.layout.writers.get(key, ()):
@@ -241,11 +245,11 @@ class Saturation:
         """Raise the clock of write `after`, and of all its successors, to `clock`."""
         chain, place = self.layout.chain[after], self.layout.place[after]
         places, clocks = self.heads.setdefault(chain, _Heads([], []))
-        slot = bisect_left(places, place)
-        if slot == len(places) or places[slot] != place:
-            places.insert(slot, place)
-            clocks.insert(slot, clock)
-        clocks[slot] = clock
+        index = bisect_left(places, place)
+        if index == len(places) or places[index] != place:
+            places.insert(index, place)
+            clocks.insert(index, clock)
+        clocks[index] = clock
         for others in self.heads.values():
             if others.clocks[-1][chain] <= place:
                 continue
@@ -255,14 +259,14 @@ class Saturation:
                 if others.clocks[each] is not clock and np.array_equal(raised, others.clocks[each]):
                     break  # clocks grow along a chain, so the later ones include it too
                 others.clocks[each] = raised
-        self._raise_own(bisect_right(self.own[: self.done, chain], place), clock)
+        self._raise_reader_clocks(bisect_right(self.reader_clocks[: self.advanced, chain], place), clock)
 
-    def _raise_own(self, first: int, clock: Numbers) -> None:
+    def _raise_reader_clocks(self, first: int, clock: Numbers) -> None:
         """Raise the clocks of the reader's transactions from `first` on, and queue the changed ones for rechecking."""
-        for at in range(first, self.done):
-            if not np.any(self.own[at] < clock):
+        for at in range(first, self.advanced):
+            if not np.any(self.reader_clocks[at] < clock):
                 break
-            np.maximum(self.own[at], clock, out=self.own[at])
+            np.maximum(self.reader_clocks[at], clock, out=self.reader_clocks[at])
             self._mark_dirty(at)
 
     def _mark_dirty(self, at: int) -> None:

@@ -49,13 +49,13 @@ class Deadlock:
 
     def proof(self) -> list[Deadlock]:
         """Return the deadlocks that this one depends on, in order of discovery and ending with this one."""
-        found, seen = [self], {self}
-        for each in found:
+        deadlocks, seen = [self], {self}
+        for each in deadlocks:
             for wait in each.waits.values():
                 if wait.learned is not None and wait.learned not in seen:
                     seen.add(wait.learned)
-                    found.append(wait.learned)
-        return sorted(found, key=lambda each: each.number)
+                    deadlocks.append(wait.learned)
+        return sorted(deadlocks, key=lambda each: each.number)
 
 
 def schedule(transactions: Mapping[int, Transaction], steps_max: int) -> list[int] | Deadlock | None:
@@ -77,32 +77,32 @@ class _Scheduler:
                 self.readers[read][each] = None
 
     def run(self, steps_max: int) -> list[int] | Deadlock | None:
-        oldest, done, path = list(self.transactions), 0, dict[int, None]()
-        while done < len(oldest):
+        by_age, prefix_length, path = list(self.transactions), 0, dict[int, None]()
+        while prefix_length < len(by_age):
             if self.steps > steps_max:
                 return None
-            each = path.popitem()[0] if path else oldest[done]
-            if each in self.placed:
-                done += 1
-            elif (wait := self.wait(each)) is None:
-                self.place(each, done)
-            elif wait.others[0] not in path and wait.others[0] != each:
-                path |= {each: None, wait.others[0]: None}
+            row = path.popitem()[0] if path else by_age[prefix_length]
+            if row in self.placed:
+                prefix_length += 1
+            elif (wait := self.find_dependency(row)) is None:
+                self.place(row, prefix_length)
+            elif wait.others[0] not in path and wait.others[0] != row:
+                path |= {row: None, wait.others[0]: None}
             else:
                 path.clear()
-                found = self.find_deadlock(each)
-                if not isinstance(found, Deadlock):
-                    self.place(found, done)
-                elif found.early:
-                    done = self.learn(found)
+                result = self.find_deadlock(row)
+                if not isinstance(result, Deadlock):
+                    self.place(result, prefix_length)
+                elif result.early:
+                    prefix_length = self.learn(result)
                 else:
-                    return found
+                    return result
         return list(self.placed)[1:]
 
-    def wait(self, each: int) -> Dependency | None:
+    def find_dependency(self, row: int) -> Dependency | None:
         """Return why a transaction cannot be placed yet, preferring a reason without assumptions, or None."""
         self.steps += 1
-        transaction, placed = self.transactions[each], self.placed
+        transaction, placed = self.transactions[row], self.placed
         if transaction.previous is not None and transaction.previous not in placed:
             return Dependency("session", (transaction.previous,))
         for _, source in transaction.reads:
@@ -111,51 +111,51 @@ class _Scheduler:
         waits = []
         for key in transaction.writes:
             version = self.versions[key][-1]
-            if (reader := self.reader(key, version, but=each)) is not None:
+            if (reader := self.find_unplaced_reader(key, version, excluding=row)) is not None:
                 waits.append(Dependency("overwrite", (reader,), () if version == INITIAL else (version,)))
-        for learned in self.learned.get(each, ()):
+        for learned in self.learned.get(row, ()):
             self.steps += 1
-            others = [other for other in learned.early if other != each]
+            others = [other for other in learned.early if other != row]
             if all(map(placed.__contains__, others)) and not any(map(placed.__contains__, learned.late)):
                 waits.append(Dependency("learned", learned.late, others, learned))
         return min(waits, key=lambda wait: len(wait.assumed) + len(wait.others), default=None)
 
-    def reader(self, key: int, version: int, *, but: int) -> int | None:
-        """Return an unplaced reader of this version other than `but`, or None."""
+    def find_unplaced_reader(self, key: int, version: int, *, excluding: int) -> int | None:
+        """Return an unplaced reader of this version other than `excluding`, or None."""
         readers = self.readers[key, version]
         # Iterating over the dict would scan all of its deleted slots.
-        two = [readers.popitem()[0] for _ in range(min(2, len(readers)))]
-        readers |= dict.fromkeys(reversed(two))
-        return next((each for each in two if each != but), None)
+        candidates = [readers.popitem()[0] for _ in range(min(2, len(readers)))]
+        readers |= dict.fromkeys(reversed(candidates))
+        return next((each for each in candidates if each != excluding), None)
 
     def find_deadlock(self, first: int) -> int | Deadlock:
         """Return a placeable transaction that `first` transitively waits for, or a deadlock if there is none."""
         waits, reached = dict[int, Dependency](), [first]
         for each in reached:
             if each not in waits:
-                if (wait := self.wait(each)) is None:
+                if (wait := self.find_dependency(each)) is None:
                     return each
                 waits[each] = wait
                 reached.extend(wait.others)
         early = sorted({other for wait in waits.values() for other in wait.assumed})
         return Deadlock(waits, early, sorted(each for each, wait in waits.items() if wait.assumed), self.steps)
 
-    def place(self, each: int, done: int) -> None:
-        self.placed[each] = done
-        for read in self.transactions[each].reads:
-            self.readers[read].pop(each, None)
-        for key in self.transactions[each].writes:
-            self.versions[key].append(each)
+    def place(self, row: int, prefix_length: int) -> None:
+        self.placed[row] = prefix_length
+        for read in self.transactions[row].reads:
+            self.readers[read].pop(row, None)
+        for key in self.transactions[row].writes:
+            self.versions[key].append(row)
 
     def learn(self, deadlock: Deadlock) -> int:
         """Learn a deadlock, backtrack past its last early transaction, and return the length of the prefix still placed."""
-        for each in deadlock.early:
-            self.learned[each].append(deadlock)
+        for row in deadlock.early:
+            self.learned[row].append(deadlock)
         while True:
-            each, done = self.placed.popitem()
-            for read in self.transactions[each].reads:
-                self.readers[read][each] = None
-            for key in self.transactions[each].writes:
+            row, prefix_length = self.placed.popitem()
+            for read in self.transactions[row].reads:
+                self.readers[read][row] = None
+            for key in self.transactions[row].writes:
                 self.versions[key].pop()
-            if each in deadlock.early:
-                return done
+            if row in deadlock.early:
+                return prefix_length

@@ -26,12 +26,12 @@ class TotalOrder:
         if why:
             return Undecided(reason=f"not applicable: {why}", checker="one-order")
         compared = 0
-        for here, there in combinations(_shown_orders(trace), 2):
-            common = [note for key, note in here.items() if key in there]
+        for first_order, second_order in combinations(_shown_orders(trace), 2):
+            common = [note for key, note in first_order.items() if key in second_order]
             compared += len(common)
-            swapped = _find_inversion(common, there, order)
+            swapped = _find_inversion(common, second_order, order)
             if swapped is not None:
-                return self._refuted(order, here, there, *swapped)
+                return self._refuted(order, first_order, second_order, *swapped)
         return Upheld(
             checker="one-order",
             operations=len(order.posts),
@@ -39,10 +39,12 @@ class TotalOrder:
         )
 
     @staticmethod
-    def _refuted(order: HappensBefore, here: ShownOrder, there: ShownOrder, first: Posted, second: Posted) -> Refuted:
+    def _refuted(
+        order: HappensBefore, first_order: ShownOrder, second_order: ShownOrder, first: Posted, second: Posted
+    ) -> Refuted:
         shown = [
-            showing[identity(post.message)]
-            for showing, posts in ((here, (first, second)), (there, (second, first)))
+            shown_order[identity(post.message)]
+            for shown_order, posts in ((first_order, (first, second)), (second_order, (second, first)))
             for post in posts
         ]
         lines = (
@@ -51,14 +53,14 @@ class TotalOrder:
             f"Neither {first} nor {second} happened before the other",
             *(
                 f"{format_note(before)} {format_time(before)} and then {after} {format_time(note)}"
-                for before, note, after in _in_turn(shown)
+                for before, note, after in _note_pairs(shown)
             ),
         )
         anomaly = Anomaly(kind="two-orders", explanation=lines, facts=(first.note, second.note, *shown))
         return Refuted(anomaly, checker="one-order", operations=len(order.posts))
 
 
-def _in_turn(shown: Sequence[Note]) -> list[tuple[Note, Note, str]]:
+def _note_pairs(shown: Sequence[Note]) -> list[tuple[Note, Note, str]]:
     """Return, for each of the two nodes, its two notes and the name of the second message."""
     return [(shown[at], shown[at + 1], format_message(shown[at + 1].fact("message"))) for at in (0, 2)]
 
@@ -70,15 +72,17 @@ def _describe_unposted(trace: Trace, order: HappensBefore) -> str:
 
 
 def _shown_orders(trace: Trace) -> list[ShownOrder]:
-    found: dict[str, ShownOrder] = {}
+    by_node: dict[str, ShownOrder] = {}
     for note in trace.of_kind("shown"):
-        found.setdefault(note.node, {}).setdefault(identity(note.fact("message")), note)
-    return list(found.values())
+        by_node.setdefault(note.node, {}).setdefault(identity(note.fact("message")), note)
+    return list(by_node.values())
 
 
-def _find_inversion(common: Sequence[Note], there: ShownOrder, order: HappensBefore) -> tuple[Posted, Posted] | None:
-    """Return two concurrent messages that `common` and `there` show in opposite orders, or None."""
-    place = {key: number for number, key in enumerate(there)}
+def _find_inversion(
+    common: Sequence[Note], second_order: ShownOrder, order: HappensBefore
+) -> tuple[Posted, Posted] | None:
+    """Return two concurrent messages that `common` and `second_order` show in opposite orders, or None."""
+    place = {key: number for number, key in enumerate(second_order)}
     places = [place[identity(note.fact("message"))] for note in common]
     if all(before < after for before, after in pairwise(places)):
         return None

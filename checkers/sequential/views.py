@@ -4,8 +4,9 @@ PRAM (Lipton and Sandberg 1988): each session has an order of all writes and its
 order and explains its reads. Other sessions' reads do not matter. Slow memory (Hutto and Ahamad 1990) is PRAM per key.
 Causal memory (Ahamad et al. 1995) requires an order of the session's causal past that respects the causal order.
 
-A transaction counts as one atomic operation. An indeterminate transaction that is known to have read ends a view of its
-own (see `Layout.readers`), as in the definition with one view per operation (Bouajjani et al. 2017, CM).
+A transaction counts as one atomic operation. An indeterminate transaction that is known to have read gets a separate
+view that ends with it (see `Layout.readers`), as in the definition with one view per operation (Bouajjani et al. 2017,
+CM).
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from functools import partial
 from typing import Any, Final
 
 from ...histories.history import History
-from ..causality import explain as telling
+from ..causality import explain as causal_explain
 from ..causality.causal_order import CausalOrder
 from ..causality.order import check_clock_size
 from ..causality.patterns import BadPattern, BadPatterns
@@ -62,65 +63,69 @@ def _metadata(name: str, scope: Scope) -> dict[str, str]:
 class _Checker:
     """Checks one history against several view-based models, sharing the analysis."""
 
-    def __init__(self, traced: ReadsFrom, outside: Outside) -> None:
-        self.traced, self.outside = traced, outside
-        self.patterns = BadPatterns(traced)
-        self.read_anomaly = find_read_anomaly(traced)
-        self.found: dict[Scope, Views | list[int]] = {}
+    def __init__(self, relation: ReadsFrom, outside: Outside) -> None:
+        self.relation, self.outside = relation, outside
+        self.patterns = BadPatterns(relation)
+        self.read_anomaly = find_read_anomaly(relation)
+        self.results: dict[Scope, Views | list[int]] = {}
 
     def verdict(self, name: str) -> Verdict:
         """Return the verdict for a model. Stronger models go first: their witnesses are found faster and imply it."""
-        wanted = SCOPES[name]
-        metadata: dict[str, Any] = verdict_metadata(self.traced, **_metadata(name, wanted))
+        requested = SCOPES[name]
+        metadata: dict[str, Any] = verdict_metadata(self.relation, **_metadata(name, requested))
         if self.read_anomaly is not None:
-            return self._refuted(self.read_anomaly, wanted, metadata)
-        if (size := check_clock_size(len(self.traced), self.patterns.past.chains)) is not None:
-            return Undecided(size, **metadata)
+            return self._refuted(self.read_anomaly, requested, metadata)
+        if (reason := check_clock_size(len(self.relation), self.patterns.causal_order.chains)) is not None:
+            return Undecided(reason, **metadata)
         rows: list[int] = []
-        for scope in _STRONGEST_FIRST[: _STRONGEST_FIRST.index(wanted) + 1]:
-            found = self._search(scope)
-            if isinstance(found, Views):
-                inferred = sum(len(each.pairs) for each in found.views)
-                metadata["evidence"] |= {"views": len(found.views), "inferred": inferred}
-                return unless_vacuous(self.traced, Upheld(**{**metadata, "method": _METHODS[scope]}, witness=found))
-            rows = found
-        return self._refuted(minimal_anomaly(self.traced, rows, partial(_find_anomaly, wanted)), wanted, metadata)
+        for scope in _STRONGEST_FIRST[: _STRONGEST_FIRST.index(requested) + 1]:
+            result = self._search(scope)
+            if isinstance(result, Views):
+                inferred = sum(len(each.pairs) for each in result.views)
+                metadata["evidence"] |= {"views": len(result.views), "inferred": inferred}
+                return unless_vacuous(self.relation, Upheld(**{**metadata, "method": _METHODS[scope]}, witness=result))
+            rows = result
+        return self._refuted(
+            minimal_anomaly(self.relation, rows, partial(_find_anomaly, requested)), requested, metadata
+        )
 
     def _refuted(self, anomaly: Anomaly, scope: Scope, metadata: dict[str, Any]) -> Verdict:
         """Return Refuted, or Undecided if an unknown initial value or an external write could explain the anomaly."""
         reason = explaining_assumption(
-            self.traced, anomaly.history, self.outside, lambda other: _find_anomaly(scope, other) is None
+            self.relation, anomaly.history, self.outside, lambda other: _find_anomaly(scope, other) is None
         )
         return Refuted(anomaly, **metadata) if reason is None else Undecided(reason, **metadata)
 
     def _search(self, scope: Scope) -> Views | list[int]:
         """Return an order for each view, or the transactions of a counterexample. The result is cached."""
-        if scope not in self.found:
-            self.found[scope] = self._search_uncached(scope)
-        return self.found[scope]
+        if scope not in self.results:
+            self.results[scope] = self._search_uncached(scope)
+        return self.results[scope]
 
     def _search_uncached(self, scope: Scope) -> Views | list[int]:
         if (pattern := _find_pattern(self.patterns, scope)) is not None:
-            return telling.involved_rows(self.traced, pattern)
+            return causal_explain.involved_rows(self.relation, pattern)
         orders: list[ViewOrder] = []
-        for view in _views(self.patterns.past, scope):
+        for view in _views(self.patterns.causal_order, scope):
             if view.conflict is not None:
-                return involved_rows(self.traced, prove(self.patterns.past, view, is_causal=scope == "causes"))
+                return involved_rows(
+                    self.relation, prove(self.patterns.causal_order, view, is_causal=scope == "causes")
+                )
             orders.append(ViewOrder(view.reader, view.key, view.pairs[:, :2]))
         return Views(tuple(orders), scope, self.outside)
 
 
-def _find_anomaly(scope: Scope, traced: ReadsFrom) -> Anomaly | None:
+def _find_anomaly(scope: Scope, relation: ReadsFrom) -> Anomaly | None:
     """Return an anomaly that violates the model of this scope, or None."""
-    if (unexplained := find_read_anomaly(traced)) is not None:
-        return unexplained
-    patterns = BadPatterns(traced)
-    if (found := _find_pattern(patterns, scope)) is not None:
-        return telling.explain_pattern(traced, found)
-    view = next((view for view in _views(patterns.past, scope) if view.conflict is not None), None)
+    if (read_anomaly := find_read_anomaly(relation)) is not None:
+        return read_anomaly
+    patterns = BadPatterns(relation)
+    if (pattern := _find_pattern(patterns, scope)) is not None:
+        return causal_explain.explain_pattern(relation, pattern)
+    view = next((view for view in _views(patterns.causal_order, scope) if view.conflict is not None), None)
     if view is None:
         return None
-    return explain_view(traced, view, prove(patterns.past, view, is_causal=scope == "causes"))
+    return explain_view(relation, view, prove(patterns.causal_order, view, is_causal=scope == "causes"))
 
 
 def _find_pattern(patterns: BadPatterns, scope: Scope) -> BadPattern | None:
@@ -128,5 +133,5 @@ def _find_pattern(patterns: BadPatterns, scope: Scope) -> BadPattern | None:
     return (patterns.circular or patterns.overwritten) if scope == "causes" else None
 
 
-def _views(past: CausalOrder, scope: Scope) -> Iterator[SessionView]:
-    return views(past, is_causal=scope == "causes", by_key=scope == "key")
+def _views(causal_order: CausalOrder, scope: Scope) -> Iterator[SessionView]:
+    return views(causal_order, is_causal=scope == "causes", by_key=scope == "key")

@@ -39,6 +39,7 @@ class Views:
     Attributes:
         views: The compact orders.
         scope: The contents of each view.
+        outside: What may explain values that no recorded operation wrote. See `Outside`.
     """
 
     views: tuple[ViewOrder, ...]
@@ -47,8 +48,8 @@ class Views:
 
     def orders(self, history: History) -> Iterator[tuple[int, ...]]:
         """Yield each view's order, as transaction indices in `reads_from(history, outside=outside)`. O(n) each."""
-        frame = _Frame(reads_from(history, outside=self.outside), self.scope)
-        return (frame.order(view) for view in self.views)
+        index = _ViewIndex(reads_from(history, outside=self.outside), self.scope)
+        return (index.order(view) for view in self.views)
 
     def recheck(self, history: History) -> None:
         """Validate that each order is complete, respects the base order and explains the reads. O(n) each.
@@ -56,41 +57,41 @@ class Views:
         Raises:
             InvalidWitness: An order is invalid, or a read is in no view.
         """
-        frame = _Frame(reads_from(history, outside=self.outside), self.scope)
-        if frame.traced.read_anomalies:
+        index = _ViewIndex(reads_from(history, outside=self.outside), self.scope)
+        if index.relation.read_anomalies:
             raise InvalidWitness("a read matches no write")
         explained: set[tuple[int, int]] = set()
         for view in self.views:
-            _replay(frame, view, frame.order(view))
-            explained.update((row, key) for row in view.reader.tolist() for key, _ in frame.reads_of(row, view.key))
-        for row, reads in frame.reads.items():
+            _replay(index, view, index.order(view))
+            explained.update((row, key) for row in view.reader.tolist() for key, _ in index.reads_of(row, view.key))
+        for row, reads in index.reads.items():
             for key, _ in reads:
                 if (row, key) not in explained:
                     raise InvalidWitness(f"{row} reads key number {key} in no view")
 
 
-class _Frame:
+class _ViewIndex:
     """The required contents and base order of the views of one history."""
 
-    def __init__(self, traced: ReadsFrom, scope: Scope) -> None:
-        self.traced, self.scope = traced, scope
+    def __init__(self, relation: ReadsFrom, scope: Scope) -> None:
+        self.relation, self.scope = relation, scope
         self.reads: _Reads = defaultdict(list)
-        for reader, key, source in traced.reads.tolist():
+        for reader, key, source in relation.reads.tolist():
             self.reads[reader].append((key, source))
         self.writes: dict[int, list[int]] = defaultdict(list)
-        for writer, key in traced.writes.tolist():
+        for writer, key in relation.writes.tolist():
             self.writes[writer].append(key)
-        self.session, self.position = traced.session.tolist(), traced.position.tolist()
-        self.is_definite = traced.is_definite.tolist()
+        self.session, self.position = relation.session.tolist(), relation.position.tolist()
+        self.is_definite = relation.is_definite.tolist()
         self.writers: dict[int | None, list[int]] = defaultdict(list)
         self.before: dict[tuple[int, int | None], int] = {}
         latest: dict[tuple[int, int | None], int] = {}
-        for row in sorted(range(len(traced)), key=self.position.__getitem__):
+        for row in sorted(range(len(relation)), key=self.position.__getitem__):
             for key in self._parts(row):
-                if (lane := (self.session[row], key)) in latest:
-                    self.before[row, key] = latest[lane]
+                if (session_and_key := (self.session[row], key)) in latest:
+                    self.before[row, key] = latest[session_and_key]
                 if self.is_definite[row]:
-                    latest[lane] = row
+                    latest[session_and_key] = row
                 if row in self.writes and (key is None or key in self.writes[row]):
                     self.writers[key].append(row)
 
@@ -110,10 +111,10 @@ class _Frame:
         Other readers' reads count only in the causal scope.
         """
         previous = self.before.get((row, view.key))
-        found = [] if previous is None else [previous]
+        predecessors = [] if previous is None else [previous]
         if self.scope == "causes" or row in own:
-            found += [source for _, source in self.reads_of(row, view.key) if source != INITIAL]
-        return found
+            predecessors += [source for _, source in self.reads_of(row, view.key) if source != INITIAL]
+        return predecessors
 
     def order(self, view: ViewOrder) -> tuple[int, ...]:
         """Return the reader's transactions in turn, each after its predecessors, followed by the remaining writes."""
@@ -125,44 +126,44 @@ class _Frame:
         rest = () if self.scope == "causes" else self.writers[view.key]
         done: dict[int, bool] = {}  # False while its predecessors are being placed
         order: list[int] = []
-        for goal in (*reader, *rest):
-            todo = [goal]
-            while todo:
-                row = todo[-1]
+        for root in (*reader, *rest):
+            stack = [root]
+            while stack:
+                row = stack[-1]
                 if row in done:
-                    todo.pop()
+                    stack.pop()
                     if not done[row]:
                         done[row] = True
                         order.append(row)
                     continue
                 done[row] = False
-                todo += [each for each in (*self.causes(row, view, own), *pairs[row]) if each not in done]
+                stack += [each for each in (*self.causes(row, view, own), *pairs[row]) if each not in done]
         if self.scope == "causes":
             return tuple(order)
         writers = {*self.writers[view.key]}
         return tuple(row for row in order if row in own or row in writers)
 
 
-def _replay(frame: _Frame, view: ViewOrder, order: tuple[int, ...]) -> None:
+def _replay(index: _ViewIndex, view: ViewOrder, order: tuple[int, ...]) -> None:
     own = frozenset(view.reader.tolist())
-    place = {row: at for at, row in enumerate(order)}
+    place = {row: step for step, row in enumerate(order)}
     if len(place) < len(order) or not own <= place.keys():
         raise InvalidWitness("an order repeats a transaction or lacks one of the reader's")
-    if frame.scope != "causes" and not all(row in place for row in frame.writers[view.key]):
+    if index.scope != "causes" and not all(row in place for row in index.writers[view.key]):
         raise InvalidWitness("an order lacks a write")
-    latest: dict[int, int] = {}
-    furthest: dict[int, int] = {}
-    for at, row in enumerate(order):
-        session = frame.session[row]
-        if frame.is_definite[row] and furthest.get(session, -1) > frame.position[row]:
+    last_writer: dict[int, int] = {}
+    max_position: dict[int, int] = {}
+    for step, row in enumerate(order):
+        session = index.session[row]
+        if index.is_definite[row] and max_position.get(session, -1) > index.position[row]:
             raise InvalidWitness(f"{row} is ordered after a later transaction of its session")
-        furthest[session] = max(furthest.get(session, -1), frame.position[row])
-        if frame.scope == "causes" and any(place.get(cause, at) >= at for cause in frame.causes(row, view, own)):
+        max_position[session] = max(max_position.get(session, -1), index.position[row])
+        if index.scope == "causes" and any(place.get(cause, step) >= step for cause in index.causes(row, view, own)):
             raise InvalidWitness(f"{row} does not come after all of its causes")
-        for key, source in frame.reads_of(row, view.key) if row in own else ():
-            if latest.get(key, INITIAL) != source:
+        for key, source in index.reads_of(row, view.key) if row in own else ():
+            if last_writer.get(key, INITIAL) != source:
                 raise InvalidWitness(
-                    f"{row} reads {source}, and {latest.get(key, INITIAL)} is the last write before it"
+                    f"{row} reads {source}, and {last_writer.get(key, INITIAL)} is the last write before it"
                 )
-        for key in frame.writes.get(row, ()):
-            latest[key] = row
+        for key in index.writes.get(row, ()):
+            last_writer[key] = row

@@ -62,19 +62,19 @@ def _verdict(
         return Refuted(checker.read_anomaly, **metadata) if assumption is None else Undecided(assumption, **metadata)
     if checker.causal is not None:
         return _upheld(checker, wanted, checker.causal, **{**metadata, "method": _CAUSAL})
-    nodes = 4 * len(checker.traced)  # up to four for each transaction
-    if (size := check_clock_size(nodes, len(checker.traced.sessions))) is not None:
-        return Undecided(size, **metadata)
-    found = checker.outcome(wanted, scope)
-    if isinstance(found, TooManyPairs):
-        return Undecided(str(found), **metadata)
-    if isinstance(found, SessionConflict):
-        fewest, anomaly = checker.smallest(wanted, scope, found)
+    nodes = 4 * len(checker.relation)  # up to four for each transaction
+    if (reason := check_clock_size(nodes, len(checker.relation.sessions))) is not None:
+        return Undecided(reason, **metadata)
+    outcome = checker.outcome(wanted, scope)
+    if isinstance(outcome, TooManyPairs):
+        return Undecided(str(outcome), **metadata)
+    if isinstance(outcome, SessionConflict):
+        violated_subset, anomaly = checker.minimize_conflict(wanted, scope, outcome)
         if (assumption := checker.explaining_assumption(wanted, scope, anomaly)) is not None:
             return Undecided(assumption, **metadata)
-        metadata["evidence"] = {**metadata["evidence"], "refuted": list(fewest.names)}
+        metadata["evidence"] = {**metadata["evidence"], "refuted": list(violated_subset.names)}
         return Refuted(anomaly, **metadata)
-    return _upheld(checker, wanted, SessionWitness(wanted, found), **metadata)
+    return _upheld(checker, wanted, SessionWitness(wanted, outcome), **metadata)
 
 
 def _upheld(
@@ -83,10 +83,10 @@ def _upheld(
     """Return Upheld, or a vacuous verdict if no results of the reads could have violated the guarantees."""
     upheld = Upheld(witness=witness, **metadata)
     if not checker.vacuity.is_vacuous(wanted):
-        return unless_vacuous(checker.traced, upheld)
-    found = unless_vacuous(checker.traced, replace(upheld, evidence={**upheld.evidence, "vacuous": True}))
+        return unless_vacuous(checker.relation, upheld)
+    verdict = unless_vacuous(checker.relation, replace(upheld, evidence={**upheld.evidence, "vacuous": True}))
     why = "nothing was proven: the guarantee would hold whichever writes these reads had returned"
-    return vacuous(found, why) if isinstance(found, Upheld) else found
+    return vacuous(verdict, why) if isinstance(verdict, Upheld) else verdict
 
 
 class SessionChecker:
@@ -99,14 +99,14 @@ class SessionChecker:
         limit: The maximum number of unordered pairs of writes to examine.
     """
 
-    def __init__(self, traced: ReadsFrom, *, outside: Outside, limit: int = WRITE_PAIRS_MAX) -> None:
-        self.traced, self.outside, self.limit = traced, outside, limit
+    def __init__(self, relation: ReadsFrom, *, outside: Outside, limit: int = WRITE_PAIRS_MAX) -> None:
+        self.relation, self.outside, self.limit = relation, outside, limit
         self._anomalies: dict[tuple[Guarantees, Scope], Anomaly] = {}
-        self._known: dict[tuple[Guarantees, Scope], Outcome | TooManyPairs] = {}
+        self._outcomes: dict[tuple[Guarantees, Scope], Outcome | TooManyPairs] = {}
 
     @cached_property
-    def steps(self) -> SessionGraph:
-        return SessionGraph(self.traced)
+    def graph(self) -> SessionGraph:
+        return SessionGraph(self.relation)
 
     @cached_property
     def causal(self) -> CausalWitness | None:
@@ -114,9 +114,9 @@ class SessionChecker:
 
         It is tried first because it costs less than any single guarantee: O(n k) for n reads and writes in k sessions.
         """
-        patterns = BadPatterns(self.traced)
-        past = patterns.past
-        if check_clock_size(len(self.traced), past.chains) is not None or patterns.past.causes.is_cyclic:
+        patterns = BadPatterns(self.relation)
+        past = patterns.causal_order
+        if check_clock_size(len(self.relation), past.chains) is not None or patterns.causal_order.causes.is_cyclic:
             return None
         if past.is_overwritten.any() or patterns.arbitration.is_cyclic:
             return None
@@ -125,60 +125,68 @@ class SessionChecker:
     @cached_property
     def metadata(self) -> Mapping[str, Any]:
         """The keyword arguments common to all verdicts on the history."""
-        return verdict_metadata(self.traced, checker="sessions", consistency="", method="")
+        return verdict_metadata(self.relation, checker="sessions", consistency="", method="")
 
     @cached_property
     def vacuity(self) -> Vacuity:
-        return Vacuity(self.traced)
+        return Vacuity(self.relation)
 
     @cached_property
     def read_anomaly(self) -> Anomaly | None:
         """The first read anomaly, which violates every set of guarantees."""
-        return find_read_anomaly(self.traced)
+        return find_read_anomaly(self.relation)
 
     def outcome(self, wanted: Guarantees, scope: Scope) -> Outcome | TooManyPairs:
         """Check the guarantees, reusing an earlier result if possible. Requires a history without read anomalies."""
-        for (known, where), found in self._known.items():
-            if isinstance(found, AbstractExecution) and where in {scope, "global"} and wanted <= known:
-                return found
-            if isinstance(found, SessionConflict) and where == scope and known <= wanted:
-                return found
+        for (cached_guarantees, cached_scope), outcome in self._outcomes.items():
+            if (
+                isinstance(outcome, AbstractExecution)
+                and cached_scope in {scope, "global"}
+                and wanted <= cached_guarantees
+            ):
+                return outcome
+            if isinstance(outcome, SessionConflict) and cached_scope == scope and cached_guarantees <= wanted:
+                return outcome
         try:
-            found = find_execution(self.steps, wanted, scope, limit=self.limit)
+            outcome = find_execution(self.graph, wanted, scope, limit=self.limit)
         except TooManyPairs as problem:
-            found = problem
-        self._known[wanted, scope] = found
-        return found
+            outcome = problem
+        self._outcomes[wanted, scope] = outcome
+        return outcome
 
-    def fewest(self, wanted: Guarantees, scope: Scope, found: SessionConflict) -> tuple[Guarantees, SessionConflict]:
-        """Return the smallest violated subset of `wanted` and its conflict. `found` is the conflict of `wanted`."""
-        for fewer in combinations(weak=not (wanted.strong_monotonic_writes or wanted.strong_writes_follow_reads)):
-            if fewer <= wanted and fewer != wanted:
-                outcome = self.outcome(fewer, scope)
+    def smallest_violated_subset(
+        self, wanted: Guarantees, scope: Scope, conflict: SessionConflict
+    ) -> tuple[Guarantees, SessionConflict]:
+        """Return the smallest violated subset of `wanted` and its conflict, given the `conflict` of `wanted`."""
+        for subset in combinations(weak=not (wanted.strong_monotonic_writes or wanted.strong_writes_follow_reads)):
+            if subset <= wanted and subset != wanted:
+                outcome = self.outcome(subset, scope)
                 if isinstance(outcome, SessionConflict):
-                    return fewer, outcome
-        return wanted, found
+                    return subset, outcome
+        return wanted, conflict
 
-    def smallest(self, wanted: Guarantees, scope: Scope, found: SessionConflict) -> tuple[Guarantees, Anomaly]:
-        """Return the smallest violated subset of `wanted` and a minimal anomaly. `found` is the conflict of `wanted`.
+    def minimize_conflict(
+        self, wanted: Guarantees, scope: Scope, conflict: SessionConflict
+    ) -> tuple[Guarantees, Anomaly]:
+        """Return the smallest violated subset of `wanted` and a minimal anomaly, given the `conflict` of `wanted`.
 
         If the counterexample still violates other guarantees after one operation is removed, that smaller one is used.
         """
-        fewest, found = self.fewest(wanted, scope, found)
-        anomaly = self.anomaly(fewest, scope, found)
+        violated_subset, conflict = self.smallest_violated_subset(wanted, scope, conflict)
+        anomaly = self.anomaly(violated_subset, scope, conflict)
         assert anomaly.history is not None, "a minimal anomaly has a history"
-        shown = np.flatnonzero(
-            np.isin(self.traced.invocations, anomaly.history.columns.index) & (self.traced.numbers >= 0)
+        involved = np.flatnonzero(
+            np.isin(self.relation.invocations, anomaly.history.columns.index) & (self.relation.numbers >= 0)
         )
-        for row in shown.tolist() if fewest != wanted else ():
-            rest = restrict(self.traced, shown[shown != row])
+        for row in involved.tolist() if violated_subset != wanted else ():
+            rest = restrict(self.relation, involved[involved != row])
             if rest is None:
                 continue
             smaller = SessionChecker(rest, outside=self.outside, limit=self.limit)
-            again = None if smaller.read_anomaly else smaller.outcome(wanted, scope)
-            if isinstance(again, SessionConflict):
-                return smaller.smallest(wanted, scope, again)
-        return fewest, anomaly
+            outcome = None if smaller.read_anomaly else smaller.outcome(wanted, scope)
+            if isinstance(outcome, SessionConflict):
+                return smaller.minimize_conflict(wanted, scope, outcome)
+        return violated_subset, anomaly
 
     def explaining_assumption(self, wanted: Guarantees, scope: Scope, anomaly: Anomaly) -> str | None:
         """Return the assumption that would explain the anomaly, or None (see `reads_from.assumptions`)."""
@@ -188,9 +196,9 @@ class SessionChecker:
                 find_execution(SessionGraph(other), wanted, scope, limit=self.limit), AbstractExecution
             )
 
-        return explaining_assumption(self.traced, anomaly.history, self.outside, holds)
+        return explaining_assumption(self.relation, anomaly.history, self.outside, holds)
 
-    def anomaly(self, wanted: Guarantees, scope: Scope, found: SessionConflict) -> Anomaly:
+    def anomaly(self, wanted: Guarantees, scope: Scope, conflict: SessionConflict) -> Anomaly:
         """Return the minimal anomaly for a conflict."""
 
         def find(part: ReadsFrom) -> Anomaly | None:
@@ -200,6 +208,6 @@ class SessionChecker:
             return explain_conflict(part, outcome, wanted) if isinstance(outcome, SessionConflict) else None
 
         if (wanted, scope) not in self._anomalies:
-            rows = involved_rows(self.traced, found)
-            self._anomalies[wanted, scope] = minimal_anomaly(self.traced, rows, find)
+            rows = involved_rows(self.relation, conflict)
+            self._anomalies[wanted, scope] = minimal_anomaly(self.relation, rows, find)
         return self._anomalies[wanted, scope]

@@ -51,18 +51,18 @@ class SessionConflict:
     initial: int = -1
 
     @cached_property
-    def _found(self) -> tuple[tuple[Hop, ...], Paths]:
+    def _paths(self) -> tuple[tuple[Hop, ...], Paths]:
         return self.find()
 
     @property
     def cycle(self) -> tuple[Hop, ...]:
         """A cycle of ordering constraints; empty if `initial` is set."""
-        return self._found[0]
+        return self._paths[0]
 
     @property
     def seen(self) -> Paths:
         """For each read that saw a write but did not return it, the visibility path from the write to the read."""
-        return self._found[1]
+        return self._paths[1]
 
 
 @dataclass(frozen=True, eq=False)
@@ -94,8 +94,8 @@ def find_execution(graph: SessionGraph, wanted: Guarantees, scope: Scope, *, lim
     if precedence.is_cyclic:
         return SessionConflict(partial(_cycle, graph, visible, visible, precedence.order, graph.row))
     visibility = VisibilityClocks(graph, wanted, precedence)
-    found = _find_constraints(visibility, limit)
-    return _arbitrate(visibility, visible, found, scope)
+    constraints = _find_constraints(visibility, limit)
+    return _arbitrate(visibility, visible, constraints, scope)
 
 
 @dataclass(frozen=True, eq=False)
@@ -108,7 +108,7 @@ class _Constraints:
 
 
 def _find_constraints(visibility: VisibilityClocks, limit: int) -> _Constraints:
-    graph = visibility.steps
+    graph = visibility.graph
     node = graph.writers.node
     read, member = visibility.sibling_sources()
     conflicts, prefixes, rows = [_to_source(visibility, node[member], read)], list[GraphEdges](), [graph.row]
@@ -121,74 +121,74 @@ def _find_constraints(visibility: VisibilityClocks, limit: int) -> _Constraints:
             prefixes.append(_prefix_edges(lists, node, first))
             rows.append(lists.member)
             first += lists.size
-    nothing = edges(_EMPTY, _EMPTY, "prefix")
-    return _Constraints(concatenate_edges(*conflicts), concatenate_edges(nothing, *prefixes), np.concatenate(rows))
+    no_edges = edges(_EMPTY, _EMPTY, "prefix")
+    return _Constraints(concatenate_edges(*conflicts), concatenate_edges(no_edges, *prefixes), np.concatenate(rows))
 
 
 def _to_source(visibility: VisibilityClocks, before: Numbers, read: Numbers) -> GraphEdges:
     """Return edges from conflicting writes to the write that each read returned, or to -1 for the initial value."""
-    source = visibility.traced.reads[read, 2]
-    after = np.where(source == INITIAL, -1, visibility.steps.writers.node[np.maximum(source, 0)])
+    source = visibility.relation.reads[read, 2]
+    after = np.where(source == INITIAL, -1, visibility.graph.writers.node[np.maximum(source, 0)])
     return edges(before, after, "conflict", read)
 
 
 def _prefix_edges(lists: WriteLists, node: Numbers, first: int) -> GraphEdges:
-    here = first + np.arange(lists.size)
+    prefix_nodes = first + np.arange(lists.size)
     continues = np.ones(lists.size, dtype=np.bool_)
     continues[lists.begin] = False
     return concatenate_edges(
-        edges(node[lists.member], here, "conflict"),
-        edges(np.where(continues, here - 1, -1), here, "conflict"),
+        edges(node[lists.member], prefix_nodes, "conflict"),
+        edges(np.where(continues, prefix_nodes - 1, -1), prefix_nodes, "conflict"),
     )
 
 
-def _arbitrate(visibility: VisibilityClocks, visible: GraphEdges, found: _Constraints, scope: Scope) -> Outcome:
+def _arbitrate(visibility: VisibilityClocks, visible: GraphEdges, constraints: _Constraints, scope: Scope) -> Outcome:
     """Find an arbitration order that satisfies all conflict edges, either globally or for each session."""
-    graph, traced = visibility.steps, visibility.traced
-    required = concatenate_edges(visible, graph.arbitrated(visibility.wanted), found.prefixes)
-    is_initial = found.conflicts.after < 0
+    graph, relation = visibility.graph, visibility.relation
+    required = concatenate_edges(visible, graph.arbitrated(visibility.wanted), constraints.prefixes)
+    is_initial = constraints.conflicts.after < 0
     if is_initial.any():
-        at = int(np.flatnonzero(is_initial)[np.argmin(found.conflicts.read[is_initial])])
-        read, row = int(found.conflicts.read[at]), int(found.row[found.conflicts.before[at]])
+        at = int(np.flatnonzero(is_initial)[np.argmin(constraints.conflicts.read[is_initial])])
+        read, row = int(constraints.conflicts.read[at]), int(constraints.row[constraints.conflicts.before[at]])
         return SessionConflict(partial(_missed_write, graph, visible, row, read), read)
-    reader = traced.reads[found.conflicts.read, 0]
-    todo = [graph.readers.rows] if scope == "global" else _by_session(traced, graph.readers.rows)
+    reader = relation.reads[constraints.conflicts.read, 0]
+    groups = [graph.readers.rows] if scope == "global" else _by_session(relation, graph.readers.rows)
     orders, explained = list[Numbers](), list[Numbers]()
-    while todo:
-        readers = todo.pop()
+    while groups:
+        readers = groups.pop()
         part = np.isin(reader, readers)
-        chosen = concatenate_edges(required, GraphEdges(*(column[part] for column in found.conflicts)))
-        precedence = Precedence(len(found.row), [(chosen.before, chosen.after)])
+        chosen = concatenate_edges(required, GraphEdges(*(column[part] for column in constraints.conflicts)))
+        precedence = Precedence(len(constraints.row), [(chosen.before, chosen.after)])
         order = precedence.order
         if precedence.is_cyclic:
-            if scope == "local" and (views := _views(traced, readers)):
-                todo += views
+            if scope == "local" and (views := _views(relation, readers)):
+                groups += views
                 continue
-            return SessionConflict(partial(_cycle, graph, visible, chosen, order, found.row))
+            return SessionConflict(partial(_cycle, graph, visible, chosen, order, constraints.row))
         nodes = order[np.isin(order, graph.writers.node[graph.writers.rows])]
         orders.append(graph.row[nodes])
         explained.append(readers)
     return AbstractExecution(visibility, tuple(orders), tuple(explained))
 
 
-def _by_session(traced: ReadsFrom, readers: Numbers) -> list[Numbers]:
+def _by_session(relation: ReadsFrom, readers: Numbers) -> list[Numbers]:
     """Group the readers by session. Returns one empty group if there are no readers."""
-    session = traced.session[readers]
+    session = relation.session[readers]
     return np.split(readers, np.flatnonzero(np.diff(session)) + 1)[::-1]
 
 
-def _views(traced: ReadsFrom, readers: Numbers) -> list[Numbers]:
+def _views(relation: ReadsFrom, readers: Numbers) -> list[Numbers]:
     """Split a session's readers into the completed ones, and each indeterminate one with the completed ones before it.
 
     An indeterminate transaction may have read after all later operations of its session, so it need not share their
     order. Returns an empty list if no split is possible.
     """
-    is_definite = traced.is_definite[readers]
-    alone = np.flatnonzero(~is_definite).tolist()
-    before = [np.append(readers[:at][is_definite[:at]], readers[at]) for at in alone]
+    is_definite = relation.is_definite[readers]
+    indeterminate = np.flatnonzero(~is_definite).tolist()
+    before = [np.append(readers[:at][is_definite[:at]], readers[at]) for at in indeterminate]
     completed = readers[is_definite]
-    found = [*before, *([completed] if len(completed) else [])]
-    return [] if any(len(each) == len(readers) for each in found) else found
+    groups = [*before, *([completed] if len(completed) else [])]
+    return [] if any(len(each) == len(readers) for each in groups) else groups
 
 
 def _cycle(
@@ -215,7 +215,7 @@ def _visibility_path(
     graph: SessionGraph, visible: GraphEdges, predecessors: Predecessors, writer: int, read: int
 ) -> tuple[Hop, ...]:
     """Return a shortest visibility path from a write to a read that did not return it."""
-    begin, end = int(graph.writers.node[writer]), int(graph.readers.node[graph.traced.reads[read, 0]])
+    begin, end = int(graph.writers.node[writer]), int(graph.readers.node[graph.relation.reads[read, 0]])
     path = predecessors.path(begin, end)
     if path is None:
         raise ValueError("a conflicting write must be visible to the read")
@@ -224,16 +224,16 @@ def _visibility_path(
 
 def _hops(graph: SessionGraph, chosen: GraphEdges, path: list[int], row: Numbers) -> list[Hop]:
     """Convert a path or cycle of graph edges into edges between transactions, skipping auxiliary nodes."""
-    is_own = np.zeros(len(row), dtype=np.bool_)
+    is_transaction_node = np.zeros(len(row), dtype=np.bool_)
     for nodes in (graph.readers, graph.writers):
-        is_own[nodes.node[nodes.rows]] = True
-    turn = next((at for at, edge in enumerate(path) if is_own[chosen.before[edge]]), 0)
+        is_transaction_node[nodes.node[nodes.rows]] = True
+    start = next((at for at, edge in enumerate(path) if is_transaction_node[chosen.before[edge]]), 0)
     hops, begin = [], -1
-    for edge in [*path[turn:], *path[:turn]]:
+    for edge in [*path[start:], *path[:start]]:
         before, after = int(chosen.before[edge]), int(chosen.after[edge])
-        if is_own[before]:
+        if is_transaction_node[before]:
             begin = int(row[before])
-        if is_own[after]:
+        if is_transaction_node[after]:
             why = EDGE_KINDS[int(chosen.why[edge])]
             hops.append(Hop(begin, int(row[after]), why, int(chosen.read[edge])))
     return hops

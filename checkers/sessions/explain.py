@@ -17,26 +17,26 @@ _KINDS: Final = {"wr": "wr", "conflict": "conflict"}
 """The reported kinds of edges. All other edges are reported as session order."""
 
 
-def involved_rows(traced: ReadsFrom, found: SessionConflict) -> list[int]:
+def involved_rows(relation: ReadsFrom, conflict: SessionConflict) -> list[int]:
     """Return the transactions that suffice to exhibit the conflict."""
-    return rows_of(traced, [*found.cycle, *chain(*found.seen)], found.initial)
+    return rows_of(relation, [*conflict.cycle, *chain(*conflict.seen)], conflict.initial)
 
 
-def explain_conflict(traced: ReadsFrom, found: SessionConflict, wanted: Guarantees) -> Anomaly:
+def explain_conflict(relation: ReadsFrom, conflict: SessionConflict, wanted: Guarantees) -> Anomaly:
     """Return the anomaly for a conflict. Operations are named by the index of their invocation event."""
-    explainer = _Explainer(traced, wanted)
-    lines = [*dict.fromkeys(map(explainer.hop, chain(*found.seen, found.cycle))), explainer.end(found)]
-    drawn = dict.fromkeys(found.cycle if found.initial < 0 else found.seen[0])
+    explainer = _Explainer(relation, wanted)
+    lines = [*dict.fromkeys(map(explainer.hop, chain(*conflict.seen, conflict.cycle))), explainer.end(conflict)]
+    drawn = dict.fromkeys(conflict.cycle if conflict.initial < 0 else conflict.seen[0])
     hops = [(hop._replace(kind=_KINDS.get(hop.kind, "so")), explainer.hop(hop)) for hop in drawn]
-    if found.initial >= 0:
-        missed = Hop(int(traced.reads[found.initial, 0]), found.seen[0][0].before, "rw")
-        hops.append((missed, explainer.missed(found).removeprefix("So ")))
-    return explainer.anomaly(KIND, involved_rows(traced, found), lines, hops)
+    if conflict.initial >= 0:
+        missed = Hop(int(relation.reads[conflict.initial, 0]), conflict.seen[0][0].before, "rw")
+        hops.append((missed, explainer.missed(conflict).removeprefix("So ")))
+    return explainer.anomaly(KIND, involved_rows(relation, conflict), lines, hops)
 
 
 class _Explainer(Explainer):
-    def __init__(self, traced: ReadsFrom, wanted: Guarantees) -> None:
-        super().__init__(traced)
+    def __init__(self, relation: ReadsFrom, wanted: Guarantees) -> None:
+        super().__init__(relation)
         self.wanted = wanted
 
     def hop(self, hop: Hop) -> str:
@@ -50,33 +50,31 @@ class _Explainer(Explainer):
             case "mr":
                 return f"{order}: it sees every write that {before} saw (monotonic reads)"
             case "mw":
-                return f"{order}: {self._sees('ordered', after)}its write is ordered after that of {before} (monotonic writes)"
+                sees = self._strong_clause(after, is_strong=self.wanted.strong_monotonic_writes)
+                return f"{order}: {sees}its write is ordered after that of {before} (monotonic writes)"
             case "wfr":
                 how, who = (f"{after} read before it wrote", "it") if hop.before == hop.after else (order, before)
-                sees = self._sees("following", after)
+                sees = self._strong_clause(after, is_strong=self.wanted.strong_writes_follow_reads)
                 return f"{how}: {sees}its write is ordered after every write that {who} saw (writes-follow-reads)"
             case _:
-                reader = self.name(int(self.traced.reads[hop.read, 0]))
+                reader = self.name(int(self.relation.reads[hop.read, 0]))
                 return (
                     f"{reader} saw the write{self.key(hop.read)} of {before} and returned that of {after}: "
                     f"so {after} is ordered after {before}"
                 )
 
-    def _sees(self, which: str, after: str) -> str:
-        is_strong = (
-            self.wanted.strong_monotonic_writes if which == "ordered" else self.wanted.strong_writes_follow_reads
-        )
+    def _strong_clause(self, after: str, *, is_strong: bool) -> str:
         return f"a read that sees {after} also sees its predecessors, and " if is_strong else ""
 
-    def end(self, found: SessionConflict) -> str:
+    def end(self, conflict: SessionConflict) -> str:
         names = (
             " and ".join(name.replace("-", " ") for name in self.wanted.names) or "atomic visibility of transactions"
         )
-        if found.initial >= 0:
-            return f"{self.missed(found)}: {names} cannot hold"
+        if conflict.initial >= 0:
+            return f"{self.missed(conflict)}: {names} cannot hold"
         return f"So each of these writes is ordered before itself: {names} cannot hold"
 
-    def missed(self, found: SessionConflict) -> str:
-        reader = self.name(int(self.traced.reads[found.initial, 0]))
-        over = self.name(found.seen[0][0].before)
-        return f"So {reader} saw the write of {over} but read the initial value{self.key(found.initial)}"
+    def missed(self, conflict: SessionConflict) -> str:
+        reader = self.name(int(self.relation.reads[conflict.initial, 0]))
+        writer = self.name(conflict.seen[0][0].before)
+        return f"So {reader} saw the write of {writer} but read the initial value{self.key(conflict.initial)}"

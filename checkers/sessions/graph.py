@@ -9,8 +9,9 @@ so far, of each session. The edges are:
 - monotonic reads: from the session's read prefix to a read;
 - writes-follow-reads: from the session's read prefix to a write. A transaction writes after its own reads.
 
-An indeterminate transaction precedes nothing in its session, so it is in no prefix. If it read something, as a cas that
-took effect does, it gets its own *lane* in addition to the lanes of the sessions.
+An indeterminate transaction may take effect after later transactions of its session, so it is in no prefix. A *lane*
+is a component of the vector clocks over this graph. Each session has one, and so does each indeterminate transaction
+that read something, as a cas that took effect does.
 """
 
 from __future__ import annotations
@@ -40,9 +41,11 @@ class GraphEdges(NamedTuple):
 
 def edges(before: Numbers, after: Numbers, why: EdgeKind, read: Numbers | None = None) -> GraphEdges:
     """Return edges of one kind, omitting those with a negative source."""
-    has = before >= 0
+    has_source = before >= 0
     cause = np.full(len(before), -1) if read is None else read
-    return GraphEdges(before[has], after[has], np.full(int(has.sum()), EDGE_KINDS.index(why)), cause[has])
+    return GraphEdges(
+        before[has_source], after[has_source], np.full(int(has_source.sum()), EDGE_KINDS.index(why)), cause[has_source]
+    )
 
 
 def concatenate_edges(*parts: GraphEdges) -> GraphEdges:
@@ -73,35 +76,35 @@ class Nodes:
 class SessionGraph:
     """The nodes of the session graph, and the edges of each guarantee. O(n)."""
 
-    def __init__(self, traced: ReadsFrom) -> None:
-        self.traced = traced
-        self._by_session = traced.by_session
-        self.readers = self._make_nodes(traced.reads[:, 0], 0)
+    def __init__(self, relation: ReadsFrom) -> None:
+        self.relation = relation
+        self._by_session = relation.by_session
+        self.readers = self._make_nodes(relation.reads[:, 0], 0)
         first = len(self.readers.rows) + len(self.readers.prefixes)
-        self.writers = self._make_nodes(traced.writes[:, 0], first)
+        self.writers = self._make_nodes(relation.writes[:, 0], first)
         self.size = first + len(self.writers.rows) + len(self.writers.prefixes)
         self.row = self._rows()
 
     def _make_nodes(self, of_kind: Numbers, first: int) -> Nodes:
-        traced, by_session = self.traced, self._by_session
-        is_member = np.zeros(len(traced), dtype=np.bool_)
+        relation, by_session = self.relation, self._by_session
+        is_member = np.zeros(len(relation), dtype=np.bool_)
         is_member[of_kind] = True
         rows = by_session[is_member[by_session]]
-        node = np.full(len(traced), -1)
+        node = np.full(len(relation), -1)
         node[rows] = first + np.arange(len(rows))
-        adds = is_member[by_session] & traced.is_definite[by_session]
-        sum_rows = by_session[adds]
+        extends_prefix = is_member[by_session] & relation.is_definite[by_session]
+        prefix_rows = by_session[extends_prefix]
         begin = first + len(rows)
-        before: Numbers = np.cumsum(adds) - adds  # the number of prefix nodes before each row
-        session = traced.session[by_session]
+        before: Numbers = np.cumsum(extends_prefix) - extends_prefix  # the number of prefix nodes before each row
+        session = relation.session[by_session]
         starts = np.append(True, session[1:] != session[:-1])[: len(session)]
-        sums_at_start = np.maximum.accumulate(np.where(starts, before, 0))
-        so_far = np.full(len(traced), -1)
-        so_far[by_session] = np.where(before > sums_at_start, begin + before - 1, -1)
-        sums = begin + np.arange(len(sum_rows))
-        with_it = so_far.copy()
-        with_it[sum_rows] = sums
-        return Nodes(rows, node, so_far, with_it, sums, sum_rows)
+        count_at_session_start = np.maximum.accumulate(np.where(starts, before, 0))
+        prefix_before = np.full(len(relation), -1)
+        prefix_before[by_session] = np.where(before > count_at_session_start, begin + before - 1, -1)
+        prefixes = begin + np.arange(len(prefix_rows))
+        prefix_including = prefix_before.copy()
+        prefix_including[prefix_rows] = prefixes
+        return Nodes(rows, node, prefix_before, prefix_including, prefixes, prefix_rows)
 
     def _rows(self) -> Numbers:
         row = np.full(self.size, -1)
@@ -115,7 +118,7 @@ class SessionGraph:
     def visible(self, wanted: Guarantees) -> GraphEdges:
         """Return the edges whose paths from writes to reads form the least visibility relation."""
         readers, writers = self.readers, self.writers
-        reader, _, source = self.traced.reads.T
+        reader, _, source = self.relation.reads.T
         read = np.flatnonzero(source != INITIAL)
         parts = [
             edges(writers.node[source[read]], readers.node[reader[read]], "wr", read),
@@ -126,19 +129,19 @@ class SessionGraph:
         if wanted.monotonic_reads:
             parts.append(edges(readers.prefix_before[readers.rows], readers.node[readers.rows], "mr"))
         if wanted.strong_monotonic_writes:
-            parts.append(self._ordered())
+            parts.append(self._monotonic_write_edges())
         if wanted.strong_writes_follow_reads:
-            parts.append(self._following())
+            parts.append(self._writes_follow_reads_edges())
         return concatenate_edges(*parts)
 
     def arbitrated(self, wanted: Guarantees) -> GraphEdges:
         """Return the additional edges of the weak guarantees, which constrain only arbitration."""
-        nothing = np.zeros(0, dtype=np.int64)
-        parts = [edges(nothing, nothing, "prefix")]
+        empty = np.zeros(0, dtype=np.int64)
+        parts = [edges(empty, empty, "prefix")]
         if wanted.monotonic_writes and not wanted.strong_monotonic_writes:
-            parts.append(self._ordered())
+            parts.append(self._monotonic_write_edges())
         if wanted.writes_follow_reads and not wanted.strong_writes_follow_reads:
-            parts.append(self._following())
+            parts.append(self._writes_follow_reads_edges())
         return concatenate_edges(*parts)
 
     def _prefix_edges(self, nodes: Nodes) -> GraphEdges:
@@ -146,30 +149,30 @@ class SessionGraph:
         before = np.concatenate((nodes.node[nodes.prefix_rows], nodes.prefix_before[nodes.prefix_rows]))
         return edges(before, np.concatenate((nodes.prefixes, nodes.prefixes)), "prefix")
 
-    def _ordered(self) -> GraphEdges:
+    def _monotonic_write_edges(self) -> GraphEdges:
         return edges(self.writers.prefix_before[self.writers.rows], self.writers.node[self.writers.rows], "mw")
 
-    def _following(self) -> GraphEdges:
+    def _writes_follow_reads_edges(self) -> GraphEdges:
         readers, writers = self.readers, self.writers
         before = (
             readers.prefix_including[writers.rows],
-            np.where(self.traced.is_definite, -1, readers.node)[writers.rows],
+            np.where(self.relation.is_definite, -1, readers.node)[writers.rows],
         )
         return concatenate_edges(*(edges(each, writers.node[writers.rows], "wfr") for each in before))
 
 
-def lanes(traced: ReadsFrom) -> tuple[Numbers, Numbers, int]:
+def lanes(relation: ReadsFrom) -> tuple[Numbers, Numbers, int]:
     """Return each transaction's session lane, the lane of its own reads, and the number of lanes.
 
     A session without a completed transaction has no lane, and gets the number of lanes as its index.
     """
-    names = np.unique(traced.session[traced.is_definite])
-    is_reader = np.zeros(len(traced), dtype=np.bool_)
-    is_reader[traced.reads[:, 0]] = True
-    alone = np.flatnonzero(is_reader & ~traced.is_definite)
-    count = len(names) + len(alone)
-    of_session = np.searchsorted(names, traced.session)
-    of_session[~np.isin(traced.session, names)] = count
+    names = np.unique(relation.session[relation.is_definite])
+    is_reader = np.zeros(len(relation), dtype=np.bool_)
+    is_reader[relation.reads[:, 0]] = True
+    indeterminate_readers = np.flatnonzero(is_reader & ~relation.is_definite)
+    count = len(names) + len(indeterminate_readers)
+    of_session = np.searchsorted(names, relation.session)
+    of_session[~np.isin(relation.session, names)] = count
     own = of_session.copy()
-    own[alone] = len(names) + np.arange(len(alone))
+    own[indeterminate_readers] = len(names) + np.arange(len(indeterminate_readers))
     return of_session, own, count

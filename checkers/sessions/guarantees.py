@@ -33,7 +33,10 @@ class Guarantees:
 
     def __le__(self, other: Guarantees) -> bool:
         """Return whether `other` includes all of these guarantees."""
-        return all(not mine or its for mine, its in zip(self._flags(), other._flags(), strict=True))
+        return all(
+            not is_required or is_included
+            for is_required, is_included in zip(self._flags(), other._flags(), strict=True)
+        )
 
     def _flags(self) -> tuple[bool, ...]:
         return (
@@ -48,7 +51,7 @@ class Guarantees:
     @property
     def names(self) -> tuple[str, ...]:
         """The names of the guarantees. A strong form replaces its weak form."""
-        named = (
+        candidates = (
             (self.read_your_writes, "read-your-writes"),
             (self.monotonic_reads, "monotonic-reads"),
             (self.monotonic_writes, "monotonic-writes" if self.strong_monotonic_writes else "monotonic-writes.weak"),
@@ -57,20 +60,20 @@ class Guarantees:
                 "writes-follow-reads" if self.strong_writes_follow_reads else "writes-follow-reads.weak",
             ),
         )
-        return tuple(name for is_required, name in named if is_required)
+        return tuple(name for is_required, name in candidates if is_required)
 
 
 def combinations(*, weak: bool = False) -> Iterator[Guarantees]:
     """Yield all 16 subsets of the guarantees, smallest first, in their weak or strong forms."""
     flags = sorted(product((False, True), repeat=4), key=lambda each: (sum(each), tuple(not flag for flag in each)))
-    for own, carry, writes, follow in flags:
-        yield Guarantees(own, carry, writes, writes and not weak, follow, follow and not weak)
+    for ryw, mr, mw, wfr in flags:
+        yield Guarantees(ryw, mr, mw, mw and not weak, wfr, wfr and not weak)
 
 
-THREE: Final = Guarantees(
+THREE_GUARANTEES: Final = Guarantees(
     read_your_writes=True, monotonic_reads=True, monotonic_writes=True, strong_monotonic_writes=True
 )
-FOUR: Final = Guarantees(
+FOUR_GUARANTEES: Final = Guarantees(
     read_your_writes=True,
     monotonic_reads=True,
     monotonic_writes=True,
@@ -86,8 +89,8 @@ MODELS: Final[dict[str, tuple[Guarantees, Scope]]] = {
     "session.monotonic-writes": (Guarantees(monotonic_writes=True, strong_monotonic_writes=True), "global"),
     "session.writes-follow-reads.weak": (Guarantees(writes_follow_reads=True), "global"),
     "session.writes-follow-reads": (Guarantees(writes_follow_reads=True, strong_writes_follow_reads=True), "global"),
-    "session.three.local": (THREE, "local"),
-    "session.three.global": (THREE, "global"),
-    "session.four.local": (FOUR, "local"),
+    "session.three.local": (THREE_GUARANTEES, "local"),
+    "session.three.global": (THREE_GUARANTEES, "global"),
+    "session.four.local": (FOUR_GUARANTEES, "local"),
 }
 """The guarantees and scope of each model. All four in global scope are equivalent to causal convergence."""

@@ -59,11 +59,11 @@ class WriteLists:
         return len(self.member)
 
     @cached_property
-    def _by_cell(self) -> tuple[Numbers, Numbers]:
+    def _by_code(self) -> tuple[Numbers, Numbers]:
         """The sorted (group, member) codes of the elements, and the element index of each."""
-        cells = self.group * self._stride + self.member
-        by_cell = np.argsort(cells)
-        return cells[by_cell], by_cell
+        codes = self.group * self._stride + self.member
+        by_code = np.argsort(codes)
+        return codes[by_code], by_code
 
     @cached_property
     def _stride(self) -> int:
@@ -71,11 +71,11 @@ class WriteLists:
 
     def place(self, group: Numbers, row: Numbers) -> Numbers:
         """Return the index of each row in its group, or `size` if it is absent."""
-        cells, by_cell = self._by_cell
-        sought = group * self._stride + row
-        at = np.minimum(np.searchsorted(cells, sought), self.size - 1)
-        is_there = (cells[at] == sought) & (row >= 0) & (row < self._stride)
-        return np.where(is_there, by_cell[at], self.size)
+        codes, by_code = self._by_code
+        query = group * self._stride + row
+        at = np.minimum(np.searchsorted(codes, query), self.size - 1)
+        is_present = (codes[at] == query) & (row >= 0) & (row < self._stride)
+        return np.where(is_present, by_code[at], self.size)
 
 
 class VisibilityClocks:
@@ -85,68 +85,70 @@ class VisibilityClocks:
         limits: For each reader node and chain, the session position before which everything is visible.
     """
 
-    def __init__(self, steps: SessionGraph, wanted: Guarantees, visible: Precedence) -> None:
-        traced = steps.traced
-        self.steps, self.traced, self.wanted = steps, traced, wanted
-        _, column, count = lanes(traced)
+    def __init__(self, graph: SessionGraph, wanted: Guarantees, visible: Precedence) -> None:
+        relation = graph.relation
+        self.graph, self.relation, self.wanted = graph, relation, wanted
+        _, column, count = lanes(relation)
         self.lanes: Final = count
-        chain, place = np.full(steps.size, 2 * self.lanes), np.zeros(steps.size, dtype=np.int64)
-        for first, selected in ((0, steps.readers), (self.lanes, steps.writers)):
+        chain, place = np.full(graph.size, 2 * self.lanes), np.zeros(graph.size, dtype=np.int64)
+        for first, selected in ((0, graph.readers), (self.lanes, graph.writers)):
             chain[selected.prefixes] = first + column[selected.prefix_rows]
-            place[selected.prefixes] = traced.position[selected.prefix_rows]
-        alone = steps.readers.rows[~traced.is_definite[steps.readers.rows]]
-        chain[steps.readers.node[alone]], place[steps.readers.node[alone]] = column[alone], traced.position[alone]
+            place[selected.prefixes] = relation.position[selected.prefix_rows]
+        indeterminate = graph.readers.rows[~relation.is_definite[graph.readers.rows]]
+        chain[graph.readers.node[indeterminate]], place[graph.readers.node[indeterminate]] = (
+            column[indeterminate],
+            relation.position[indeterminate],
+        )
         if wanted.strong_monotonic_writes:  # seeing a write implies seeing its session's earlier writes
-            rows = steps.writers.prefix_rows
-            nodes = steps.writers.node[rows]
-            chain[nodes], place[nodes] = self.lanes + column[rows], traced.position[rows]
+            rows = graph.writers.prefix_rows
+            nodes = graph.writers.node[rows]
+            chain[nodes], place[nodes] = self.lanes + column[rows], relation.position[rows]
         self._column = column
         clocks = visible.clocks(chain, place)
-        readers = len(steps.readers.rows)
+        readers = len(graph.readers.rows)
         self.limits = clocks[:readers] if readers else np.zeros((0, 2 * self.lanes), dtype=np.int32)
 
     def lists(self) -> tuple[WriteLists, WriteLists]:
         """Return the lists of the writes that sessions made, and of the writes that they read."""
-        traced = self.traced
-        writer, key = traced.writes.T
-        of = traced.is_definite[writer]
-        written = _lists(
-            key[of], self.lanes + self._column[writer[of]], traced.position[writer[of]], writer[of],
-            is_ordered=self.wanted.monotonic_writes,
-        )  # fmt: skip
-        reader, _, source = traced.reads.T
+        relation = self.relation
+        writer, key = relation.writes.T
+        is_completed = relation.is_definite[writer]
+        writer, key = writer[is_completed], key[is_completed]
+        chain = self.lanes + self._column[writer]
+        written = _lists(key, chain, relation.position[writer], writer, is_ordered=self.wanted.monotonic_writes)
+        reader, _, source = relation.reads.T
         used = source != INITIAL
         if self.wanted.strong_monotonic_writes:  # completed writes are already visible through the first lists
-            used &= ~traced.is_definite[source]
+            used &= ~relation.is_definite[source]
         read, keys = self._keys_of(np.flatnonzero(used))
         seen = _lists(
-            keys, self._column[reader[read]], traced.position[reader[read]], source[read], is_ordered=False
+            keys, self._column[reader[read]], relation.position[reader[read]], source[read], is_ordered=False
         )  # fmt: skip
         return written, seen
 
     def _keys_of(self, reads: Numbers) -> tuple[Numbers, Numbers]:
         """Pair each of these reads with each key that its source wrote."""
-        writer, key = self.traced.writes.T
+        writer, key = self.relation.writes.T
         by_writer = np.argsort(writer, kind="stable")
-        source = self.traced.reads[reads, 2]
-        first, beyond = (np.searchsorted(writer[by_writer], source, side=side) for side in ("left", "right"))
-        at, owner = _spans(first, beyond)
+        source = self.relation.reads[reads, 2]
+        first, stop = (np.searchsorted(writer[by_writer], source, side=side) for side in ("left", "right"))
+        at, owner = _spans(first, stop)
         return reads[owner], key[by_writer[at]]
 
     def sibling_sources(self) -> tuple[Numbers, Numbers]:
         """Pair each read with the other sources of its transaction that also wrote the read's key."""
-        reader, key, source = self.traced.reads.T
-        counts = np.bincount(reader, minlength=len(self.traced))
+        reader, key, source = self.relation.reads.T
+        counts = np.bincount(reader, minlength=len(self.relation))
         several = np.flatnonzero((counts[reader] > 1) & (source != INITIAL))
         other, keys = self._keys_of(several)
-        rank = len(self.traced.keys) + 1
-        sought = reader[other] * rank + keys
-        by_cell = np.argsort(sought, kind="stable")
-        mine = np.flatnonzero(counts[reader] > 1)
-        cell = reader[mine] * rank + key[mine]
-        first, beyond = (np.searchsorted(sought[by_cell], cell, side=side) for side in ("left", "right"))
-        at, owner = _spans(first, beyond)
-        read, member = mine[owner], source[other[by_cell[at]]]
+        stride = len(self.relation.keys) + 1
+        source_codes = reader[other] * stride + keys
+        by_code = np.argsort(source_codes, kind="stable")
+        candidate_reads = np.flatnonzero(counts[reader] > 1)
+        code = reader[candidate_reads] * stride + key[candidate_reads]
+        first, stop = (np.searchsorted(source_codes[by_code], code, side=side) for side in ("left", "right"))
+        at, owner = _spans(first, stop)
+        read, member = candidate_reads[owner], source[other[by_code[at]]]
         selected = (member != source[read]) & (member != reader[read])
         return read[selected], member[selected]
 
@@ -156,42 +158,51 @@ class VisibilityClocks:
         Raises:
             TooManyPairs: There are more than `limit` single writes.
         """
-        by_key = np.argsort(self.traced.reads[:, 1], kind="stable")  # sorted for cache locality
-        reader, key, _ = self.traced.reads[by_key].T
-        first, beyond = (np.searchsorted(lists.key, key, side=side) for side in ("left", "right"))
-        stride = int(self.traced.position.max(initial=0)) + 2
-        sought = lists.group * stride + lists.at
-        found = [ConflictingWrites(*np.zeros((4, 0), dtype=np.int64))]
-        for step in range(int((beyond - first).max(initial=0))):
-            read = np.flatnonzero(first + step < beyond)
+        by_key = np.argsort(self.relation.reads[:, 1], kind="stable")  # sorted for cache locality
+        reader, key, _ = self.relation.reads[by_key].T
+        first, stop = (np.searchsorted(lists.key, key, side=side) for side in ("left", "right"))
+        stride = int(self.relation.position.max(initial=0)) + 2
+        sort_keys = lists.group * stride + lists.at
+        batches = [ConflictingWrites(*np.zeros((4, 0), dtype=np.int64))]
+        for step in range(int((stop - first).max(initial=0))):
+            read = np.flatnonzero(first + step < stop)
             group = first[read] + step
-            seen = self.limits[self.steps.readers.node[reader[read]], lists.chain[group]]
-            end = np.searchsorted(sought, group * stride + seen)
-            some = end > lists.begin[group]
-            pick = self._last if lists.is_ordered else self._all
-            found.append(pick(lists, by_key[read[some]], group[some], end[some], limit))
-            limit -= len(found[-1].single)
-        return ConflictingWrites(*map(np.concatenate, zip(*found, strict=True)))
+            seen = self.limits[self.graph.readers.node[reader[read]], lists.chain[group]]
+            end = np.searchsorted(sort_keys, group * stride + seen)
+            is_nonempty = end > lists.begin[group]
+            pick = self._last_visible if lists.is_ordered else self._all_visible
+            batches.append(pick(lists, by_key[read[is_nonempty]], group[is_nonempty], end[is_nonempty], limit))
+            limit -= len(batches[-1].single)
+        return ConflictingWrites(*map(np.concatenate, zip(*batches, strict=True)))
 
-    def _last(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> ConflictingWrites:  # noqa: ARG002  # same signature as _all
+    def _last_visible(
+        self,
+        lists: WriteLists,
+        read: Numbers,
+        group: Numbers,
+        end: Numbers,
+        limit: int,  # noqa: ARG002  # same signature as _all_visible
+    ) -> ConflictingWrites:
         """Return the last visible write of each ordered list, because the others precede it."""
-        reader, _, source = self.traced.reads[read].T
+        reader, _, source = self.relation.reads[read].T
         at = end - 1
         at -= lists.member[at] == reader  # a transaction does not see its own write
-        nothing = np.zeros(0, dtype=np.int64)
+        empty = np.zeros(0, dtype=np.int64)
         selected = at >= lists.begin[group]
         selected &= lists.member[np.maximum(at, 0)] != source
-        return ConflictingWrites(read[selected], at[selected], nothing, nothing)
+        return ConflictingWrites(read[selected], at[selected], empty, empty)
 
-    def _all(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> ConflictingWrites:
+    def _all_visible(
+        self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int
+    ) -> ConflictingWrites:
         """Return all visible writes except the returned one and the reader's own, as a prefix and single writes."""
-        reader, _, source = self.traced.reads[read].T
+        reader, _, source = self.relation.reads[read].T
         begin = lists.begin[group]
         places = np.sort(np.stack([lists.place(group, row) for row in (source, reader)]), axis=0)
         low, high = np.minimum(places, end)
         has_prefix = low > begin
         _, selected = np.unique(  # drop duplicate constraints
-            np.stack((low, source, self.traced.session[reader]))[:, has_prefix], axis=1, return_index=True
+            np.stack((low, source, self.relation.session[reader]))[:, has_prefix], axis=1, return_index=True
         )
         prefix = np.flatnonzero(has_prefix)[selected]
         middle, last = (np.minimum(low + 1, end), high), (np.minimum(high + 1, end), end)
@@ -219,9 +230,9 @@ def _lists(key: Numbers, chain: Numbers, at: Numbers, member: Numbers, *, is_ord
     return WriteLists(np.cumsum(starts) - 1, begin, at, member, key[begin], chain[begin], is_ordered)
 
 
-def _spans(first: Numbers, beyond: Numbers) -> tuple[Numbers, Numbers]:
+def _spans(first: Numbers, stop: Numbers) -> tuple[Numbers, Numbers]:
     """Return the concatenated ranges `first[i]:beyond[i]`, and the `i` of each element."""
-    lengths = np.maximum(beyond - first, 0)
+    lengths = np.maximum(stop - first, 0)
     owner = np.repeat(np.arange(len(first)), lengths)
     offset = np.arange(len(owner)) - np.repeat(np.cumsum(lengths) - lengths, lengths)
     return first[owner] + offset, owner

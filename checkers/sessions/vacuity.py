@@ -29,62 +29,64 @@ class Vacuity:
       session reads the first and then writes the second.
     """
 
-    def __init__(self, traced: ReadsFrom) -> None:
-        self.traced = traced
+    def __init__(self, relation: ReadsFrom) -> None:
+        self.relation = relation
 
     def is_vacuous(self, wanted: Guarantees) -> bool:
         """Return whether `wanted` is a single guarantee that these reads could not have violated. O(n log n)."""
-        if len(wanted.names) != 1 or self._has_several:
+        if len(wanted.names) != 1 or self._has_multi_step_transaction:
             return False
         if wanted.read_your_writes:
-            return not self._rereads
+            return not self._reads_own_write
         if wanted.monotonic_reads:
             return not self._reads_twice
         return wanted.monotonic_writes or not (self._reads_and_writes or self._keys_have_cycle)
 
     @cached_property
-    def _has_several(self) -> bool:
-        return any(bool(np.any(np.bincount(table[:, 0]) > 1)) for table in (self.traced.reads, self.traced.writes))
+    def _has_multi_step_transaction(self) -> bool:
+        return any(bool(np.any(np.bincount(table[:, 0]) > 1)) for table in (self.relation.reads, self.relation.writes))
 
     @cached_property
     def _reads_and_writes(self) -> bool:
-        return bool(np.any(np.isin(self.traced.reads[:, 0], self.traced.writes[:, 0])))
+        return bool(np.any(np.isin(self.relation.reads[:, 0], self.relation.writes[:, 0])))
 
-    def _cells(self, table: Numbers) -> npt.NDArray[np.unsignedinteger[Any]]:
+    def _session_key_codes(self, table: Numbers) -> npt.NDArray[np.unsignedinteger[Any]]:
         """Encode the (session, key) of each row as one number."""
-        return narrow(self.traced.session[table[:, 0]] * (len(self.traced.keys) + 1) + table[:, 1])
+        return narrow(self.relation.session[table[:, 0]] * (len(self.relation.keys) + 1) + table[:, 1])
 
     def _first(self, table: Numbers) -> tuple[npt.NDArray[np.unsignedinteger[Any]], Numbers]:
         """Return the distinct (session, key) codes of completed transactions, and the first row of each."""
-        rows = np.flatnonzero(self.traced.is_definite[table[:, 0]])
-        distinct, first = np.unique(self._cells(table)[rows], return_index=True)
+        rows = np.flatnonzero(self.relation.is_definite[table[:, 0]])
+        distinct, first = np.unique(self._session_key_codes(table)[rows], return_index=True)
         return distinct, rows[first]
 
     @cached_property
-    def _rereads(self) -> bool:
+    def _reads_own_write(self) -> bool:
         """Whether a session reads a key that it wrote earlier."""
-        reads, writes = self.traced.reads, self.traced.writes
+        reads, writes = self.relation.reads, self.relation.writes
         written, first = self._first(writes)
-        read, last = np.unique(self._cells(reads)[::-1], return_index=True)
+        read, last = np.unique(self._session_key_codes(reads)[::-1], return_index=True)
         _, of_written, of_read = np.intersect1d(written, read, assume_unique=True, return_indices=True)
         return bool(np.any(writes[first[of_written], 0] < reads[::-1][last[of_read], 0]))
 
     @cached_property
     def _reads_twice(self) -> bool:
         """Whether two transactions of a session read a key that a third transaction writes."""
-        traced, cells = self.traced, self._cells(self.traced.reads)
-        order = np.argsort(cells, kind="stable")
-        reader, key, _ = traced.reads[order].T
-        writes_too = np.isin(reader, traced.writes[:, 0])
-        is_new = np.diff(cells[order], prepend=-1) != 0
+        relation, codes = self.relation, self._session_key_codes(self.relation.reads)
+        order = np.argsort(codes, kind="stable")
+        reader, key, _ = relation.reads[order].T
+        writes_too = np.isin(reader, relation.writes[:, 0])
+        is_new = np.diff(codes[order], prepend=-1) != 0
         begins = np.maximum.accumulate(np.where(is_new, np.arange(len(order)), 0))
-        definite, alone = (
+        definite, read_only = (
             np.append(0, np.cumsum(chosen))
-            for chosen in (traced.is_definite[reader], traced.is_definite[reader] & ~writes_too)
+            for chosen in (relation.is_definite[reader], relation.is_definite[reader] & ~writes_too)
         )
-        has_earlier, has_alone = definite[:-1] > definite[begins], alone[:-1] > alone[begins]
-        own = writes_too + np.where(has_alone, 0, 1)  # writes of the key by the two readers
-        return bool(np.any(has_earlier & (own < np.bincount(traced.writes[:, 1], minlength=len(traced.keys))[key])))
+        has_earlier, has_earlier_read_only = definite[:-1] > definite[begins], read_only[:-1] > read_only[begins]
+        own_writes = writes_too + np.where(has_earlier_read_only, 0, 1)  # writes of the key by the two readers
+        return bool(
+            np.any(has_earlier & (own_writes < np.bincount(relation.writes[:, 1], minlength=len(relation.keys))[key]))
+        )
 
     @cached_property
     def _keys_have_cycle(self) -> bool:
@@ -93,14 +95,14 @@ class Vacuity:
         Each session's first read of each key is an auxiliary node. It points to the session's next such node, and each
         write is reached from the last such node before it.
         """
-        traced, keys = self.traced, len(self.traced.keys)
-        reader, key = traced.reads[self._first(traced.reads)[1], :2].T
-        order = np.lexsort((reader, traced.session[reader]))
+        relation, keys = self.relation, len(self.relation.keys)
+        reader, key = relation.reads[self._first(relation.reads)[1], :2].T
+        order = np.lexsort((reader, relation.session[reader]))
         reader, key = reader[order], key[order]
-        session, stride = traced.session[reader], len(traced)
-        writer, written = traced.writes.T
-        last = np.searchsorted(session * stride + reader, traced.session[writer] * stride + writer) - 1
-        follows = np.append(session, -1)[last] == traced.session[writer]
+        session, stride = relation.session[reader], len(relation)
+        writer, written = relation.writes.T
+        last = np.searchsorted(session * stride + reader, relation.session[writer] * stride + writer) - 1
+        follows = np.append(session, -1)[last] == relation.session[writer]
         node = keys + np.arange(len(reader))
         continues = np.flatnonzero(session[1:] == session[:-1])
         before = np.concatenate((key, node[continues], node[last[follows]]))

@@ -50,8 +50,8 @@ def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing"
     if that bound could not be determined. Only anomalies that no bound allows, such as thin-air reads, refute it. Use
     `NoStalerThan` to check a specific bound.
     """
-    case = RegisterHistory(history, outside)
-    return {each: _check_model(case, each, _CHECKS[each]) for each in ids}
+    registers = RegisterHistory(history, outside)
+    return {each: _check_model(registers, each, _CHECKS[each]) for each in ids}
 
 
 class NoStalerThan:
@@ -95,120 +95,130 @@ class NoStalerThan:
         Raises:
             MalformedHistory: The events cannot be paired.
         """
-        case = RegisterHistory(history, self.outside)
-        return _check_model(case, MODEL_OF[self.measure], self._decide)
+        registers = RegisterHistory(history, self.outside)
+        return _check_model(registers, MODEL_OF[self.measure], self._decide)
 
-    def _decide(self, case: RegisterHistory) -> Verdict:
-        anomaly = case.read_anomaly() or (None if self.measure == "t" else case.future_read())
+    def _decide(self, registers: RegisterHistory) -> Verdict:
+        anomaly = registers.read_anomaly() or (None if self.measure == "t" else registers.future_read())
         if anomaly is not None:
             return Refuted(anomaly, method="zones")
-        measured = measure(case, self.measure, self.steps_max)
+        measured = measure(registers, self.measure, self.steps_max)
         evidence = {**_evidence(self.measure, measured), "bound": self.bound}
         method = "search" if measured.steps else "zones"
         if measured.lower > self.bound:
-            return Refuted(self._anomaly(case, measured), method=method, evidence=evidence)
+            return Refuted(self._anomaly(registers, measured), method=method, evidence=evidence)
         if measured.upper > self.bound:
             return Undecided(_step_limit_reason(measured), method=method, evidence=evidence)
-        return Upheld(witness=_witness(case, self.measure, measured), method=method, evidence=evidence)
+        return Upheld(witness=_witness(registers, self.measure, measured), method=method, evidence=evidence)
 
-    def _anomaly(self, case: RegisterHistory, measured: BoundResult) -> Anomaly:
+    def _anomaly(self, registers: RegisterHistory, measured: BoundResult) -> Anomaly:
         """Return the anomaly of a minimal subhistory that exceeds the bound."""
         assert measured.proof is not None, "a nontrivial lower bound has a proof"
-        begin_with = _involved(case.traced, measured.proof)
+        begin_with = _involved(registers.relation, measured.proof)
         smallest = minimal_history(
-            case.history, lambda history: self._fails(history, case.assumed), begin_with=begin_with
+            registers.history, lambda history: self._fails(history, registers.assumed), begin_with=begin_with
         )
         return replace(self._explain(RegisterHistory(smallest, self.outside)), history=smallest)
 
     def _fails(self, history: History, assumed: frozenset[Any]) -> bool:
         """Return whether a subhistory exceeds the bound without treating a removed write as external."""
-        case = RegisterHistory(history, self.outside)
+        registers = RegisterHistory(history, self.outside)
         try:
-            return case.read_anomaly() is None and case.assumed <= assumed and self._exceeds(case)
+            return registers.read_anomaly() is None and registers.assumed <= assumed and self._exceeds(registers)
         except NotApplicable:
             return False
 
-    def _exceeds(self, case: RegisterHistory) -> bool:
-        if self.measure != "t" and case.future_read() is not None:
+    def _exceeds(self, registers: RegisterHistory) -> bool:
+        if self.measure != "t" and registers.future_read() is not None:
             return False
-        return measure(case, self.measure, self.steps_max).lower > self.bound
+        return measure(registers, self.measure, self.steps_max).lower > self.bound
 
-    def _explain(self, case: RegisterHistory) -> Anomaly:
-        proof = measure(case, self.measure, self.steps_max).proof
+    def _explain(self, registers: RegisterHistory) -> Anomaly:
+        proof = measure(registers, self.measure, self.steps_max).proof
         assert proof is not None, "the shrunk history still exceeds the bound"
         if self.measure == "k" and self.bound > 1:
-            return explain_no_order(case.traced, proof.register, self.bound)
+            return explain_no_order(registers.relation, proof.register, self.bound)
         if len(proof.clusters) == 1:
-            found = case.future_read()
-            assert found is not None, "a single cluster exceeds the bound only through a future read"
-            return found
-        spans = case.places if self.measure == "k" else case.times
-        return ZoneOverlap(case.traced, spans, proof, self.measure, 0 if self.measure == "k" else self.bound).anomaly()
+            anomaly = registers.future_read()
+            assert anomaly is not None, "a single cluster exceeds the bound only through a future read"
+            return anomaly
+        spans = registers.places if self.measure == "k" else registers.times
+        return ZoneOverlap(
+            registers.relation, spans, proof, self.measure, 0 if self.measure == "k" else self.bound
+        ).anomaly()
 
 
-def measure(case: RegisterHistory, what: BoundKind, steps_max: int | None = None) -> BoundResult:
+def measure(registers: RegisterHistory, kind: BoundKind, steps_max: int | None = None) -> BoundResult:
     """Return the least bound. The history must have no anomaly that every bound forbids."""
-    if what == "k":
-        return least_k(case.places, case.placed, steps_max)
-    return (least_delta if what == "delta" else least_t)(case.times, case.timed)
+    if kind == "k":
+        return least_k(registers.places, registers.clusters_by_position, steps_max)
+    return (least_delta if kind == "delta" else least_t)(registers.times, registers.clusters_by_time)
 
 
-def _check_model(case: RegisterHistory, model: str, check: Callable[[RegisterHistory], Verdict]) -> Verdict:
+def _check_model(registers: RegisterHistory, model: str, check: Callable[[RegisterHistory], Verdict]) -> Verdict:
     try:
-        checked = _restrict_to_safe(case) if model == "register.safe" else case
-        verdict = replace(_apply_assumptions(checked, check(case), check), consistency=model, **case.metadata)
+        checked = _restrict_to_safe(registers) if model == "register.safe" else registers
+        verdict = replace(_apply_assumptions(checked, check(registers), check), consistency=model, **registers.metadata)
         if isinstance(verdict, Upheld):
-            verdict = unless_vacuous(case.traced, verdict)
+            verdict = unless_vacuous(registers.relation, verdict)
         return confirm_session_order(
-            case.history, verdict, lambda timed: _check_model(RegisterHistory(timed, case.outside), model, check)
+            registers.history,
+            verdict,
+            lambda timed: _check_model(RegisterHistory(timed, registers.outside), model, check),
         )
     except NotApplicable as failure:
-        named = "".join(f"; {operation} (event {operation.invocation})" for operation in failure.operations)
-        return undecided_on(case.history, f"not applicable: {failure}{named}", checker="staleness", consistency=model)
+        listed = "".join(f"; {operation} (event {operation.invocation})" for operation in failure.operations)
+        return undecided_on(
+            registers.history, f"not applicable: {failure}{listed}", checker="staleness", consistency=model
+        )
 
 
-def _restrict_to_safe(case: RegisterHistory) -> RegisterHistory:
+def _restrict_to_safe(registers: RegisterHistory) -> RegisterHistory:
     """Restrict a history to what safe semantics constrain. A pending cas makes inferred initial values uncertain."""
-    constrained = case.without_overlapping_reads()
-    if constrained.traced.fixed and any(
+    constrained = registers.without_overlapping_reads()
+    if constrained.relation.fixed and any(
         each.action == "cas" and each.is_pending for each in constrained.history.operations
     ):
-        return replace(constrained, given=replace(constrained.traced, fixed=frozenset()))
+        return replace(constrained, given_relation=replace(constrained.relation, fixed=frozenset()))
     return constrained
 
 
-def _apply_assumptions(case: RegisterHistory, verdict: Verdict, check: Callable[[RegisterHistory], Verdict]) -> Verdict:
+def _apply_assumptions(
+    registers: RegisterHistory, verdict: Verdict, check: Callable[[RegisterHistory], Verdict]
+) -> Verdict:
     """Turn Refuted into Undecided if an unknown initial value or an external write could explain the anomaly."""
     if not isinstance(verdict, Refuted):
         return verdict
 
     def holds(other: ReadsFrom) -> bool:
-        return not isinstance(check(RegisterHistory(case.history, case.outside, other)), Refuted)
+        return not isinstance(check(RegisterHistory(registers.history, registers.outside, other)), Refuted)
 
-    reason = explaining_assumption(case.traced, verdict.anomaly.history, case.outside, holds)
+    reason = explaining_assumption(registers.relation, verdict.anomaly.history, registers.outside, holds)
     return verdict if reason is None else Undecided(reason, method=verdict.method, evidence=verdict.evidence)
 
 
-def _involved(traced: ReadsFrom, proof: LowerBoundProof) -> list[Any]:
+def _involved(relation: ReadsFrom, proof: LowerBoundProof) -> list[Any]:
     """Return the operations in the clusters that prove the lower bound."""
     register = proof.register
     members = set(register.write[np.asarray(proof.clusters, dtype=np.int64)].tolist())
     key = int(register.key[0])
-    mine = traced.reads[traced.reads[:, 1] == key]
-    chosen = members | set(mine[np.isin(mine[:, 2], list(members)), 0].tolist())
-    return [traced.operation(each) for each in sorted(chosen) if each >= 0 and traced.numbers[each] >= 0]
+    register_reads = relation.reads[relation.reads[:, 1] == key]
+    chosen = members | set(register_reads[np.isin(register_reads[:, 2], list(members)), 0].tolist())
+    return [relation.operation(each) for each in sorted(chosen) if each >= 0 and relation.numbers[each] >= 0]
 
 
 # --- models
 
 
-def _check_safe(case: RegisterHistory) -> Verdict:
-    constrained = case.without_overlapping_reads()
+def _check_safe(registers: RegisterHistory) -> Verdict:
+    constrained = registers.without_overlapping_reads()
     verdict = _check_reads(constrained, constrained.non_overlapping_reads(), constrained.read_anomaly())
-    if isinstance(verdict, Refuted) and (unsure := _find_concurrent_cas(case.history, verdict.anomaly.operations)):
-        raise NotApplicable("an indeterminate cas may have written concurrently with a read", (unsure,))
-    verdict = replace(verdict, evidence={**verdict.evidence, "reads": len(case.traced.reads)})
-    if isinstance(verdict, Upheld) and not verdict.evidence["judged"] and len(case.traced.reads):
+    if isinstance(verdict, Refuted) and (
+        pending_cas := _find_concurrent_cas(registers.history, verdict.anomaly.operations)
+    ):
+        raise NotApplicable("an indeterminate cas may have written concurrently with a read", (pending_cas,))
+    verdict = replace(verdict, evidence={**verdict.evidence, "reads": len(registers.relation.reads)})
+    if isinstance(verdict, Upheld) and not verdict.evidence["judged"] and len(registers.relation.reads):
         return vacuous(
             verdict, "nothing was proven: every read overlapped a write, so a safe register may return anything"
         )
@@ -221,28 +231,28 @@ def _find_concurrent_cas(history: History, readers: Sequence[Operation]) -> Oper
     return next((each for each in pending if any(not reader.precedes(each) for reader in readers)), None)
 
 
-def _check_regular(case: RegisterHistory) -> Verdict:
-    return _check_reads(case, np.arange(len(case.traced.reads)), case.read_anomaly())
+def _check_regular(registers: RegisterHistory) -> Verdict:
+    return _check_reads(registers, np.arange(len(registers.relation.reads)), registers.read_anomaly())
 
 
-def _check_reads(case: RegisterHistory, rows: Any, anomaly: Anomaly | None) -> Verdict:
-    evidence = {"reads": len(case.traced.reads), "judged": len(rows)}
-    anomaly = anomaly or case.future_read(rows) or case.stale_read(rows)
+def _check_reads(registers: RegisterHistory, rows: Any, anomaly: Anomaly | None) -> Verdict:
+    evidence = {"reads": len(registers.relation.reads), "judged": len(rows)}
+    anomaly = anomaly or registers.future_read(rows) or registers.stale_read(rows)
     if anomaly is not None:
         return Refuted(anomaly, method="intervals", evidence=evidence)
-    return Upheld(witness=case.sources(rows), method="intervals", evidence=evidence)
+    return Upheld(witness=registers.sources(rows), method="intervals", evidence=evidence)
 
 
-def _check_bounded(what: BoundKind, case: RegisterHistory) -> Verdict:
+def _check_bounded(kind: BoundKind, registers: RegisterHistory) -> Verdict:
     """Return the verdict for a bounded model, with the least bound as evidence."""
-    anomaly = case.read_anomaly() or (None if what == "t" else case.future_read())
+    anomaly = registers.read_anomaly() or (None if kind == "t" else registers.future_read())
     if anomaly is not None:
         return Refuted(anomaly, method="zones")
-    measured = measure(case, what)
-    evidence, method = _evidence(what, measured), "search" if measured.steps else "zones"
+    measured = measure(registers, kind)
+    evidence, method = _evidence(kind, measured), "search" if measured.steps else "zones"
     if measured.lower < measured.upper:
         return Undecided(_step_limit_reason(measured), method=method, evidence=evidence)
-    return Upheld(witness=_witness(case, what, measured), method=method, evidence=evidence)
+    return Upheld(witness=_witness(registers, kind, measured), method=method, evidence=evidence)
 
 
 _CHECKS: Final[Mapping[str, Callable[[RegisterHistory], Verdict]]] = {
@@ -256,37 +266,39 @@ def _step_limit_reason(measured: BoundResult) -> str:
     return f"step limit reached: the least k is between {measured.lower} and {measured.upper}"
 
 
-def _evidence(what: BoundKind, measured: BoundResult) -> dict[str, Value]:
+def _evidence(kind: BoundKind, measured: BoundResult) -> dict[str, Value]:
     if measured.lower < measured.upper:
         return {"lower": measured.lower, "upper": measured.upper, "steps": measured.steps}
-    found: dict[str, Value] = {UNITS[what]: measured.upper}
-    return found | ({"steps": measured.steps} if what == "k" else {})
+    evidence: dict[str, Value] = {UNITS[kind]: measured.upper}
+    return evidence | ({"steps": measured.steps} if kind == "k" else {})
 
 
-def _witness(case: RegisterHistory, what: BoundKind, measured: BoundResult) -> Orders | Arbitration:
+def _witness(registers: RegisterHistory, kind: BoundKind, measured: BoundResult) -> Orders | Arbitration:
     """Return the witness for the least bound."""
-    traced = case.traced
-    if what == "t":
+    relation = registers.relation
+    if kind == "t":
         writes = [order_of_writes(*each) for each in measured.orders]
-        orders, outside = _by_register(traced, writes)
-        return Arbitration(orders, measured.upper, traced.initial_values, outside)
-    spans, moved = (case.places, 0) if what == "k" else (case.times, measured.upper)
-    found = [order_of_operations(traced, spans, *each, moved) for each in measured.orders]
-    k, delta_ns = (measured.upper, None) if what == "k" else (1, measured.upper)
-    orders, outside = _by_register(traced, found)
-    return Orders(orders, k, delta_ns, traced.initial_values, outside)
+        orders, external_values = _by_register(relation, writes)
+        return Arbitration(orders, measured.upper, relation.initial_values, external_values)
+    spans, delta = (registers.places, 0) if kind == "k" else (registers.times, measured.upper)
+    operation_orders = [order_of_operations(relation, spans, *each, delta) for each in measured.orders]
+    k, delta_ns = (measured.upper, None) if kind == "k" else (1, measured.upper)
+    orders, external_values = _by_register(relation, operation_orders)
+    return Orders(orders, k, delta_ns, relation.initial_values, external_values)
 
 
 def _by_register(
-    traced: ReadsFrom, placed: Sequence[Placed]
+    relation: ReadsFrom, placed: Sequence[Placed]
 ) -> tuple[tuple[tuple[Value, Entries], ...], tuple[Value, ...]]:
     """Return each register's witness order without the initial value, and the externally written values."""
     if not placed:
         return (), ()
     transactions, keys = (np.concatenate(column) for column in zip(*placed, strict=True))
     is_listed = transactions != INITIAL
-    listed, outside = entries(traced, transactions[is_listed])
+    listed, external_values = entries(relation, transactions[is_listed])
     begins = np.flatnonzero(np.diff(keys, prepend=-1))
     bounds = np.append(0, np.cumsum(is_listed))[np.append(begins, len(keys))].tolist()
-    names = (traced.keys[key] for key in keys[begins].tolist())
-    return tuple((name, listed[begin:end]) for name, (begin, end) in zip(names, pairwise(bounds), strict=True)), outside
+    names = (relation.keys[key] for key in keys[begins].tolist())
+    return tuple(
+        (name, listed[begin:end]) for name, (begin, end) in zip(names, pairwise(bounds), strict=True)
+    ), external_values

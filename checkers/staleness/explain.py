@@ -43,32 +43,32 @@ class ExplanationBuilder:
         return Anomaly(kind=kind, explanation=tuple(self.lines), operations=involved, edges=tuple(self.edges))
 
 
-def _took_effect(builder: ExplanationBuilder, traced: ReadsFrom, transaction: int) -> None:
+def _explain_promotion(builder: ExplanationBuilder, relation: ReadsFrom, transaction: int) -> None:
     """Explain why an indeterminate transaction took effect: a completed one read from it, directly or transitively."""
-    came_by: dict[int, int] = {transaction: transaction}
+    source_of: dict[int, int] = {transaction: transaction}
     reached = [transaction]
     for each in reached:
-        if traced.is_definite[each]:
+        if relation.is_definite[each]:
             while each != transaction:
-                read, source = traced.operation(each), traced.operation(came_by[each])
+                read, source = relation.operation(each), relation.operation(source_of[each])
                 builder.lines.append(f"{builder.name(source)} took effect, because {builder.name(read)} read its value")
-                each = came_by[each]  # noqa: PLW2901  # walk the path backward
+                each = source_of[each]  # noqa: PLW2901  # walk the path backward
             return
-        for reader in traced.reads[traced.reads[:, 2] == each, 0].tolist():
-            if reader not in came_by:
-                came_by[reader] = each
+        for reader in relation.reads[relation.reads[:, 2] == each, 0].tolist():
+            if reader not in source_of:
+                source_of[reader] = each
                 reached.append(reader)
 
 
-def explain_future_read(traced: ReadsFrom, reader: int, writer: int) -> Anomaly:
+def explain_future_read(relation: ReadsFrom, reader: int, writer: int) -> Anomaly:
     """Explain a read that completed before its write was invoked."""
-    builder, read, write = ExplanationBuilder(), traced.operation(reader), traced.operation(writer)
+    builder, read, write = ExplanationBuilder(), relation.operation(reader), relation.operation(writer)
     builder.lines += [
         f"{builder.name(read)} returned the value that {builder.name(write)} wrote",
         f"The read completed at event {read.completion}, before the write was invoked at event {write.invocation}",
         "So it returned a value from the future",
     ]
-    _took_effect(builder, traced, reader)
+    _explain_promotion(builder, relation, reader)
     builder.edges += [
         Edge(write.invocation, read.invocation, "wr", "was read"),
         Edge(read.invocation, write.invocation, "rb", "completed before the other was invoked"),
@@ -76,14 +76,14 @@ def explain_future_read(traced: ReadsFrom, reader: int, writer: int) -> Anomaly:
     return builder.anomaly("future-read")
 
 
-def explain_stale_read(traced: ReadsFrom, reader: int, source: int, overwriter: int) -> Anomaly:
+def explain_stale_read(relation: ReadsFrom, reader: int, source: int, overwriter: int) -> Anomaly:
     """Explain a read of a value that was overwritten before the read was invoked."""
-    builder, read, later = ExplanationBuilder(), traced.operation(reader), traced.operation(overwriter)
+    builder, read, later = ExplanationBuilder(), relation.operation(reader), relation.operation(overwriter)
     if source == INITIAL:
         builder.lines.append(f"{builder.name(read)} returned the initial value")
         first = INITIAL
     else:
-        write = traced.operation(source)
+        write = relation.operation(source)
         builder.lines += [
             f"{builder.name(read)} returned the value that {builder.name(write)} wrote",
             f"That write completed at event {write.completion}, before {builder.name(later)} was invoked",
@@ -94,7 +94,7 @@ def explain_stale_read(traced: ReadsFrom, reader: int, source: int, overwriter: 
         f"{builder.name(later)} completed at event {later.completion}, before the read was invoked",
         "So the read returned an overwritten value",
     ]
-    _took_effect(builder, traced, reader)
+    _explain_promotion(builder, relation, reader)
     builder.edges += [
         Edge(later.invocation, read.invocation, "rb", "completed before the other was invoked"),
         Edge(read.invocation, later.invocation, "rw", "returned the value that the other overwrote"),
@@ -108,14 +108,14 @@ class ZoneOverlap:
     """Explains two clusters that must each precede the other, despite the bound.
 
     Attributes:
-        traced: The history.
+        relation: The reads-from relation of the history.
         spans: The transactions' intervals.
         proof: The two clusters.
         measure: The kind of bound.
         bound: How much earlier reads may start, in nanoseconds; 0 for k.
     """
 
-    traced: ReadsFrom
+    relation: ReadsFrom
     spans: Spans
     proof: LowerBoundProof
     measure: BoundKind
@@ -136,9 +136,9 @@ class ZoneOverlap:
         """Explain why cluster `one` precedes `other`, and return the anomaly kind for t-visibility."""
         register = self.proof.register
         first, second = int(register.write[one]), int(register.write[other])
-        so = f"{self._value(builder, first)} comes before {self._value(builder, second)}"
+        conclusion = f"{self._value(builder, first)} comes before {self._value(builder, second)}"
         if first == INITIAL:
-            builder.lines.append(so)
+            builder.lines.append(conclusion)
             builder.edges.append(Edge(INITIAL, self._node(second), "conflict", "is the initial value"))
             return "overwritten-initial-read"
         end = int((register.ended if self.measure == "t" else register.first_end)[one])
@@ -148,8 +148,8 @@ class ZoneOverlap:
         how = "completed before"
         if self.measure != "k" and not is_write:
             how = f"completed {milliseconds(int(self.spans.began[later]) - end)} (more than {milliseconds(self.bound)}) before"
-        before, after = self.traced.operation(earlier), self.traced.operation(later)
-        builder.lines += [f"{builder.name(before)} {how} {builder.name(after)} was invoked", f"So {so}"]
+        before, after = self.relation.operation(earlier), self.relation.operation(later)
+        builder.lines += [f"{builder.name(before)} {how} {builder.name(after)} was invoked", f"So {conclusion}"]
         builder.edges.append(Edge(before.invocation, after.invocation, "rb", f"{how} the other was invoked"))
         if earlier != first:
             builder.edges.append(Edge(self._node(first), before.invocation, "wr", "was read"))
@@ -159,64 +159,64 @@ class ZoneOverlap:
 
     def _read(self, cluster: int, moments: Numbers, moment: int) -> int:
         """Return the read in a cluster whose entry in `moments` equals `moment`."""
-        register, (reader, key, source) = self.proof.register, self.traced.reads.T
-        mine = (key == register.key[cluster]) & (source == register.write[cluster]) & (moments[reader] == moment)
-        return int(reader[mine][0])
+        register, (reader, key, source) = self.proof.register, self.relation.reads.T
+        is_match = (key == register.key[cluster]) & (source == register.write[cluster]) & (moments[reader] == moment)
+        return int(reader[is_match][0])
 
     def _node(self, transaction: int) -> int:
         """Return a transaction's graph vertex: its invocation index, or a negative number if it has none."""
-        is_inside = transaction != INITIAL and self.traced.numbers[transaction] >= 0
-        return self.traced.operation(transaction).invocation if is_inside else min(INITIAL, -1 - transaction)
+        is_recorded = transaction != INITIAL and self.relation.numbers[transaction] >= 0
+        return self.relation.operation(transaction).invocation if is_recorded else min(INITIAL, -1 - transaction)
 
     def _value(self, builder: ExplanationBuilder, transaction: int) -> str:
         if transaction == INITIAL:
             return "the initial value"
-        if self.traced.numbers[transaction] < 0:
-            return to_json(external_value(self.traced, transaction))
-        return f"the value of {builder.name(self.traced.operation(transaction))}"
+        if self.relation.numbers[transaction] < 0:
+            return to_json(external_value(self.relation, transaction))
+        return f"the value of {builder.name(self.relation.operation(transaction))}"
 
 
-def explain_no_order(traced: ReadsFrom, register: Clusters, k: int) -> Anomaly:
+def explain_no_order(relation: ReadsFrom, register: Clusters, k: int) -> Anomaly:
     """Explain a set of clusters that has no k-atomic order."""
     builder = ExplanationBuilder()
-    for number in range(len(traced)):
-        if traced.numbers[number] >= 0:
-            builder.name(traced.operation(number))
-    names = [_name(traced, int(write)) for write in register.write]
+    for number in range(len(relation)):
+        if relation.numbers[number] >= 0:
+            builder.name(relation.operation(number))
+    names = [_name(relation, int(write)) for write in register.write]
     orders = list(_orders(register)) if len(register) <= EXPLAIN_WRITES_MAX else []
     for order in orders:
-        late, newer = _too_old(register, order, k)
+        stale, newer = _find_stale_cluster(register, order, k)
         values = ", ".join(names[each] for each in order)
         newer_values = " and ".join(names[each] for each in newer)
         builder.lines.append(
-            f"In the order {values}: a read of {names[late]} was invoked after operations on the newer {newer_values} completed"
+            f"In the order {values}: a read of {names[stale]} was invoked after operations on the newer {newer_values} completed"
         )
     builder.lines.append(
         f"So in every order of the values that real time allows, some read returns none of the last {k}"
         if orders
         else f"No order of these {len(names)} values lets every read return one of the last {k}"
     )
-    for reader, _, source in traced.reads.tolist():
-        if source != INITIAL and traced.numbers[source] >= 0:
-            ends = traced.operation(source).invocation, traced.operation(reader).invocation
+    for reader, _, source in relation.reads.tolist():
+        if source != INITIAL and relation.numbers[source] >= 0:
+            ends = relation.operation(source).invocation, relation.operation(reader).invocation
             builder.edges.append(Edge(*ends, "wr", "was read"))
-    inside = [traced.operation(number) for number in np.flatnonzero(traced.numbers >= 0).tolist()]
+    recorded = [relation.operation(number) for number in np.flatnonzero(relation.numbers >= 0).tolist()]
     builder.edges += [
         Edge(before.invocation, after.invocation, "rb", "completed before the other was invoked")
-        for before in inside
-        for after in inside
+        for before in recorded
+        for after in recorded
         if before.precedes(after)
     ]
     return builder.anomaly("zone-overlap")
 
 
-def _name(traced: ReadsFrom, write: int) -> str:
+def _name(relation: ReadsFrom, write: int) -> str:
     """Format the value that a transaction wrote."""
     if write == INITIAL:
         return "the initial value"
-    if traced.numbers[write] < 0:
-        return to_json(external_value(traced, write))
-    return to_json(access_of(traced.operation(write)).written[0])
+    if relation.numbers[write] < 0:
+        return to_json(external_value(relation, write))
+    return to_json(access_of(relation.operation(write)).written[0])
 
 
 def _orders(register: Clusters) -> Iterator[tuple[int, ...]]:
@@ -230,7 +230,7 @@ def _orders(register: Clusters) -> Iterator[tuple[int, ...]]:
             yield order
 
 
-def _too_old(register: Clusters, order: Sequence[int], k: int) -> tuple[int, tuple[int, ...]]:
+def _find_stale_cluster(register: Clusters, order: Sequence[int], k: int) -> tuple[int, tuple[int, ...]]:
     """Return a cluster whose last read is too stale in this order, and the newer clusters that make it so."""
     for at, cluster in enumerate(order):
         newer = tuple(each for each in order[at + k :] if register.first_end[each] < register.last_read[cluster])

@@ -14,8 +14,8 @@ after everything that precedes it.
 Source: for k = 2 a segment involves no choice, and this is LBT (Golab, Hurwitz and Li, "On the k-Atomicity-Verification
 Problem", 2013).
 
-Cost: O(c n) for k = 2 with at most c concurrent writes, except for segments that fail late. Exponential at worst for k
-> 2.
+Cost: O(c n) for k = 2 with at most c concurrent writes, except for segments that fail late. For k > 2 the worst case is
+exponential.
 """
 
 from __future__ import annotations
@@ -59,8 +59,8 @@ def lower_bound(began: Numbers, end: Numbers, read: Numbers) -> tuple[int, int]:
     read.
     """
     between = np.searchsorted(np.sort(end), read) - np.searchsorted(np.sort(began), end, side="right")
-    shows = int(np.argmax(between))
-    return max(1, 1 + int(between[shows])), shows
+    cluster = int(np.argmax(between))
+    return max(1, 1 + int(between[cluster])), cluster
 
 
 class Search:
@@ -88,15 +88,15 @@ class Search:
         """
         order: list[int] = []
         while len(order) < len(self.end):
-            part = self._next_segment()
-            if part is None:
+            segment = self._next_segment()
+            if segment is None:
                 return NoOrder(list(self.by_end))
-            order += part
+            order += segment
         return order
 
     def _next_segment(self) -> list[int] | None:
         """Return the next segment of the order, which leaves no open obligations, or None if there is none."""
-        part: list[int] = []
+        segment: list[int] = []
         failed: set[tuple[frozenset[int], Obligations]] = set()
         frames = [(iter(self._candidates(NO_OBLIGATIONS)), NO_OBLIGATIONS)]
         while frames:
@@ -104,54 +104,54 @@ class Search:
             candidate = next(candidates, None)
             if candidate is None:
                 frames.pop()
-                if part:
+                if segment:
                     if self.k > 2:  # for k = 2 no state is reached twice
-                        failed.add((frozenset(part), obligations))
-                    self._put_back(part.pop())
+                        failed.add((frozenset(segment), obligations))
+                    self._put_back(segment.pop())
                 continue
             self._place(candidate)
             updated = self._update_obligations(obligations, candidate)
-            if updated is None or (self.k > 2 and (frozenset((*part, candidate)), updated) in failed):
+            if updated is None or (self.k > 2 and (frozenset((*segment, candidate)), updated) in failed):
                 self._put_back(candidate)
                 continue
-            part.append(candidate)
+            segment.append(candidate)
             if not updated:
-                return part
+                return segment
             frames.append((iter(self._candidates(updated)), updated))
         return None
 
     def _candidates(self, obligations: Obligations) -> list[int]:
         """Return the clusters that may come next: those without unplaced predecessors that keep all obligations feasible."""
         first = self.by_end.first()
-        tight = [before for before, places, count in obligations if count == places]
+        tight = [before for before, slots, count in obligations if count == slots]
         if not tight:
-            found = []
+            ready = []
             for cluster in self.by_began:
                 if self.began[cluster] > self.end[first]:
                     break
-                found.append(cluster)
-            return sorted(found, key=self.read.__getitem__)
+                ready.append(cluster)
+            return sorted(ready, key=self.read.__getitem__)
         limit = min(tight)
-        wanted = islice(self.by_end, self._count(limit, self.k))
-        return [cluster for cluster in wanted if self.began[cluster] <= self.end[first]]
+        due = islice(self.by_end, self._count(limit, self.k))
+        return [cluster for cluster in due if self.began[cluster] <= self.end[first]]
 
     def _update_obligations(self, obligations: Obligations, placed: int) -> Obligations | None:
         """Return the obligations after placing a cluster, or None if they cannot be met."""
-        left = []
+        remaining = []
         self.steps += len(obligations)
         end, read = self.end[placed], self.read[placed]
-        for before, places, count in obligations:
-            now = count - (end < before)
-            if now >= places:
+        for before, slots, count in obligations:
+            unplaced = count - (end < before)
+            if unplaced >= slots:
                 return None
-            if now:
-                left.append((before, places - 1, now))
+            if unplaced:
+                remaining.append((before, slots - 1, unplaced))
         count = self._count(read, self.k - 1)
         if count >= self.k:
             return None
         if count:
-            left.append((read, self.k - 1, count))
-        return tuple(left)
+            remaining.append((read, self.k - 1, count))
+        return tuple(remaining)
 
     def _count(self, before: int, at_most: int) -> int:
         """Count the unplaced clusters that end before a time, up to `at_most + 1`."""

@@ -70,22 +70,22 @@ def least_k(spans: Spans, parts: Iterable[Clusters], steps_max: int | None = Non
         parts: The clusters, in batches of registers that fit on one axis.
         steps_max: The step limit of the search, per register and k.
     """
-    found, orders = list[_RegisterBounds](), list[tuple[Clusters, Numbers]]()
+    register_bounds, orders = list[_RegisterBounds](), list[tuple[Clusters, Numbers]]()
     for part in parts:
         zones = atomic_zones(spans, part)
         order = zones.order(0)
         for key in sorted({*part.key[zones.conflicting(0)].tolist()}):
             begin, end = np.searchsorted(part.key, (key, key + 1)).tolist()
             register = part.take(np.arange(begin, end))
-            found.append(_k_of(spans, register, steps_max))
-            order[begin:end] = begin + np.asarray(found[-1].order, dtype=np.int64)
+            register_bounds.append(_search_least_k(spans, register, steps_max))
+            order[begin:end] = begin + np.asarray(register_bounds[-1].order, dtype=np.int64)
         orders.append((part, order))
     return BoundResult(
-        lower=max((each.lower for each in found), default=1),
-        upper=max((each.upper for each in found), default=1),
+        lower=max((each.lower for each in register_bounds), default=1),
+        upper=max((each.upper for each in register_bounds), default=1),
         orders=orders,
-        proof=_strongest_proof(found),
-        steps=sum(each.steps for each in found),
+        proof=_strongest_proof(register_bounds),
+        steps=sum(each.steps for each in register_bounds),
     )
 
 
@@ -100,28 +100,28 @@ class _RegisterBounds:
     steps: int = 0
 
 
-def _strongest_proof(found: Sequence[_RegisterBounds]) -> LowerBoundProof | None:
-    return max(found, key=lambda each: each.lower).proof if found else None
+def _strongest_proof(register_bounds: Sequence[_RegisterBounds]) -> LowerBoundProof | None:
+    return max(register_bounds, key=lambda each: each.lower).proof if register_bounds else None
 
 
-def _k_of(spans: Spans, register: Clusters, steps_max: int | None) -> _RegisterBounds:
+def _search_least_k(spans: Spans, register: Clusters, steps_max: int | None) -> _RegisterBounds:
     step_limit = steps_max if steps_max is not None else max(STEPS_MAX, 8 * len(register))
-    known = _bounds(spans, register)
-    k = known.lower
-    while known.lower < known.upper:
+    bounds = _bounds(spans, register)
+    k = bounds.lower
+    while bounds.lower < bounds.upper:
         search = Search(register.began, register.first_end, register.last_read, k, steps_max=step_limit)
         try:
             result = search.order()
         except StepLimitReached:
             break
         finally:
-            known.steps += search.steps
+            bounds.steps += search.steps
         if isinstance(result, NoOrder):
-            known.lower, known.proof = k + 1, LowerBoundProof(register, result.clusters, k, step_limit)
+            bounds.lower, bounds.proof = k + 1, LowerBoundProof(register, result.clusters, k, step_limit)
         else:
-            known.upper, known.order = k, result
-        k = (known.lower + known.upper) // 2
-    return known
+            bounds.upper, bounds.order = k, result
+        k = (bounds.lower + bounds.upper) // 2
+    return bounds
 
 
 def _bounds(spans: Spans, register: Clusters) -> _RegisterBounds:
@@ -130,17 +130,17 @@ def _bounds(spans: Spans, register: Clusters) -> _RegisterBounds:
     assert conflict is not None, "only registers with a conflict are measured individually"
     end, read = register.first_end, register.last_read
     by_end, upper = np.argsort(end, kind="stable").tolist(), max(2, upper_bound(end, read))
-    lower, shows = lower_bound(register.began, end, read)
+    lower, cluster = lower_bound(register.began, end, read)
     if lower <= 2:
         return _RegisterBounds(2, upper, by_end, LowerBoundProof(register, (conflict.one, conflict.other)))
-    between = np.flatnonzero((register.began > end[shows]) & (end < read[shows]))
-    return _RegisterBounds(lower, upper, by_end, LowerBoundProof(register, [shows, *between.tolist()]))
+    between = np.flatnonzero((register.began > end[cluster]) & (end < read[cluster]))
+    return _RegisterBounds(lower, upper, by_end, LowerBoundProof(register, [cluster, *between.tolist()]))
 
 
 def _shrink(register: Clusters, unplaced: Sequence[int], k: int, steps_max: int) -> Sequence[int]:
     """Shrink clusters without an order to a short contiguous range without one, using O(log n) searches."""
 
-    def fits(clusters: Sequence[int]) -> bool:
+    def has_order(clusters: Sequence[int]) -> bool:
         part = register.take(np.asarray(clusters, dtype=np.int64))
         try:
             return not isinstance(
@@ -149,9 +149,9 @@ def _shrink(register: Clusters, unplaced: Sequence[int], k: int, steps_max: int)
         except StepLimitReached:
             return True
 
-    upto = bisect_left(range(len(unplaced)), True, key=lambda last: not fits(unplaced[: last + 1])) + 1
-    since = max(0, bisect_left(range(upto), True, key=lambda first: fits(unplaced[first:upto])) - 1)
-    return unplaced[since:upto]
+    stop = bisect_left(range(len(unplaced)), True, key=lambda last: not has_order(unplaced[: last + 1])) + 1
+    start = max(0, bisect_left(range(stop), True, key=lambda first: has_order(unplaced[first:stop])) - 1)
+    return unplaced[start:stop]
 
 
 def atomic_zones(spans: Spans, part: Clusters) -> Zones:
@@ -173,7 +173,7 @@ def least_delta(spans: Spans, parts: Iterable[Clusters]) -> BoundResult:
 
     O(n log n) for each bound tried.
     """
-    return _least([(part, atomic_zones(spans, part)) for part in parts], 0)
+    return _least_bound([(part, atomic_zones(spans, part)) for part in parts], 0)
 
 
 def least_t(spans: Spans, parts: Iterable[Clusters]) -> BoundResult:
@@ -185,15 +185,15 @@ def least_t(spans: Spans, parts: Iterable[Clusters]) -> BoundResult:
     batches = list(parts)
     least, proof = 0, None
     for part in batches:
-        ahead = part.began - part.first_read_end
-        first = int(np.argmax(ahead))
-        if ahead[first] > least:
-            least, proof = int(ahead[first]), LowerBoundProof(part, (first,))
-    found = _least([(part, visible_zones(spans, part)) for part in batches], least)
-    return found if found.proof is not None else BoundResult(found.lower, found.upper, found.orders, proof)
+        lead = part.began - part.first_read_end
+        first = int(np.argmax(lead))
+        if lead[first] > least:
+            least, proof = int(lead[first]), LowerBoundProof(part, (first,))
+    result = _least_bound([(part, visible_zones(spans, part)) for part in batches], least)
+    return result if result.proof is not None else BoundResult(result.lower, result.upper, result.orders, proof)
 
 
-def _least(parts: Sequence[tuple[Clusters, Zones]], at_least: int) -> BoundResult:
+def _least_bound(parts: Sequence[tuple[Clusters, Zones]], at_least: int) -> BoundResult:
     bound, proof = at_least, None
     for part, zones in parts:
         bound, conflict = zones.least_bound(bound)
@@ -212,45 +212,45 @@ def order_of_writes(part: Clusters, order: Numbers) -> Placed:
     return part.write[order], part.key[order]
 
 
-def order_of_operations(traced: ReadsFrom, spans: Spans, part: Clusters, order: Numbers, moved: int = 0) -> Placed:
+def order_of_operations(relation: ReadsFrom, spans: Spans, part: Clusters, order: Numbers, delta: int = 0) -> Placed:
     """Expand an order of clusters into an order of operations.
 
     Each read is placed after its own write and after all writes that must precede it.
 
     Args:
-        traced: The history, sorted by register.
+        relation: The reads-from relation, sorted by register.
         spans: The transactions' intervals.
         part: The clusters of a batch of registers.
         order: The order of the clusters.
-        moved: How much earlier reads may start.
+        delta: How much earlier reads may start.
     """
     first, last_key = part.key[[0, -1]].tolist()
     place = np.empty(len(part), dtype=np.int64)
     place[order] = np.arange(len(part))
-    place_of = np.zeros(len(traced) + len(traced.keys), dtype=np.int64)
-    place_of[cluster_ids(traced, part.key, part.write)] = place
-    begin, end = np.searchsorted(traced.reads[:, 1], (first, last_key + 1))
-    reader, key, source = traced.reads[begin:end].T
+    place_of = np.zeros(len(relation) + len(relation.keys), dtype=np.int64)
+    place_of[cluster_ids(relation, part.key, part.write)] = place
+    begin, end = np.searchsorted(relation.reads[:, 1], (first, last_key + 1))
+    reader, key, source = relation.reads[begin:end].T
     ends = spans.on_axis(part.key - first, part.first_end)
     last = np.append(0, np.maximum.accumulate(place))
-    behind = last[np.searchsorted(ends, spans.on_axis(key - first, spans.began[reader] - moved))]
-    behind = np.maximum(behind, place_of[cluster_ids(traced, key, source)])
-    merged = np.argsort(np.concatenate((2 * np.arange(len(part)), 2 * behind + 1)), kind="stable")
+    after_place = last[np.searchsorted(ends, spans.on_axis(key - first, spans.began[reader] - delta))]
+    after_place = np.maximum(after_place, place_of[cluster_ids(relation, key, source)])
+    merged = np.argsort(np.concatenate((2 * np.arange(len(part)), 2 * after_place + 1)), kind="stable")
     return np.concatenate((part.write[order], reader))[merged], np.concatenate((part.key[order], key))[merged]
 
 
-def entries(traced: ReadsFrom, transactions: Numbers) -> tuple[Entries, tuple[Value, ...]]:
+def entries(relation: ReadsFrom, transactions: Numbers) -> tuple[Entries, tuple[Value, ...]]:
     """Return the witness entries of these transactions, and the values of the external writes among them."""
-    found = traced.invocations[transactions]
-    outside = np.flatnonzero(found == OUTSIDE)
-    found[outside] = np.arange(-len(outside), 0)
-    return found, tuple(external_value(traced, each) for each in transactions[outside].tolist())
+    indices = relation.invocations[transactions]
+    external = np.flatnonzero(indices == OUTSIDE)
+    indices[external] = np.arange(-len(external), 0)
+    return indices, tuple(external_value(relation, each) for each in transactions[external].tolist())
 
 
-def external_value(traced: ReadsFrom, transaction: int) -> Value:
+def external_value(relation: ReadsFrom, transaction: int) -> Value:
     """Return the value of an external write, taken from a read that returned it."""
-    row = int(np.flatnonzero(traced.reads[:, 2] == transaction)[0])
-    reader = int(traced.reads[row, 0])
-    return access_of(observed(traced.operation(reader), traced.history)).seen[
-        row - int(np.flatnonzero(traced.reads[:, 0] == reader)[0])
+    row = int(np.flatnonzero(relation.reads[:, 2] == transaction)[0])
+    reader = int(relation.reads[row, 0])
+    return access_of(observed(relation.operation(reader), relation.history)).seen[
+        row - int(np.flatnonzero(relation.reads[:, 0] == reader)[0])
     ]

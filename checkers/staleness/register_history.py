@@ -30,71 +30,73 @@ class RegisterHistory:
     Attributes:
         history: The history to check.
         outside: The possible sources of values other than the history's writes (see `reads_from`).
-        given: A reads-from relation to use instead of inferring one.
+        given_relation: A reads-from relation to use instead of inferring one.
     """
 
     history: History
     outside: Outside = "nothing"
-    given: ReadsFrom | None = None
+    given_relation: ReadsFrom | None = None
 
     @cached_property
-    def traced(self) -> ReadsFrom:
+    def relation(self) -> ReadsFrom:
         """The reads-from relation, sorted by register."""
-        return by_register(reads_from(self.history, outside=self.outside) if self.given is None else self.given)
+        return by_register(
+            reads_from(self.history, outside=self.outside) if self.given_relation is None else self.given_relation
+        )
 
     @cached_property
-    def plain(self) -> ReadsFrom:
+    def relation_without_rmw(self) -> ReadsFrom:
         """The reads-from relation, after checking that no operation both reads and writes."""
-        reject_read_modify_write(self.traced)
-        return self.traced
+        reject_read_modify_write(self.relation)
+        return self.relation
 
     @cached_property
     def places(self) -> Spans:
         """The transactions' intervals as positions in real-time order."""
-        return places(self.traced)
+        return places(self.relation)
 
     @cached_property
     def times(self) -> Spans:
         """The transactions' intervals in nanoseconds."""
-        return times(self.traced)
+        return times(self.relation)
 
     @cached_property
-    def placed(self) -> Sequence[Clusters]:
+    def clusters_by_position(self) -> Sequence[Clusters]:
         """The clusters by real-time position, in batches of registers that fit on one axis."""
-        return list(clusters(self.plain, self.places))
+        return list(clusters(self.relation_without_rmw, self.places))
 
     @cached_property
-    def timed(self) -> Sequence[Clusters]:
+    def clusters_by_time(self) -> Sequence[Clusters]:
         """The clusters by time in nanoseconds, in batches of registers that fit on one axis."""
-        return list(clusters(self.plain, self.times))
+        return list(clusters(self.relation_without_rmw, self.times))
 
     @cached_property
     def reads(self) -> Reads:
         """The future reads and stale reads."""
-        return classify_reads(self.traced, self.places)
+        return classify_reads(self.relation, self.places)
 
     @cached_property
     def assumed(self) -> frozenset[Any]:
         """The (register, value) pairs assumed to be initial values or external writes."""
-        traced = self.traced
-        outside = np.flatnonzero(traced.numbers < 0).tolist()
-        key_of = dict(traced.writes.tolist())
+        relation = self.relation
+        external = np.flatnonzero(relation.numbers < 0).tolist()
+        key_of = dict(relation.writes.tolist())
         pairs = [
-            *traced.initial_values,
-            *((traced.keys[key_of[each]], external_value(traced, each)) for each in outside),
+            *relation.initial_values,
+            *((relation.keys[key_of[each]], external_value(relation, each)) for each in external),
         ]
         return frozenset((identity(key), identity(value)) for key, value in pairs)
 
     @property
     def metadata(self) -> dict[str, Any]:
         """The keyword arguments common to all verdicts on the history."""
-        notes = (*self.history.remarks, *assumption_notes(self.traced))
+        notes = (*self.history.remarks, *assumption_notes(self.relation))
         return {"checker": "staleness", "operations": len(self.history.pairing), "notes": notes}
 
     # --- anomalies of single reads
 
     def read_anomaly(self) -> Anomaly | None:
-        return find_read_anomaly(self.traced)
+        return find_read_anomaly(self.relation)
 
     def future_read(self, rows: Numbers | None = None) -> Anomaly | None:
         """Return an anomaly for the first read (among `rows`) that completed before its write was invoked."""
@@ -102,8 +104,8 @@ class RegisterHistory:
         chosen = np.flatnonzero(is_future) if rows is None else rows[is_future[rows]]
         if not len(chosen):
             return None
-        reader, _, source = self.traced.reads[self._first(chosen)].tolist()
-        return attach_history(self.traced, explain_future_read(self.traced, reader, source))
+        reader, _, source = self.relation.reads[self._first(chosen)].tolist()
+        return attach_history(self.relation, explain_future_read(self.relation, reader, source))
 
     def stale_read(self, rows: Numbers) -> Anomaly | None:
         """Return an anomaly for the first read among `rows` that returned an overwritten value."""
@@ -111,14 +113,14 @@ class RegisterHistory:
         if not len(chosen):
             return None
         first = self._first(chosen)
-        reader, _, source = self.traced.reads[first].tolist()
+        reader, _, source = self.relation.reads[first].tolist()
         return attach_history(
-            self.traced, explain_stale_read(self.traced, reader, source, int(self.reads.overwriter[first]))
+            self.relation, explain_stale_read(self.relation, reader, source, int(self.reads.overwriter[first]))
         )
 
     def _first(self, rows: Numbers) -> int:
         """Return the read among `rows` that was invoked first."""
-        return int(rows[np.argmin(self.traced.numbers[self.traced.reads[rows, 0]])])
+        return int(rows[np.argmin(self.relation.numbers[self.relation.reads[rows, 0]])])
 
     # --- safe registers
 
@@ -134,23 +136,23 @@ class RegisterHistory:
             raise NotApplicable(
                 "an excerpt may lack a write that a read overlapped, and a safe register may then return anything"
             )
-        traced = self.traced
-        if self.given is not None or not (traced.read_anomalies or traced.initial_values):
+        relation = self.relation
+        if self.given_relation is not None or not (relation.read_anomalies or relation.initial_values):
             return self  # no assumption depends on a read, so removing one changes nothing
-        anomalous_readers = np.array([each.reader for each in traced.read_anomalies], dtype=np.int64)
-        names = {identity(name): name for name in (*traced.keys, *(each.key for each in traced.read_anomalies))}
+        anomalous_readers = np.array([each.reader for each in relation.read_anomalies], dtype=np.int64)
+        names = {identity(name): name for name in (*relation.keys, *(each.key for each in relation.read_anomalies))}
         numbers = {name: number for number, name in enumerate(names)}
-        anomalous_keys = [numbers[identity(each.key)] for each in traced.read_anomalies]
-        readers = np.concatenate((traced.reads[:, 0], anomalous_readers))
-        keys = np.concatenate((traced.reads[:, 1], np.array(anomalous_keys, dtype=np.int64)))
-        overlapping = overlaps_a_write(traced, self.places, list(names.values()), keys, readers)
-        more = np.intersect1d(readers[overlapping], np.append(traced.writes[:, 0], readers[~overlapping]))
-        if len(more):
+        anomalous_keys = [numbers[identity(each.key)] for each in relation.read_anomalies]
+        readers = np.concatenate((relation.reads[:, 0], anomalous_readers))
+        keys = np.concatenate((relation.reads[:, 1], np.array(anomalous_keys, dtype=np.int64)))
+        overlapping = overlaps_a_write(relation, self.places, list(names.values()), keys, readers)
+        mixed = np.intersect1d(readers[overlapping], np.append(relation.writes[:, 0], readers[~overlapping]))
+        if len(mixed):
             raise NotApplicable(
                 "an operation combines a read that a safe register leaves unconstrained with other accesses",
-                (traced.operation(int(more[0])),),
+                (relation.operation(int(mixed[0])),),
             )
-        removed = np.unique(traced.numbers[readers[overlapping]])
+        removed = np.unique(relation.numbers[readers[overlapping]])
         if not len(removed):
             return self
         pairing = self.history.pairing
@@ -161,13 +163,13 @@ class RegisterHistory:
 
     def non_overlapping_reads(self) -> Numbers:
         """Return the indices of the reads that overlap no write."""
-        reader, key, _ = self.traced.reads.T
-        return np.flatnonzero(~overlaps_a_write(self.traced, self.places, self.traced.keys, key, reader))
+        reader, key, _ = self.relation.reads.T
+        return np.flatnonzero(~overlaps_a_write(self.relation, self.places, self.relation.keys, key, reader))
 
     def sources(self, rows: Numbers) -> ReadSources:
         """Return a witness with the source of each of these reads."""
-        reader, _, source = self.traced.reads[rows].T
-        reads, _ = entries(self.traced, reader)
+        reader, _, source = self.relation.reads[rows].T
+        reads, _ = entries(self.relation, reader)
         sources = np.full(len(source), START)
-        sources[source != INITIAL], outside = entries(self.traced, source[source != INITIAL])
-        return ReadSources(reads, sources, self.traced.initial_values, outside)
+        sources[source != INITIAL], external_values = entries(self.relation, source[source != INITIAL])
+        return ReadSources(reads, sources, self.relation.initial_values, external_values)

@@ -43,11 +43,11 @@ class Spans:
         time that was moved earlier stays after its register's START.
         """
         lowest, length = self._range
-        inside = moment - (lowest - 2)
-        np.clip(inside, 1, length - 1, out=inside)
-        inside[moment == START] = 0
-        inside += register * length
-        return inside
+        position = moment - (lowest - 2)
+        np.clip(position, 1, length - 1, out=position)
+        position[moment == START] = 0
+        position += register * length
+        return position
 
     @property
     def registers_max(self) -> int:
@@ -62,39 +62,40 @@ class Spans:
         return lowest, highest - lowest + 4
 
 
-def places(traced: ReadsFrom) -> Spans:
+def places(relation: ReadsFrom) -> Spans:
     """Return the intervals as positions in real-time order.
 
     Raises:
         NotApplicable: The clocks do not determine real-time order.
     """
-    if not traced.history.header.has_real_time:
+    if not relation.history.header.has_real_time:
         raise NotApplicable(NO_CLOCK)
     return Spans(
-        np.where(traced.numbers < 0, START + 1, traced.began), np.where(traced.ended == NEVER, END, traced.ended)
+        np.where(relation.numbers < 0, START + 1, relation.began),
+        np.where(relation.ended == NEVER, END, relation.ended),
     )
 
 
-def times(traced: ReadsFrom) -> Spans:
+def times(relation: ReadsFrom) -> Spans:
     """Return the intervals in nanoseconds, widened on both sides by the clock error.
 
     Raises:
         NotApplicable: An event has no timestamp, the clock error is unknown, or timestamps decrease in line order.
     """
-    history = traced.history
+    history = relation.history
     header, columns, pairing = history.header, history.columns, history.pairing
     if header.clocks > 1 and header.clock_error_ns is None:
         raise NotApplicable(NO_CLOCK)
-    inside, definite = traced.numbers >= 0, traced.is_definite
-    began, ended = (columns.time[rows][traced.numbers] for rows in (pairing.invocation, pairing.completion))
-    if np.any(inside & (began == NO_TIME)) or np.any(definite & (ended == NO_TIME)):
+    is_recorded, definite = relation.numbers >= 0, relation.is_definite
+    began, ended = (columns.time[rows][relation.numbers] for rows in (pairing.invocation, pairing.completion))
+    if np.any(is_recorded & (began == NO_TIME)) or np.any(definite & (ended == NO_TIME)):
         raise NotApplicable("time bounds need a timestamp on every event")
     if header.order == "lines" and _timestamps_decrease(history):
         raise NotApplicable(
             'time bounds need nondecreasing timestamps; if timestamps define the order, set "order":"time" in the header'
         )
     error = header.clock_error_ns or 0
-    return Spans(np.where(inside, began - error, START + 1), np.where(definite, ended + error, END))
+    return Spans(np.where(is_recorded, began - error, START + 1), np.where(definite, ended + error, END))
 
 
 def _timestamps_decrease(history: History) -> bool:
@@ -103,7 +104,7 @@ def _timestamps_decrease(history: History) -> bool:
     return bool(np.any(np.diff(timestamps) < 0))
 
 
-def by_register(traced: ReadsFrom) -> ReadsFrom:
+def by_register(relation: ReadsFrom) -> ReadsFrom:
     """Renumber transactions, reads and writes by register, preserving their order within each register.
 
     This improves cache locality, but indices no longer follow session order. O(n) for up to 65,536 registers.
@@ -111,54 +112,54 @@ def by_register(traced: ReadsFrom) -> ReadsFrom:
     Raises:
         NotApplicable: An operation accesses several registers or reads several times.
     """
-    register = np.zeros(len(traced), dtype=np.int64)
-    for table in (traced.writes, traced.reads):
+    register = np.zeros(len(relation), dtype=np.int64)
+    for table in (relation.writes, relation.reads):
         register[table[:, 0]] = table[:, 1]
-    touches_others = [table[register[table[:, 0]] != table[:, 1], 0] for table in (traced.writes, traced.reads)]
-    _refuse(traced, np.concatenate(touches_others), "a transaction touches several keys")
-    _refuse(traced, np.flatnonzero(np.bincount(traced.reads[:, 0]) > 1), "a transaction reads several times")
-    place = np.full(len(traced) + 1, INITIAL)  # the last element maps INITIAL to itself
-    place[stable_argsort(register)] = np.arange(len(traced))
-    (reader, key, source), (writer, written) = traced.reads.T, traced.writes.T
+    touches_others = [table[register[table[:, 0]] != table[:, 1], 0] for table in (relation.writes, relation.reads)]
+    _reject(relation, np.concatenate(touches_others), "a transaction touches several keys")
+    _reject(relation, np.flatnonzero(np.bincount(relation.reads[:, 0]) > 1), "a transaction reads several times")
+    place = np.full(len(relation) + 1, INITIAL)  # the last element maps INITIAL to itself
+    place[stable_argsort(register)] = np.arange(len(relation))
+    (reader, key, source), (writer, written) = relation.reads.T, relation.writes.T
     reads = np.stack((place[reader], key, place[source]), axis=1)
     writes = np.stack((place[writer], written), axis=1)
     return replace(
-        traced,
-        numbers=_scatter(traced.numbers, place),
-        session=_scatter(traced.session, place),
-        is_definite=_scatter(traced.is_definite, place),
-        began=_scatter(traced.began, place),
-        ended=_scatter(traced.ended, place),
+        relation,
+        numbers=_scatter(relation.numbers, place),
+        session=_scatter(relation.session, place),
+        is_definite=_scatter(relation.is_definite, place),
+        began=_scatter(relation.began, place),
+        ended=_scatter(relation.ended, place),
         reads=reads.take(stable_argsort(key), axis=0),
         writes=writes.take(stable_argsort(written), axis=0),
-        read_anomalies=tuple(read._replace(reader=int(place[read.reader])) for read in traced.read_anomalies),
+        read_anomalies=tuple(read._replace(reader=int(place[read.reader])) for read in relation.read_anomalies),
     )
 
 
 def _scatter(column: npt.NDArray[_Number], place: Numbers) -> npt.NDArray[_Number]:
     """Permute a column by scattering, which causes fewer cache misses than gathering."""
-    found = np.empty_like(column)
-    found[place[: len(column)]] = column
-    return found
+    permuted = np.empty_like(column)
+    permuted[place[: len(column)]] = column
+    return permuted
 
 
-def reject_read_modify_write(traced: ReadsFrom) -> None:
+def reject_read_modify_write(relation: ReadsFrom) -> None:
     """Check that no operation both reads and writes.
 
     Raises:
         NotApplicable: An operation does both.
     """
-    writes = np.zeros(len(traced), dtype=np.bool_)
-    writes[traced.writes[:, 0]] = True
-    readers = traced.reads[:, 0]
-    _refuse(traced, readers[writes[readers]], "an operation both reads and writes")
+    writes = np.zeros(len(relation), dtype=np.bool_)
+    writes[relation.writes[:, 0]] = True
+    readers = relation.reads[:, 0]
+    _reject(relation, readers[writes[readers]], "an operation both reads and writes")
 
 
-def _refuse(traced: ReadsFrom, transactions: Numbers, reason: str) -> None:
+def _reject(relation: ReadsFrom, transactions: Numbers, reason: str) -> None:
     """Raise NotApplicable for the first of these transactions that is not an external write, if any."""
-    inside = transactions[traced.numbers[transactions] >= 0]
-    if len(inside):
-        raise NotApplicable(reason, (traced.operation(int(inside[np.argmin(traced.numbers[inside])])),))
+    recorded = transactions[relation.numbers[transactions] >= 0]
+    if len(recorded):
+        raise NotApplicable(reason, (relation.operation(int(recorded[np.argmin(relation.numbers[recorded])])),))
 
 
 @dataclass(frozen=True, eq=False)
@@ -190,20 +191,20 @@ class Clusters:
         return replace(self, **{name: getattr(self, name)[chosen] for name in self.__dataclass_fields__})
 
 
-def clusters(traced: ReadsFrom, spans: Spans) -> Iterator[Clusters]:
+def clusters(relation: ReadsFrom, spans: Spans) -> Iterator[Clusters]:
     """Yield the clusters in batches of registers that fit on one axis, sorted by earliest completion. O(n log n)."""
-    writers, keys = traced.writes[:, 0], traced.writes[:, 1]
-    size = len(traced) + len(traced.keys)
+    writers, keys = relation.writes[:, 0], relation.writes[:, 1]
+    size = len(relation) + len(relation.keys)
     first_read_end, last_read = np.full(size, END), np.full(size, START)
-    reader = traced.reads[:, 0]
-    of = cluster_ids(traced, *traced.reads[:, 1:].T)
-    np.minimum.at(first_read_end, of, spans.ended[reader])
-    np.maximum.at(last_read, of, spans.began[reader])
-    initial = np.flatnonzero(last_read[len(traced) :] > START)
-    chosen = np.concatenate((writers, len(traced) + initial))
+    reader = relation.reads[:, 0]
+    read_cluster = cluster_ids(relation, *relation.reads[:, 1:].T)
+    np.minimum.at(first_read_end, read_cluster, spans.ended[reader])
+    np.maximum.at(last_read, read_cluster, spans.began[reader])
+    initial = np.flatnonzero(last_read[len(relation) :] > START)
+    chosen = np.concatenate((writers, len(relation) + initial))
     before = np.full(len(initial), START)
     ended = np.concatenate((spans.ended[writers], before))
-    found = Clusters(
+    all_clusters = Clusters(
         write=np.concatenate((writers, np.full(len(initial), INITIAL))),
         key=np.concatenate((keys, initial)),
         began=np.concatenate((spans.began[writers], before)),
@@ -212,15 +213,15 @@ def clusters(traced: ReadsFrom, spans: Spans) -> Iterator[Clusters]:
         last_read=last_read[chosen],
         first_read_end=first_read_end[chosen],
     )
-    by_key = stable_argsort(found.key)
-    key = found.key[by_key]
+    by_key = stable_argsort(all_clusters.key)
+    key = all_clusters.key[by_key]
     for rows in np.split(by_key, np.flatnonzero(np.diff(key // spans.registers_max)) + 1):
         if len(rows):
-            on_axis = spans.on_axis(found.key[rows] - found.key[rows[0]], found.first_end[rows])
-            yield found.take(rows[np.argsort(on_axis, kind="stable")])
+            on_axis = spans.on_axis(all_clusters.key[rows] - all_clusters.key[rows[0]], all_clusters.first_end[rows])
+            yield all_clusters.take(rows[np.argsort(on_axis, kind="stable")])
 
 
-def cluster_ids(traced: ReadsFrom, key: Numbers, write: Numbers) -> Numbers:
-    """Return each cluster's ID: its writing transaction, or `len(traced) + key` for an initial value."""
-    found: Numbers = np.where(write == INITIAL, len(traced) + key, write)
-    return found
+def cluster_ids(relation: ReadsFrom, key: Numbers, write: Numbers) -> Numbers:
+    """Return each cluster's ID: its writing transaction, or `len(relation) + key` for an initial value."""
+    ids: Numbers = np.where(write == INITIAL, len(relation) + key, write)
+    return ids

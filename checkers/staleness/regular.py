@@ -46,66 +46,72 @@ class Reads:
     overwriter: Numbers
 
 
-def classify_reads(traced: ReadsFrom, spans: Spans) -> Reads:
+def classify_reads(relation: ReadsFrom, spans: Spans) -> Reads:
     """Find the future reads and the stale reads. O(n log n)."""
-    reader, key, source = traced.reads.T
+    reader, key, source = relation.reads.T
     is_initial = source == INITIAL
-    writers, keys = traced.writes.T
+    writers, keys = relation.writes.T
     order = np.argsort(spans.on_axis(keys, spans.began[writers]), kind="stable")
     writers, keys = writers[order], keys[order]
-    begun = spans.on_axis(keys, spans.began[writers])
+    invoked = spans.on_axis(keys, spans.began[writers])
     ended = np.append(spans.on_axis(keys, spans.ended[writers]), END)
     earliest = np.minimum.accumulate(ended[::-1])[::-1]
-    at = np.searchsorted(begun, spans.on_axis(key, np.where(is_initial, START, spans.ended[source])), side="right")
-    is_stale = earliest[at] < spans.on_axis(key, spans.began[reader])
-    own = np.minimum.accumulate(np.where(ended == earliest, np.arange(len(ended)), len(ended))[::-1])[::-1]
+    first_later = np.searchsorted(
+        invoked, spans.on_axis(key, np.where(is_initial, START, spans.ended[source])), side="right"
+    )
+    is_stale = earliest[first_later] < spans.on_axis(key, spans.began[reader])
+    earliest_writer = np.minimum.accumulate(np.where(ended == earliest, np.arange(len(ended)), len(ended))[::-1])[::-1]
     return Reads(
         is_future=~is_initial & (spans.ended[reader] < spans.began[source]),
-        overwriter=np.append(writers, NO_WRITE)[np.where(is_stale, own[at], len(writers))],
+        overwriter=np.append(writers, NO_WRITE)[np.where(is_stale, earliest_writer[first_later], len(writers))],
     )
 
 
 def overlaps_a_write(
-    traced: ReadsFrom, spans: Spans, names: Sequence[Value], keys: Numbers, readers: Numbers
+    relation: ReadsFrom, spans: Spans, names: Sequence[Value], keys: Numbers, readers: Numbers
 ) -> npt.NDArray[np.bool_]:
     """Return whether each read overlaps a write of another operation. O(n log n).
 
     The overlapping writes are those invoked before the read completes, minus those completed before it is invoked.
 
     Args:
-        traced: The history.
+        relation: The reads-from relation of the history.
         spans: The transactions' intervals.
-        names: The registers of `traced`, optionally followed by others.
+        names: The registers of `relation`, optionally followed by others.
         keys: The register index of each read.
         readers: The transaction of each read.
     """
-    reads_too = np.append(traced.reads[:, 0], np.array([read.reader for read in traced.read_anomalies], dtype=np.int64))
-    certain = traced.is_definite[traced.writes[:, 0]] | ~np.isin(traced.writes[:, 0], reads_too)
-    writers, written = traced.writes[certain].T
-    begun = np.sort(spans.on_axis(written, spans.began[writers]))
+    all_readers = np.append(
+        relation.reads[:, 0], np.array([read.reader for read in relation.read_anomalies], dtype=np.int64)
+    )
+    certain = relation.is_definite[relation.writes[:, 0]] | ~np.isin(relation.writes[:, 0], all_readers)
+    writers, written = relation.writes[certain].T
+    invoked = np.sort(spans.on_axis(written, spans.began[writers]))
     ended = np.sort(spans.on_axis(written, spans.ended[writers]))
-    over = np.searchsorted(begun, spans.on_axis(keys, spans.ended[readers]), side="right")
-    past = np.searchsorted(ended, spans.on_axis(keys, spans.began[readers]))
-    itself = np.isin(readers * len(names) + keys, writers * len(names) + written)
-    left_open = np.append(_pending_since(traced, names), END)
-    found: npt.NDArray[np.bool_] = (over - past - itself > 0) | (left_open[keys] < spans.ended[readers])
-    return found
+    invoked_count = np.searchsorted(invoked, spans.on_axis(keys, spans.ended[readers]), side="right")
+    completed_count = np.searchsorted(ended, spans.on_axis(keys, spans.began[readers]))
+    is_own_write = np.isin(readers * len(names) + keys, writers * len(names) + written)
+    pending_since = np.append(_pending_since(relation, names), END)
+    overlaps: npt.NDArray[np.bool_] = (invoked_count - completed_count - is_own_write > 0) | (
+        pending_since[keys] < spans.ended[readers]
+    )
+    return overlaps
 
 
-def _pending_since(traced: ReadsFrom, names: Sequence[Value]) -> Numbers:
+def _pending_since(relation: ReadsFrom, names: Sequence[Value]) -> Numbers:
     """Return, for each register, the invocation of its first indeterminate write that was never read, or END."""
-    pairing, columns = traced.history.pairing, traced.history.columns
+    pairing, columns = relation.history.pairing, relation.history.columns
     ends = pairing.completion
     unknown = (ends == ABSENT) | (columns.kind[ends] == CODES[Kind.INFO])
-    unknown[traced.numbers[traced.numbers >= 0]] = False
+    unknown[relation.numbers[relation.numbers >= 0]] = False
     numbers = {identity(name): number for number, name in enumerate(names)}
-    found = np.full(len(names), END)
+    since = np.full(len(names), END)
     for operation in operations(columns, pairing.take(unknown)):
         for key in _written(operation.action, operation.key, operation.argument):
             number = numbers.get(identity(key))
             if number is not None:
-                found[number] = min(found[number], operation.began)
-    return found
+                since[number] = min(since[number], operation.began)
+    return since
 
 
 def _written(action: str, key: Value, argument: Any) -> list[Value]:

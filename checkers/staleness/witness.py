@@ -46,14 +46,14 @@ class Orders:
         orders: The order for each register.
         k: The version bound; 1 for a linearization.
         delta_ns: How much earlier reads may start, or None to use real-time positions instead of timestamps.
-        started: The assumed initial values, if the history does not state them.
+        initial_values: The assumed initial values, if the history does not state them.
         outside: The externally written values.
     """
 
     orders: tuple[tuple[Value, Entries], ...]
     k: int = 1
     delta_ns: int | None = None
-    started: tuple[tuple[Value, Value], ...] = ()
+    initial_values: tuple[tuple[Value, Value], ...] = ()
     outside: tuple[Value, ...] = ()
 
     def recheck(self, history: History) -> None:
@@ -62,21 +62,23 @@ class Orders:
         Raises:
             InvalidStalenessWitness: An order is incomplete or violates real time, or a read is too stale.
         """
-        found = _by_register(history)
+        by_register = _by_register(history)
         for key, order in self.orders:
-            held = _initial_value(history, key, self.started)
-            mine = found.pop(identity(key), {})
-            _check_complete(order, mine)
-            self._check(order, mine, history, held)
-        _check_none_omitted(found)
+            initial = _initial_value(history, key, self.initial_values)
+            register_operations = by_register.pop(identity(key), {})
+            _check_complete(order, register_operations)
+            self._check(order, register_operations, history, initial)
+        _check_none_omitted(by_register)
 
-    def _check(self, order: Entries, mine: Mapping[int, Operation], history: History, held: Value) -> None:
-        values, latest = [identity(held)], START
+    def _check(
+        self, order: Entries, register_operations: Mapping[int, Operation], history: History, initial: Value
+    ) -> None:
+        values, latest = [identity(initial)], START
         for entry in order.tolist():
             if entry < 0:
                 values.append(identity(self.outside[entry]))
                 continue
-            operation = mine[entry]
+            operation = register_operations[entry]
             access = access_of(operation)
             began, ended = span(operation, history, self.delta_ns)
             if ended < latest:
@@ -100,13 +102,13 @@ class Arbitration:
     Attributes:
         orders: The order of writes for each register.
         bound_ns: How long a write may stay invisible.
-        started: The assumed initial values, if the history does not state them.
+        initial_values: The assumed initial values, if the history does not state them.
         outside: The externally written values.
     """
 
     orders: tuple[tuple[Value, Entries], ...]
     bound_ns: int
-    started: tuple[tuple[Value, Value], ...] = ()
+    initial_values: tuple[tuple[Value, Value], ...] = ()
     outside: tuple[Value, ...] = ()
 
     def recheck(self, history: History) -> None:
@@ -116,27 +118,35 @@ class Arbitration:
             InvalidStalenessWitness: A write is missing or out of order, or a read returns a write that is arbitrated
                 before one it must see or was invoked more than the bound after it.
         """
-        found = _by_register(history)
+        by_register = _by_register(history)
         for key, order in self.orders:
-            mine = found.pop(identity(key), {})
-            _check_complete(order, {index: each for index, each in mine.items() if access_of(each).written})
-            held = _initial_value(history, key, self.started)
-            self._check(order, mine, history, held)
+            register_operations = by_register.pop(identity(key), {})
+            _check_complete(
+                order, {index: each for index, each in register_operations.items() if access_of(each).written}
+            )
+            initial = _initial_value(history, key, self.initial_values)
+            self._check(order, register_operations, history, initial)
         _check_none_omitted(
-            {key: mine for key, mine in found.items() if any(access_of(each).seen for each in mine.values())}
+            {
+                key: register_operations
+                for key, register_operations in by_register.items()
+                if any(access_of(each).seen for each in register_operations.values())
+            }
         )
 
-    def _check(self, order: Entries, mine: Mapping[int, Operation], history: History, held: Value) -> None:
+    def _check(
+        self, order: Entries, register_operations: Mapping[int, Operation], history: History, initial: Value
+    ) -> None:
         written: dict[Any, tuple[int, int]] = {}
         earliest = END
         for entry in order[::-1].tolist():
-            value, began, ended = self._write(entry, mine, history)
+            value, began, ended = self._write(entry, register_operations, history)
             if earliest < began:
                 raise InvalidStalenessWitness("a write is ordered after a write that it precedes in real time")
             written[identity(value)] = began, earliest
             earliest = min(earliest, ended)
-        written.setdefault(identity(held), (START, earliest))
-        for operation in filter(_is_ok, mine.values()):
+        written.setdefault(identity(initial), (START, earliest))
+        for operation in filter(_is_ok, register_operations.values()):
             for value in access_of(operation).seen:
                 began, ended = span(operation, history, 0)
                 write_began, later_ended = written[identity(value)]
@@ -147,10 +157,12 @@ class Arbitration:
                 if ended + self.bound_ns < write_began:
                     raise InvalidStalenessWitness(f"{operation} returned a later write that must see it")
 
-    def _write(self, entry: int, mine: Mapping[int, Operation], history: History) -> tuple[Value, int, int]:
+    def _write(
+        self, entry: int, register_operations: Mapping[int, Operation], history: History
+    ) -> tuple[Value, int, int]:
         if entry < 0:
             return self.outside[entry], START, END
-        return (access_of(mine[entry]).written[0], *span(mine[entry], history, 0))
+        return (access_of(register_operations[entry]).written[0], *span(register_operations[entry], history, 0))
 
 
 @dataclass(frozen=True, eq=False)
@@ -159,7 +171,7 @@ class ReadSources:
 
     reads: Entries
     sources: Entries
-    started: tuple[tuple[Value, Value], ...] = ()
+    initial_values: tuple[tuple[Value, Value], ...] = ()
     outside: tuple[Value, ...] = ()
 
     def recheck(self, history: History) -> None:
@@ -168,20 +180,20 @@ class ReadSources:
         Raises:
             InvalidStalenessWitness: A read differs from its source, precedes it, or returns an overwritten value.
         """
-        begun_at = {operation.invocation: operation for operation in _operations(history)}
+        by_invocation = {operation.invocation: operation for operation in _operations(history)}
         latest = _latest_before(history, self.reads.tolist())
         for reader, source in zip(self.reads.tolist(), self.sources.tolist(), strict=True):
-            read = begun_at[reader]
+            read = by_invocation[reader]
             access = access_of(read)
             seen = {identity(value) for value in access.seen}
             if source == START:
-                value, ended = _initial_value(history, access.key, self.started), START
+                value, ended = _initial_value(history, access.key, self.initial_values), START
             elif source < 0:
                 value, ended = self.outside[source], END
             else:
-                value, ended = access_of(begun_at[source]).written[0], _or_end(begun_at[source].ended)
-                if read.precedes(begun_at[source]):
-                    raise InvalidStalenessWitness(f"{read} completed before {begun_at[source]} was invoked")
+                value, ended = access_of(by_invocation[source]).written[0], _or_end(by_invocation[source].ended)
+                if read.precedes(by_invocation[source]):
+                    raise InvalidStalenessWitness(f"{read} completed before {by_invocation[source]} was invoked")
             if seen != {identity(value)}:
                 raise InvalidStalenessWitness(f"{read} does not return what its source wrote")
             if ended < latest[reader]:
@@ -190,17 +202,17 @@ class ReadSources:
 
 def _latest_before(history: History, readers: Iterable[int]) -> dict[int, int]:
     """Return, for each read, the latest invocation among its register's writes that completed before the read."""
-    wanted, latest, found = set(readers), dict[Any, int](), dict[int, int]()
+    selected, latest, by_read = set(readers), dict[Any, int](), dict[int, int]()
     operations = tuple(_operations(history))
-    moments = [(each.began, each) for each in operations if each.invocation in wanted]
+    moments = [(each.began, each) for each in operations if each.invocation in selected]
     moments += [(each.ended, each) for each in operations if each.ended is not None and _is_ok(each)]
     for place, operation in sorted(moments, key=lambda moment: moment[0]):
         access = access_of(operation)
         if place == operation.began:
-            found[operation.invocation] = latest.get(identity(access.key), START)
+            by_read[operation.invocation] = latest.get(identity(access.key), START)
         elif access.written:
             latest[identity(access.key)] = max(latest.get(identity(access.key), START), operation.began)
-    return found
+    return by_read
 
 
 def observed(operation: Operation, history: History) -> Operation:
@@ -228,14 +240,14 @@ def access_of(operation: Operation) -> Access:
 
 def _access_of_steps(steps: Any, *, is_ok: bool) -> Access:
     """Return the access of a single-key transaction, ignoring reads of its own writes."""
-    register, seen, left = None, list[Value](), tuple[Value, ...]()
+    register, seen, written = None, list[Value](), tuple[Value, ...]()
     for kind, key, value in steps:
         if kind in _IS_WRITE:
-            register, left = key, (value,)
+            register, written = key, (value,)
         elif is_ok:
             register = key
-            seen += () if left else (value,)
-    return Access(register, tuple(seen), left)
+            seen += () if written else (value,)
+    return Access(register, tuple(seen), written)
 
 
 def span(operation: Operation, history: History, delta_ns: int | None) -> tuple[int, int]:
@@ -264,18 +276,18 @@ def _is_ok(operation: Operation) -> bool:
 
 def _by_register(history: History) -> dict[Any, dict[int, Operation]]:
     """Group the operations that may have taken effect by register, omitting uninformative ones."""
-    found: dict[Any, dict[int, Operation]] = {}
+    by_register: dict[Any, dict[int, Operation]] = {}
     null_is_absent = history.header.nil_read != "unknown"
     for operation in _operations(history):
         access = access_of(operation)
         is_informative = access.written or any(value is not None or null_is_absent for value in access.seen)
         if operation.outcome is not Kind.FAIL and is_informative:
-            found.setdefault(identity(access.key), {})[operation.invocation] = operation
-    return found
+            by_register.setdefault(identity(access.key), {})[operation.invocation] = operation
+    return by_register
 
 
-def _initial_value(history: History, key: Value, started: Iterable[tuple[Value, Value]]) -> Value:
-    for register, value in started:
+def _initial_value(history: History, key: Value, initial_values: Iterable[tuple[Value, Value]]) -> Value:
+    for register, value in initial_values:
         if identity(register) == identity(key):
             return value
     return None if isinstance(history.header.initial, Missing) else history.header.initial
@@ -288,14 +300,14 @@ def _check_complete(order: Entries, operations: Mapping[int, Operation]) -> None
     for index in placed:
         if index not in operations:
             raise InvalidStalenessWitness(f"event {index} invokes no operation on this register")
-    known = set(placed)
+    listed = set(placed)
     for index, operation in operations.items():
-        if _is_ok(operation) and index not in known:
+        if _is_ok(operation) and index not in listed:
             raise InvalidStalenessWitness(f"the order omits {operation}")
 
 
 def _check_none_omitted(operations: Mapping[Any, Mapping[int, Operation]]) -> None:
-    for mine in operations.values():
-        for operation in mine.values():
+    for register_operations in operations.values():
+        for operation in register_operations.values():
             if _is_ok(operation):
                 raise InvalidStalenessWitness(f"the order omits {operation}")

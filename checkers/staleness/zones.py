@@ -3,10 +3,10 @@
 Source: Gibbons and Korach, "Testing Shared Memories" (1997); Golab, Li and Shah, "Analyzing Consistency Properties for
 Fun and Profit" (2011).
 
-Let `end` be the earliest completion in a cluster and `start` its latest invocation. Cluster a must precede b if `end_a
-< start_b`. Such a relation has a cycle only if it has one of length two, because a < b and c < d imply a < d or c < b.
-The clusters therefore have an order if and only if no two forward zones (end before start) overlap and no forward zone
-contains a backward zone (all operations concurrent).
+Let `end` be the earliest completion in a cluster (see `registers`) and `start` its latest invocation. Cluster a must
+precede b if `end_a < start_b`. Such a relation has a cycle only if it has one of length two, because a < b and c < d
+imply a < d or c < b. The clusters therefore have an order if and only if no two forward zones (end before start)
+overlap and no forward zone contains a backward zone (all operations concurrent).
 
 Letting reads start earlier by a bound only lowers `start`, and never below the invocation of the write.
 
@@ -46,12 +46,12 @@ class Zones:
 
     def conflict(self, bound: int) -> Conflict | None:
         """Return the worst conflict found when reads start `bound` earlier, or None if there is none."""
-        bad, partner = self._conflicts(bound)
-        if not len(bad):
+        conflicting, partner = self._conflicts(bound)
+        if not len(conflicting):
             return None
-        least = np.minimum(self._parts(bad, partner), self._parts(partner, bad))
+        least = np.minimum(self._separating_bounds(conflicting, partner), self._separating_bounds(partner, conflicting))
         worst = int(np.argmax(least))
-        return Conflict(int(self.by_end[bad[worst]]), int(self.by_end[partner[worst]]), int(least[worst]))
+        return Conflict(int(self.by_end[conflicting[worst]]), int(self.by_end[partner[worst]]), int(least[worst]))
 
     def conflicting(self, bound: int) -> Numbers:
         """Return conflicting clusters, at least one for each register that has a conflict."""
@@ -65,14 +65,14 @@ class Zones:
         """
         start = np.maximum(self.floor, self.start - bound)
         place = np.arange(len(start))
-        seen = np.where(self.end < start, place, np.searchsorted(self.end, start))
+        predecessor_count = np.where(self.end < start, place, np.searchsorted(self.end, start))
         latest = np.maximum.accumulate(start)
-        bad = np.flatnonzero(seen)
-        bad = bad[latest[seen[bad] - 1] > self.end[bad]]
-        of = np.maximum.accumulate(np.where(start == latest, place, 0))
-        return bad, of[seen[bad] - 1]
+        conflicting = np.flatnonzero(predecessor_count)
+        conflicting = conflicting[latest[predecessor_count[conflicting] - 1] > self.end[conflicting]]
+        latest_owner = np.maximum.accumulate(np.where(start == latest, place, 0))
+        return conflicting, latest_owner[predecessor_count[conflicting] - 1]
 
-    def _parts(self, before: Numbers, after: Numbers) -> Numbers:
+    def _separating_bounds(self, before: Numbers, after: Numbers) -> Numbers:
         """Return the least bounds at which `before` need not precede `after`, or END if no bound suffices."""
         return np.where(self.end[before] < self.floor[after], END, self.start[after] - self.end[before])
 
@@ -82,7 +82,7 @@ class Zones:
         This is a binary search in which each conflict also rules out all bounds below its own. It takes at most 62
         rounds of O(n log n), and usually only a few.
         """
-        low, worst, high = at_least, None, self._suffices()
+        low, worst, high = at_least, None, self._sufficient_bound()
         while (conflict := self.conflict(low)) is not None:
             low, worst = conflict.bound, conflict
             middle = (low + high) // 2
@@ -93,7 +93,7 @@ class Zones:
                 low, worst = conflict.bound, conflict
         return low, worst
 
-    def _suffices(self) -> int:
+    def _sufficient_bound(self) -> int:
         """Return a bound that moves every read as far as possible."""
         return int((self.start - self.floor).max(initial=0))
 

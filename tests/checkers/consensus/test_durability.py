@@ -149,14 +149,14 @@ def test_a_property_is_a_checker_of_evidence() -> None:
 def test_a_story_tells_which_disks_can_hold_the_entry() -> None:
     early = "n1 appended 1 1 a; n1 acknowledged 1 1 c1 1"
     assert story(Durable().check(trace(early, nodes=CLUSTER))) == (
-        "n1 acknowledges index 1 of term 1; of 3 disks only n1 may still have it:\n"
+        "n1 acknowledges index 1 of term 1; at most 1 of 3 nodes (n1) has it on disk:\n"
         "  at 1 ms: n1 appended (index 1, term 1, command a)\n"
         "  at 2 ms: n1 acknowledged (index 1, term 1, client c1, msg_id 1)\n"
         "An acknowledged entry must stay on a majority of disks, even across restarts."
     )
     lost = STORED + "n2 crash fault; n2 restart; n2 restored 1 n1 0 0"
     assert story(Durable().check(trace(lost, nodes=CLUSTER))) == (
-        "Index 1 of term 1 was acknowledged, and n2 has lost it; of 3 disks only n1 may still have it:\n"
+        "Index 1 of term 1 was acknowledged, and n2 has lost it; at most 1 of 3 nodes (n1) has it on disk:\n"
         "  at 1 ms: n1 appended (index 1, term 1, command a)\n"
         "  at 3 ms: n1 acknowledged (index 1, term 1, client c1, msg_id 1)\n"
         "  at 6 ms: n2 restored (term 1, voted n1, last_index 0, snapshot_index 0)\n"

@@ -195,7 +195,7 @@ def test_stories_quote_the_notes() -> None:
     )
     lost = QUORUM + "n1 acknowledged 1 0 c0 1; n2 crash f; n2 restored 1 n1 0 0"
     assert story(SlotsDurable().check(trace(lost, nodes=NODES))) == (
-        "Slot 1 was acknowledged; of 3 disks only n1 has it:\n"
+        "Slot 1 was acknowledged; only 1 of 3 nodes (n1) has it on disk:\n"
         '  at 1 ms: n1 accepted (slot 1, ballot [1,"n1"], value a)\n'
         "  at 3 ms: n1 acknowledged (index 1, term 0, client c0, msg_id 1)\n"
         "  at 5 ms: n2 restored (term 1, voted n1, last_index 0, snapshot_index 0)\n"

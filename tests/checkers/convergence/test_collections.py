@@ -231,8 +231,8 @@ def test_the_story_of_divergent_reads() -> None:
     verdict = Convergent().check(final("[1,2]", "[2]"))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.explanation == (
-        "These two final reads differ although the system was quiescent",
-        "Returned more often by the read of process 10 at n10 (event 7): 1",
+        "These two final reads differ although the system was quiescent:",
+        "  returned more often by the read of process 10 at n10 (event 7): 1",
     )
 
 

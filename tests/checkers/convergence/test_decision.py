@@ -131,7 +131,7 @@ def test_an_unknown_start_may_hold_anything_and_says_so() -> None:
     text = OVERLOOKED["never added, and shown everywhere"][0]
     verdict = visibility(text, outside="start")
     assert isinstance(verdict, Upheld)
-    assert verdict.notes[0] == "1 elements that no operation added are assumed to be initial elements"
+    assert verdict.notes[0] == "1 element that no operation added is assumed to be in the initial state"
     assert kind_of(visibility(OVERLOOKED["missing at b's last read, there at a's later one"][0], outside="start")) == (
         "missing-update"
     )

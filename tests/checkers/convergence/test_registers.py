@@ -97,9 +97,9 @@ def test_the_story_of_two_replicas_that_differ() -> None:
     verdict = judged(parse(WRITTEN + QUIET + finals("1", "2")))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.explanation == (
-        "These two final reads differ although the system was quiescent",
-        "Process 10: read() -> 1 at a (event 7)",
-        "Process 11: read() -> 2 at b (event 9)",
+        "These two final reads differ although the system was quiescent:",
+        "  process 10: read() -> 1 at a (event 7)",
+        "  process 11: read() -> 2 at b (event 9)",
     )
 
 

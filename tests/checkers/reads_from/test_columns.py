@@ -114,15 +114,15 @@ def test_the_fast_way_is_taken_where_every_read_has_its_write(actions: list[str]
 @given(histories(), st.sampled_from(("nothing", "anything")), st.data())
 def test_a_part_is_what_tracing_finds_in_it(history: History, outside: Outside, data: st.DataObject) -> None:
     try:
-        traced = reads_from(history, outside=outside)
+        relation = reads_from(history, outside=outside)
     except NotApplicable:
         return
-    parts = Subhistories(traced)
+    parts = Subhistories(relation)
     inside = [each for each in parts.invocations if each != OUTSIDE]
-    chosen = parts.closed(data.draw(st.sets(st.sampled_from(inside))) if inside else ())
+    chosen = parts.closure(data.draw(st.sets(st.sampled_from(inside))) if inside else ())
     again = reads_from(parts.history(chosen), outside=outside)
     part = restrict(
-        traced, np.array([row for row, each in enumerate(parts.invocations) if each in chosen], dtype=np.int64)
+        relation, np.array([row for row, each in enumerate(parts.invocations) if each in chosen], dtype=np.int64)
     )
     assert part is not None
     own = {"history", "numbers"}

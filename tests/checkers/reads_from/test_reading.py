@@ -26,31 +26,31 @@ EACH_OTHER = parse(
 )
 
 
-def many(size: int, traced: ReadsFrom) -> Anomaly | None:
+def many(size: int, relation: ReadsFrom) -> Anomaly | None:
     """As if so many reads were an anomaly."""
-    if len(traced.reads) < size:
+    if len(relation.reads) < size:
         return None
-    return Anomaly("many", ("there they are",), operations_of(traced, traced.reads[:, 0].tolist()))
+    return Anomaly("many", ("there they are",), operations_of(relation, relation.reads[:, 0].tolist()))
 
 
-def left(traced: ReadsFrom, size: int) -> frozenset[int]:
+def left(relation: ReadsFrom, size: int) -> frozenset[int]:
     """The operations that are left of so many reads."""
-    anomaly = minimal_anomaly(traced, range(len(traced)), partial(many, size))
+    anomaly = minimal_anomaly(relation, range(len(relation)), partial(many, size))
     assert anomaly.history is not None
     return frozenset(each.invocation for each in anomaly.history.operations)
 
 
 def test_a_part_holds_all_that_its_reads_rest_on() -> None:
     parts = Subhistories(reads_from(HANDED_ON))
-    assert parts.closed({4}) == {0, 2, 4}
-    assert parts.closed({8}) == {6, 8}
+    assert parts.closure({4}) == {0, 2, 4}
+    assert parts.closure({8}) == {6, 8}
     assert [each.invocation for each in parts.history({0, 4}).operations] == [0, 4]
 
 
 @pytest.mark.parametrize("size", [1, 2, 3, 4])
 def test_no_operation_that_is_left_can_be_left_out(size: int) -> None:
-    traced = reads_from(HANDED_ON)
-    parts, chosen = Subhistories(traced), left(traced, size)
+    relation = reads_from(HANDED_ON)
+    parts, chosen = Subhistories(relation), left(relation, size)
     assert parts.find_in(chosen, partial(many, size)) is not None
     for each in chosen:
         assert parts.find_in(chosen - {each}, partial(many, size)) is None
@@ -68,7 +68,7 @@ def test_a_part_in_which_a_read_lost_its_write_shows_nothing() -> None:
         for chosen in combinations((0, 2, 4, 6, 8), size)
         if parts.find_in(chosen, partial(many, 0)) is not None
     }
-    assert shown == {chosen for chosen in shown if parts.closed(chosen) == frozenset(chosen)}
+    assert shown == {chosen for chosen in shown if parts.closure(chosen) == frozenset(chosen)}
     assert len(shown) == 4 * 3 - 1  # the first so many of the three that hand on, with what others do to y
 
 
@@ -97,5 +97,5 @@ def test_findings_name_what_is_taken_for_granted() -> None:
 
 
 def test_operations_come_in_the_order_in_which_they_began() -> None:
-    traced = reads_from(HANDED_ON)
-    assert [each.invocation for each in operations_of(traced, [3, 0, 3])] == [0, 6]
+    relation = reads_from(HANDED_ON)
+    assert [each.invocation for each in operations_of(relation, [3, 0, 3])] == [0, 6]

@@ -17,7 +17,14 @@ from upheld.checkers.reads_from.relation import Outside
 from upheld.checkers.sessions.decision import _make_checker, _verdict, decide
 from upheld.checkers.sessions.execution import WRITE_PAIRS_MAX, AbstractExecution, find_execution
 from upheld.checkers.sessions.graph import SessionGraph
-from upheld.checkers.sessions.guarantees import FOUR, MODELS, THREE, Guarantees, Scope, combinations
+from upheld.checkers.sessions.guarantees import (
+    FOUR_GUARANTEES,
+    MODELS,
+    THREE_GUARANTEES,
+    Guarantees,
+    Scope,
+    combinations,
+)
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from upheld.histories.history import History
 from upheld.histories.notation import parse
@@ -240,14 +247,14 @@ def test_a_guarantee_that_no_observation_could_have_refuted_is_said_to_be_vacuou
 @pytest.mark.parametrize("seed", range(40))
 def test_vacuous_is_what_holds_whatever_the_reads_had_returned(seed: int) -> None:
     of = defined.a_history(seed, cas=seed % 2 == 1, most=6)
-    traced = reads_from(of)
-    if traced.read_anomalies or len(traced.reads) > 4:
+    relation = reads_from(of)
+    if relation.read_anomalies or len(relation.reads) > 4:
         return
     told = guarantees(of).vacuous
     for wanted in combinations():
         if len(wanted.names) == 1 and not isinstance(guarantees(of).verdicts[wanted.names], Refuted):
-            is_exact = not (wanted.writes_follow_reads and np.isin(traced.reads[:, 0], traced.writes[:, 0]).any())
-            assert (wanted.names[0] in told) == (is_exact and defined.holds_for_all_readings(traced, wanted)), wanted
+            is_exact = not (wanted.writes_follow_reads and np.isin(relation.reads[:, 0], relation.writes[:, 0]).any())
+            assert (wanted.names[0] in told) == (is_exact and defined.holds_for_all_readings(relation, wanted)), wanted
 
 
 # --- the definition
@@ -255,21 +262,21 @@ def test_vacuous_is_what_holds_whatever_the_reads_had_returned(seed: int) -> Non
 
 @pytest.mark.parametrize("seed", range(45))
 def test_the_checker_says_what_the_definition_says(seed: int) -> None:
-    traced = reads_from(defined.a_history(seed, transactions=seed % 3 == 1, cas=seed % 3 == 2))
-    if traced.read_anomalies:
+    relation = reads_from(defined.a_history(seed, transactions=seed % 3 == 1, cas=seed % 3 == 2))
+    if relation.read_anomalies:
         return
-    steps = SessionGraph(traced)
+    steps = SessionGraph(relation)
     scopes: tuple[Scope, ...] = ("global", "local")
     wanted = [
-        THREE,
-        FOUR,
+        THREE_GUARANTEES,
+        FOUR_GUARANTEES,
         *(each for each, _ in MODELS.values()),
         Guarantees(read_your_writes=True, strong_writes_follow_reads=True, writes_follow_reads=True),
     ]
     for each in [*wanted, *combinations(), *combinations(weak=True)][seed % 3 :: 3]:
         for scope in scopes:
             found = find_execution(steps, each, scope)
-            assert isinstance(found, AbstractExecution) == defined.allows(traced, each, scope), (each.names, scope)
+            assert isinstance(found, AbstractExecution) == defined.allows(relation, each, scope), (each.names, scope)
 
 
 @pytest.mark.parametrize("seed", range(24))

@@ -15,13 +15,13 @@ from upheld.histories.notation import parse
 Pairs = set[tuple[int, int]]
 
 
-def allows(traced: ReadsFrom, wanted: Guarantees, scope: Scope = "global") -> bool:
+def allows(relation: ReadsFrom, wanted: Guarantees, scope: Scope = "global") -> bool:
     """Whether the guarantees hold: no read of the initial value sees a write, and what orders writes has no cycle."""
-    writes, reads = traced.writes.tolist(), traced.reads.tolist()
+    writes, reads = relation.writes.tolist(), relation.reads.tolist()
     writers, readers = {writer for writer, _ in writes}, {reader for reader, _, _ in reads}
-    rows = range(len(traced))
-    so = {(a, b) for a in rows for b in rows if traced.session[a] == traced.session[b]}
-    so = {(a, b) for a, b in so if traced.is_definite[a] and traced.position[a] < traced.position[b]}
+    rows = range(len(relation))
+    so = {(a, b) for a in rows for b in rows if relation.session[a] == relation.session[b]}
+    so = {(a, b) for a, b in so if relation.is_definite[a] and relation.position[a] < relation.position[b]}
     follows = so | {(a, a) for a in readers & writers}  # who reads and writes writes after its own read
     sees: Pairs = {(source, reader) for reader, _, source in reads if source != INITIAL}
     while True:
@@ -39,10 +39,10 @@ def allows(traced: ReadsFrom, wanted: Guarantees, scope: Scope = "global") -> bo
         sees |= more
     order: Pairs = {(a, b) for a, b in so if a in writers and b in writers and wanted.monotonic_writes}
     order |= {(w, b) for w, a in sees for c, b in follows if c == a and b in writers and wanted.writes_follow_reads}
-    for session in {*traced.session.tolist()} if scope == "local" else {None}:
+    for session in {*relation.session.tolist()} if scope == "local" else {None}:
         needed = set(order)
         for reader, key, source in reads:
-            if session is not None and traced.session[reader] != session:
+            if session is not None and relation.session[reader] != session:
                 continue
             over = {w for w, x in writes if x == key and (w, reader) in sees and w not in (source, reader)}
             if source == INITIAL and over:
@@ -53,17 +53,17 @@ def allows(traced: ReadsFrom, wanted: Guarantees, scope: Scope = "global") -> bo
     return True
 
 
-def holds_for_all_readings(traced: ReadsFrom, wanted: Guarantees) -> bool:
+def holds_for_all_readings(relation: ReadsFrom, wanted: Guarantees) -> bool:
     """Whether the guarantees hold whatever each read had returned: a write of its key, or what was there at first."""
-    writes = traced.writes.tolist()
+    writes = relation.writes.tolist()
     choices = [
         [INITIAL, *(writer for writer, written in writes if written == key and writer != reader)]
-        for reader, key, _ in traced.reads.tolist()
+        for reader, key, _ in relation.reads.tolist()
     ]
     for sources in product(*choices):
-        reads = traced.reads.copy()
+        reads = relation.reads.copy()
         reads[:, 2] = sources
-        if not allows(replace(traced, reads=reads), wanted):
+        if not allows(replace(relation, reads=reads), wanted):
             return False
     return True
 
