@@ -1,6 +1,6 @@
-"""One history in the forms that upheld reads and does not write, as their recorders would have written it.
+"""Convert a history to the formats that upheld reads but does not write, imitating the tools that produce them.
 
-python benchmarks/recordings.py FORM HISTORY FILE
+python benchmarks/recordings.py FORMAT HISTORY FILE
 """
 
 from __future__ import annotations
@@ -15,45 +15,45 @@ import msgspec
 
 Event: TypeAlias = dict[str, Any]
 NEVER: Final = 2**63 - 1
-"""When an operation of Porcupine returns that did not."""
+"""Porcupine's return time for an operation that did not return."""
 
 
 def operations(events: Iterable[Event]) -> Iterator[Event]:
-    """Each operation when it ended, those that did not at last; nobody knows the end of one that was not answered."""
-    begun: dict[Any, Event] = {}
+    """Yield the operations in completion order, then those that never completed. A pending one has no end time."""
+    open_invocations: dict[Any, Event] = {}
     for event in events:
         if event["type"] == "invoke":
-            begun[event["process"]] = event
+            open_invocations[event["process"]] = event
         else:
-            yield _operation(begun.pop(event["process"]), event)
-    for event in begun.values():
+            yield _operation(open_invocations.pop(event["process"]), event)
+    for event in open_invocations.values():
         yield _operation(event, {"type": "info"})
 
 
-def _operation(begin: Event, end: Event) -> Event:
-    is_ok = end["type"] == "ok"
+def _operation(invocation: Event, completion: Event) -> Event:
+    is_ok = completion["type"] == "ok"
     return {
-        "client": begin["process"],
-        "op": begin["f"],
-        "key": str(begin["key"]),
-        "value": begin.get("value"),
-        "result": end.get("value"),
-        "status": end["type"],
-        "start": begin["time"],
-        "end": end.get("time") if is_ok or end["type"] == "fail" else None,
+        "client": invocation["process"],
+        "op": invocation["f"],
+        "key": str(invocation["key"]),
+        "value": invocation.get("value"),
+        "result": completion.get("value"),
+        "status": completion["type"],
+        "start": invocation["time"],
+        "end": completion.get("time") if is_ok or completion["type"] == "fail" else None,
     }
 
 
 def table(events: Iterable[Event]) -> Iterator[str]:
-    """A row an operation."""
+    """Yield CSV with one row per operation."""
     names = ("client", "op", "key", "value", "result", "status", "start", "end")
     yield ",".join(names)
-    for told in operations(events):
-        yield ",".join(_cell(told[name]) for name in names)
+    for operation in operations(events):
+        yield ",".join(_cell(operation[name]) for name in names)
 
 
 def table_in_ms(events: Iterable[Event]) -> Iterator[str]:
-    """A row an event, with the time in milliseconds."""
+    """Yield CSV with one row per event, with times in milliseconds."""
     yield "process,type,f,key,value,time_ms"
     for event in events:
         cells = [_cell(event.get(name)) for name in ("process", "type", "f", "key", "value")]
@@ -61,102 +61,114 @@ def table_in_ms(events: Iterable[Event]) -> Iterator[str]:
 
 
 def _cell(value: Any) -> str:
-    text = "" if value is None else value if isinstance(value, str) else spelt(value)
+    text = "" if value is None else value if isinstance(value, str) else to_json(value)
     return '"{}"'.format(text.replace('"', '""')) if '"' in text or "," in text else text
 
 
 def records(events: Iterable[Event]) -> Iterator[str]:
-    """An object an operation."""
-    return map(spelt, operations(events))
+    """Yield one JSON object per operation."""
+    return map(to_json, operations(events))
 
 
 def log(events: Iterable[Event]) -> Iterator[str]:
-    """Names with their values."""
-    for told in operations(events):
-        yield " ".join(f"{name}={spelt(value)}" for name, value in told.items() if value is not None)
+    """Yield one logfmt line per operation."""
+    for operation in operations(events):
+        yield " ".join(f"{name}={to_json(value)}" for name, value in operation.items() if value is not None)
 
 
 def porcupine(events: Iterable[Event]) -> Iterator[str]:
-    """One array of operations, in one line, as Go writes it."""
-    before = "["
-    for told in operations(events):
-        asked = {"Op": told["op"], "Key": told["key"], "Value": _text(told["value"])}
-        answered = {"Value": _text(told["result"])}
-        end = NEVER if told["end"] is None else told["end"]
-        yield before + spelt(
-            {"ClientId": told["client"], "Input": asked, "Call": told["start"], "Output": answered, "Return": end}
+    """Yield a JSON array of Porcupine operations."""
+    separator = "["
+    for operation in operations(events):
+        request = {"Op": operation["op"], "Key": operation["key"], "Value": _text(operation["value"])}
+        response = {"Value": _text(operation["result"])}
+        end = NEVER if operation["end"] is None else operation["end"]
+        yield separator + to_json(
+            {
+                "ClientId": operation["client"],
+                "Input": request,
+                "Call": operation["start"],
+                "Output": response,
+                "Return": end,
+            }
         )
-        before = ","
+        separator = ","
     yield "]"
 
 
 def etcd(events: Iterable[Event]) -> Iterator[str]:
-    """Reads, and transactions that write."""
-    for told in operations(events):
-        error = "" if told["end"] is not None else "timeout"
-        if told["op"] == "get":
-            asked = {"Type": "range", "Range": {"Start": told["key"], "End": "", "Revision": 0}, "Txn": None}
-            held = [{"Key": told["key"], "Value": {"Value": told["result"]}}] if told["result"] is not None else []
-            answered = {"Range": {"KVs": held, "Count": len(held)}, "Error": error}
+    """Yield etcd requests: a range request for each read, and a transaction for each write."""
+    for operation in operations(events):
+        error = "" if operation["end"] is not None else "timeout"
+        if operation["op"] == "get":
+            request = {"Type": "range", "Range": {"Start": operation["key"], "End": "", "Revision": 0}, "Txn": None}
+            entries = (
+                [{"Key": operation["key"], "Value": {"Value": operation["result"]}}]
+                if operation["result"] is not None
+                else []
+            )
+            response = {"Range": {"KVs": entries, "Count": len(entries)}, "Error": error}
         else:
-            put = {"Type": "put-operation", "Put": {"Key": told["key"], "Value": {"Value": _text(told["value"])}}}
-            asked = {"Type": "txn", "Range": None, "Txn": {"OperationsOnSuccess": [put]}}
-            answered = {"Txn": {"Results": [{}]}, "Error": error}
-        times = {"Call": told["start"], "Return": told["end"] or told["start"]}
-        yield spelt({"ClientId": told["client"], "Input": asked, "Output": answered, **times})
+            put = {
+                "Type": "put-operation",
+                "Put": {"Key": operation["key"], "Value": {"Value": _text(operation["value"])}},
+            }
+            request = {"Type": "txn", "Range": None, "Txn": {"OperationsOnSuccess": [put]}}
+            response = {"Txn": {"Results": [{}]}, "Error": error}
+        times = {"Call": operation["start"], "Return": operation["end"] or operation["start"]}
+        yield to_json({"ClientId": operation["client"], "Input": request, "Output": response, **times})
 
 
 def spans(events: Iterable[Event]) -> Iterator[str]:
-    """Spans of OpenTelemetry, an object each."""
-    for told in operations(events):
+    """Yield one OpenTelemetry span per operation."""
+    for operation in operations(events):
         attributes = [
-            {"key": name, "value": {"stringValue": _text(told[name])}}
+            {"key": name, "value": {"stringValue": _text(operation[name])}}
             for name in ("client", "key", "value", "result")
-            if told[name] is not None
+            if operation[name] is not None
         ]
-        times = {"startTimeUnixNano": str(told["start"]), "endTimeUnixNano": str(told["end"] or 0)}
-        span = {"name": told["op"], "kind": 3, "attributes": attributes, **times}
-        yield spelt({"resourceSpans": [{"scopeSpans": [{"spans": [span]}]}]})
+        times = {"startTimeUnixNano": str(operation["start"]), "endTimeUnixNano": str(operation["end"] or 0)}
+        span = {"name": operation["op"], "kind": 3, "attributes": attributes, **times}
+        yield to_json({"resourceSpans": [{"scopeSpans": [{"spans": [span]}]}]})
 
 
 def _text(value: Any) -> str:
-    return value if isinstance(value, str) else "" if value is None else spelt(value)
+    return value if isinstance(value, str) else "" if value is None else to_json(value)
 
 
 def by_client(events: Iterable[Event]) -> Iterator[str]:
-    """The events of each client one after the other, as logs are joined."""
+    """Yield the events grouped by client, as in concatenated client logs."""
     logs: dict[Any, list[str]] = {}
     for event in events:
-        logs.setdefault(event["process"], []).append(spelt(event))
+        logs.setdefault(event["process"], []).append(to_json(event))
     return chain.from_iterable(logs.values())
 
 
 def by_client_with_index(events: Iterable[Event]) -> Iterator[str]:
-    """The same, each with its place among all."""
+    """Yield the events grouped by client, each with its index in the whole history."""
     return by_client({"index": index, **event} for index, event in enumerate(events))
 
 
 def jepsen_log(events: Iterable[Event]) -> Iterator[str]:
-    """What Jepsen logs."""
+    """Yield the events as lines of Jepsen's log."""
     for event in events:
-        told = spelt(event.get("value")).replace(",", " ").replace("null", "nil")
-        yield f"INFO  jepsen.util - {event['process']}\t:{event['type']}\t:{event['f']}\t[{event['key']} {told}]"
+        value = to_json(event.get("value")).replace(",", " ").replace("null", "nil")
+        yield f"INFO  jepsen.util - {event['process']}\t:{event['type']}\t:{event['f']}\t[{event['key']} {value}]"
 
 
 def notation(events: Iterable[Event]) -> Iterator[str]:
-    """The short notation."""
+    """Yield the events in the short notation."""
     for event in events:
-        value = f" {spelt(event['value'])}" if "value" in event else ""
+        value = f" {to_json(event['value'])}" if "value" in event else ""
         yield f"{event['process']} {event['type']} {event['f']} {event['key']}:{value}"
 
 
-def spelt(value: Any) -> str:
-    """A value as JSON."""
+def to_json(value: Any) -> str:
     return msgspec.json.encode(value).decode()
 
 
 BY_TIME: Final = "joined-logs"
-"""What only times put in order."""
+"""The format whose events can be ordered only by their timestamps."""
 RECORDINGS: Final[Mapping[str, Callable[[Iterable[Event]], Iterator[str]]]] = {
     "operations-csv": table,
     "operations-json": records,
@@ -170,18 +182,18 @@ RECORDINGS: Final[Mapping[str, Callable[[Iterable[Event]], Iterator[str]]]] = {
     "indices-out-of-order": by_client_with_index,
     BY_TIME: by_client,
 }
-"""What makes the lines of each form, of which the last has no end."""
+"""The line generator of each format. The file's last line is written without a newline."""
 
 
 def main() -> None:
-    """Write the events of a file of JSON Lines, which has a header, in a form."""
-    form, source, target = sys.argv[1:]
+    """Convert a JSON Lines file, which must have a header, to the given format."""
+    format_name, source, target = sys.argv[1:]
     with Path(source).open("rb") as lines, Path(target).open("w", encoding="utf-8") as file:
         next(lines)
-        before = ""
-        for line in RECORDINGS[form](map(msgspec.json.decode, lines)):
-            file.write(before + line)
-            before = "\n"
+        separator = ""
+        for line in RECORDINGS[format_name](map(msgspec.json.decode, lines)):
+            file.write(separator + line)
+            separator = "\n"
 
 
 if __name__ == "__main__":

@@ -42,9 +42,9 @@ def no_such(kind: str, name: str, known: Iterable[str], *, of: str = "") -> Usag
     names = list(known)
     similar = [each for each in names if name in each.split(".")] or get_close_matches(name, names)
     similar = similar[:SUGGESTED_MAX]
-    head, there = (f"{of} has no", "it has") if of else ("there is no", "there are")
+    head, list_prefix = (f"{of} has no", "it has") if of else ("there is no", "there are")
     listed = names if len(names) <= LISTED_MAX else [*names[:SUGGESTED_MAX], f"and {len(names) - SUGGESTED_MAX} more"]
-    advice = f"did you mean {', '.join(similar)}?" if similar else f"{there} {', '.join(listed) or 'none'}"
+    advice = f"did you mean {', '.join(similar)}?" if similar else f"{list_prefix} {', '.join(listed) or 'none'}"
     return UsageError(f"{head} {kind} {name!r}; {advice}")
 
 

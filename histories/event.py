@@ -99,7 +99,11 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True):
     """A client request, from its invocation to its completion.
 
     Attributes:
-        action, key, process, session, node: As in the invocation; `node` is the responding node if that is known.
+        process: The client that invoked the operation.
+        action: The name of the operation.
+        key: The object operated on, or None if there is only one.
+        session: The client's session. By default each process is its own session.
+        node: The node that responded or, if that is unknown, the node that received the request.
         argument: The value of the invocation, or None if it had none.
         result: The value of an ok completion; MISSING if it had none or the outcome is not OK.
         outcome: OK, FAIL or INFO. An operation without a completion is INFO.
@@ -108,7 +112,8 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True):
         began: The invocation's position in real-time order. It equals `invocation` unless the header orders by time.
         ended: The completion's position in real-time order; None if pending, since it may take effect at any later
             time.
-        invoked_ns, completed_ns: The times of the two events, if recorded.
+        invoked_ns: The time of the invocation, or None if it was not recorded.
+        completed_ns: The time of the completion, or None if it was not recorded.
         error: The reason given by a `fail` or `info` completion.
     """
 

@@ -6,8 +6,7 @@
     nemesis info partition ["n1"]      # a named process with only info events is not a client
 
 Values are JSON, and a bare word is a string. A `#` at the start of a word begins a comment. A completion without a
-value
-has no result, which differs from the result `null`.
+value has no result, which differs from the result `null`.
 """
 
 from __future__ import annotations
@@ -38,14 +37,14 @@ def render_event(event: Event) -> str:
     Raises:
         UsageError: An extra field has the name of a standard field.
     """
-    words = [format_token(event.process), str(event.kind), format_token(event.action)]
+    tokens = [format_token(event.process), str(event.kind), format_token(event.action)]
     if event.key is not None:
-        words.append(format_token(event.key) + ":")
+        tokens.append(format_token(event.key) + ":")
     if not isinstance(event.value, Missing):
-        words.append(format_token(event.value))
+        tokens.append(format_token(event.value))
     named = [(name, getattr(event, name)) for name in _NAMED]
-    words += [f"{format_token(name)}={format_token(value)}" for name, value in named if value is not None]
-    return " ".join(words) + render_extra(event.extra)
+    tokens += [f"{format_token(name)}={format_token(value)}" for name, value in named if value is not None]
+    return " ".join(tokens) + render_extra(event.extra)
 
 
 def render_extra(extra: Map) -> str:
@@ -54,8 +53,8 @@ def render_extra(extra: Map) -> str:
     Raises:
         UsageError: An extra field has the name of a standard field.
     """
-    if taken := sorted(_RESERVED & extra.keys()):
-        raise UsageError(f"an extra field cannot be called {taken[0]!r}: the name is reserved")
+    if reserved := sorted(_RESERVED & extra.keys()):
+        raise UsageError(f"an extra field cannot be called {reserved[0]!r}: the name is reserved")
     return "".join(f" {format_token(name)}={format_token(value)}" for name, value in extra.items())
 
 
@@ -65,10 +64,10 @@ def parse_event(line: str) -> Event | None:
     Raises:
         MalformedHistory: The line is not a valid event.
     """
-    words = _Tokenizer(line)
-    if words.done():
+    tokens = _Tokenizer(line)
+    if tokens.done():
         return None
-    process, kind, action = words.value("process"), words.value("type"), words.value("f")
+    process, kind, action = tokens.value("process"), tokens.value("type"), tokens.value("f")
     if type(process) is not int and not isinstance(process, str):
         raise MalformedHistory(
             f"{to_json(process)} is not a valid process", field="process", hint="Use an integer or a name"
@@ -77,16 +76,16 @@ def parse_event(line: str) -> Event | None:
         raise MalformedHistory(f"unknown type {to_json(kind)}", field="type", hint="Use one of invoke, ok, fail, info")
     if not isinstance(action, str):
         raise MalformedHistory(f"{to_json(action)} is not a valid action", field="f", hint="Use a word, such as read")
-    key = words.key()
-    value = words.value("value") if words.has_value() else MISSING
-    named = words.named()
+    key = tokens.key()
+    value = tokens.value("value") if tokens.has_value() else MISSING
+    named = tokens.named()
     return Event(process=process, kind=_KINDS[kind], action=action, key=key, value=value, **_fields(named))
 
 
 def _fields(named: dict[str, Value]) -> dict[str, Any]:
     """Convert named values to `Event` fields. Unknown names go into `extra`."""
-    for name, kinds in (("time", (int,)), ("node", (str,)), ("session", (int, str))):
-        if type(named.get(name)) not in {*kinds, type(None)}:
+    for name, types in (("time", (int,)), ("node", (str,)), ("session", (int, str))):
+        if type(named.get(name)) not in {*types, type(None)}:
             raise MalformedHistory(f"{to_json(named[name])} is not a valid {name}", field=name)
     fields: dict[str, Any] = {name: named.pop(name) for name in _NAMED if name in named}
     return {**fields, "extra": Map(named)}
@@ -116,9 +115,9 @@ class _Tokenizer:
 
     def done(self) -> bool:
         """Skip whitespace, and return whether only a comment or nothing remains."""
-        while self._rest(1) and self._rest(1) in " \t\r":
+        while self._peek(1) and self._peek(1) in " \t\r":
             self._at += 1
-        return self._rest(1) in {"", "#"}
+        return self._peek(1) in {"", "#"}
 
     def value(self, field: str) -> Value:
         """Read the next token as a value. `field` names it in errors."""
@@ -127,7 +126,7 @@ class _Tokenizer:
         value = self._scan()
         if not self._at_space():
             raise MalformedHistory(
-                f"unexpected {self._rest(20)!r} directly after a value", field=field, hint="Put a space between them"
+                f"unexpected {self._peek(20)!r} directly after a value", field=field, hint="Put a space between them"
             )
         return value
 
@@ -136,7 +135,7 @@ class _Tokenizer:
         start = self._at
         if not self.done() and not _NAME.match(self._line, self._at):
             key = self._scan(ends=":")
-            if self._rest(1) == ":":
+            if self._peek(1) == ":":
                 self._at += 1
                 if key is None or not self._at_space():
                     raise MalformedHistory(
@@ -157,20 +156,20 @@ class _Tokenizer:
 
     def named(self) -> dict[str, Value]:
         """Read the rest of the line as `name=value` items."""
-        found: dict[str, Value] = {}
+        items: dict[str, Value] = {}
         while not self.done():
             if match := _NAME.match(self._line, self._at):
                 name, self._at = match[1], match.end()
             else:
                 name = self._quoted_name()
-            if name in found or name in _RESERVED - set(_NAMED):
+            if name in items or name in _RESERVED - set(_NAMED):
                 raise MalformedHistory(f"{name!r} is given twice", field=name)
-            found[name] = self.value(name)
-        return found
+            items[name] = self.value(name)
+        return items
 
     def _quoted_name(self) -> str:
         name = self._scan()
-        if not isinstance(name, str) or self._rest(1) != "=":
+        if not isinstance(name, str) or self._peek(1) != "=":
             raise MalformedHistory(
                 f"unexpected extra value {to_json(name)}",
                 hint="The syntax is: process kind action [key:] [value] [name=value]",
@@ -180,10 +179,10 @@ class _Tokenizer:
 
     def _scan(self, ends: str = "") -> Value:
         """Read the value at the current position, which may be only part of a token."""
-        if self._rest(1) and self._rest(1) in '"[{':
+        if self._peek(1) and self._peek(1) in '"[{':
             return self._scan_json()
         start = self._at
-        while not self._at_space() and not (ends and self._rest(1) in ends and self._at_space(1)):
+        while not self._at_space() and not (ends and self._peek(1) in ends and self._at_space(1)):
             self._at += 1
         return _parse_bare(self._line[start : self._at])
 
@@ -194,7 +193,7 @@ class _Tokenizer:
             raise MalformedHistory(f"not JSON: {error}") from error
         return freeze(value)
 
-    def _rest(self, length: int) -> str:
+    def _peek(self, length: int) -> str:
         return self._line[self._at : self._at + length]
 
     def _at_space(self, ahead: int = 0) -> bool:

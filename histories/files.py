@@ -44,8 +44,8 @@ def read_history(
         format: The format's name. By default it is detected from the content.
         lenient: Skip malformed lines and completions without an invocation, and list them in the history's notes.
         initial: The initial value of every key. It overrides the file's header.
-        failed_cas: `drop` ignores a failed cas. `observe` treats it as an ok with the result false, which saw another
-            value.
+        failed_cas: `drop` ignores a failed cas. `observe` treats it as an ok with the result false, meaning that
+            the current value differed from the expected one.
         nil_read: `absent` treats an ok read of null as observing absence. `unknown` treats it as observing nothing.
         columns: A table's column names by role, such as `{"process": "worker"}`.
         order: Whether `lines` or `time` determines real-time order. It overrides the file's header. By default events
@@ -75,7 +75,12 @@ def read_history(
 
 
 class Conversion(msgspec.Struct, frozen=True):
-    """The result of `convert_history`: the number of events, and remarks about the input."""
+    """The result of `convert_history`.
+
+    Attributes:
+        events: The number of events written.
+        remarks: Remarks about the input, such as skipped lines.
+    """
 
     events: int
     remarks: tuple[str, ...]

@@ -17,7 +17,10 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
     """Metadata that applies to a whole history.
 
     Attributes:
-        system, variant, workload, seed: The run that produced the history.
+        system: The name of the system that produced the history.
+        variant: The system's variant.
+        workload: The name of the workload.
+        seed: The random seed of the run.
         model: The model to check it against.
         initial: The initial value of every key; MISSING means absent.
         order: The source of real-time order: `lines`, or `time` (sort by time, with invocations first on ties).
@@ -26,6 +29,7 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
             means unknown, which leaves real-time order unknown unless there is only one clock.
         nil_read: `absent` if an ok read of null observes absence; `unknown` if it observes nothing.
         note: Free text, such as the history's origin or the reason for its verdict.
+        extra: Any other fields of the header. They are preserved when the history is written.
     """
 
     system: str | None = None

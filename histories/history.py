@@ -139,9 +139,9 @@ class History(Sequence[Event]):
         """Return the events at these positions, in history order. They keep their indices."""
         return self._select(np.sort(np.fromiter(rows, dtype=np.int64)))
 
-    def _select(self, chosen: Any) -> History:
+    def _select(self, selection: Any) -> History:
         return type(self)(
-            self.columns.take(chosen), header=self.header, notes=self.notes, path=self.path, lines=self.lines
+            self.columns.take(selection), header=self.header, notes=self.notes, path=self.path, lines=self.lines
         )
 
     # --- selecting events
@@ -154,7 +154,9 @@ class History(Sequence[Event]):
     def clients(self) -> frozenset[Process]:
         """The client processes: all that invoke an operation, whether they have a number or a name."""
         return frozenset(
-            process for process, is_one in zip(self.columns.processes, self.columns.clients, strict=True) if is_one
+            process
+            for process, is_client in zip(self.columns.processes, self.columns.clients, strict=True)
+            if is_client
         )
 
     def client(self) -> History:
@@ -174,8 +176,7 @@ class History(Sequence[Event]):
         """Return a (key, subhistory) pair for each key, in order of first appearance.
 
         The result is not a dict, because a dict would merge the keys 1 and true. A completion without a key has the key
-        of
-        its invocation.
+        of its invocation.
         """
         columns, pairing = self.columns, self.pairing
         rows: dict[int, list[int]] = {}
@@ -213,7 +214,7 @@ class History(Sequence[Event]):
             MalformedHistory: A completion has no invocation, or differs from it in action or key; a process has two
                 open operations; an ok read has no value; or an event has no time although the header orders by time.
         """
-        return pair(self.columns, places=self._places, where=self.where)
+        return pair(self.columns, positions=self._places, where=self.where)
 
     @cached_property
     def remarks(self) -> tuple[str, ...]:
@@ -247,9 +248,9 @@ class History(Sequence[Event]):
         """
         if self.header.order == "lines":
             return self
-        found = _Pinned(self.columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines)
-        found.places = self._places
-        return found
+        history = _Pinned(self.columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines)
+        history.places = self._places
+        return history
 
     def in_order(self) -> History:
         """Return the events sorted into real-time order, for consumers that rely on line order."""
@@ -317,11 +318,11 @@ class _Pinned(History):
     def _places(self) -> npt.NDArray[np.int64]:
         return super()._places if self.places is None else self.places
 
-    def _select(self, chosen: Any) -> History:
+    def _select(self, selection: Any) -> History:
         part = _Pinned(
-            self.columns.take(chosen), header=self.header, notes=self.notes, path=self.path, lines=self.lines
+            self.columns.take(selection), header=self.header, notes=self.notes, path=self.path, lines=self.lines
         )
-        part.places = self._places[chosen]
+        part.places = self._places[selection]
         return part
 
 

@@ -37,7 +37,7 @@ class OpenOperation:
         self.indeterminate = False
         self.caller, self.process, self.action, self.key, self.session = caller, process, action, key, session
         self._definite = definite
-        self._ended: tuple[Kind, str | None] = (Kind.OK, None)
+        self._outcome: tuple[Kind, str | None] = (Kind.OK, None)
 
     @contextmanager
     def attempt(self) -> Iterator[None]:
@@ -50,11 +50,11 @@ class OpenOperation:
 
     def fail(self, why: str | None = None) -> None:
         """Mark the operation as having had no effect. Use this if the client returns errors instead of raising them."""
-        self._ended = Kind.FAIL, why
+        self._outcome = Kind.FAIL, why
 
     def info(self, why: str | None = None) -> None:
         """Mark the operation as indeterminate: it may or may not have taken effect."""
-        self._ended = Kind.INFO, why
+        self._outcome = Kind.INFO, why
 
     def failure(self, error: BaseException) -> Kind:
         """Return the outcome if the operation ends with `error`. An indeterminate operation stays indeterminate."""
@@ -66,7 +66,7 @@ class OpenOperation:
         Raises:
             UsageError: An ok read has no result, or the result is not a JSON value.
         """
-        kind, why = self._ended
+        kind, why = self._outcome
         if kind is Kind.FAIL and self.indeterminate:
             kind = Kind.INFO
         if kind is not Kind.OK:

@@ -7,14 +7,11 @@
             operation.result = client.get("x")
 
 The invocation is written before the block runs. A block that exits normally is recorded as `ok`, with the result that
-it
-assigned, if any. A block that raises is recorded as `info`, or as `fail` if the exception's type was declared definite,
-and
-the exception propagates. Put retries inside one operation, each in `operation.attempt()`.
+it assigned, if any. A block that raises is recorded as `info`, or as `fail` if the exception's type was declared
+definite, and the exception propagates. Put retries inside one operation, each in `operation.attempt()`.
 
 Each event is a single write(2) to a descriptor in append mode, so threads, asyncio tasks and processes can share a
-file.
-Pass them the recorder (it survives fork and pickle), or let them call `record(path, join=True)`.
+file. Pass them the recorder (it survives fork and pickle), or let them call `record(path, join=True)`.
 """
 
 from __future__ import annotations
@@ -247,19 +244,19 @@ class Recorder:
             session = process
         operation = OpenOperation(self.definite, process, _successor(process, infos), action, key, session, node)
         try:
-            self._event_of(operation, Kind.INVOKE, argument, None)
+            self._write_event(operation, Kind.INVOKE, argument, None)
         except UsageError:
             del self._open[process]  # the invocation was not recorded
             raise
         return operation
 
     def _complete(self, operation: OpenOperation, kind: Kind, value: Value | Missing, error: Value) -> None:
-        self._event_of(operation, kind, value, error)
+        self._write_event(operation, kind, value, error)
         with self._lock:
             del self._open[operation.caller]
             self._infos[operation.caller] += kind is Kind.INFO
 
-    def _event_of(self, operation: OpenOperation, kind: Kind, value: Value | Missing, error: Value) -> None:
+    def _write_event(self, operation: OpenOperation, kind: Kind, value: Value | Missing, error: Value) -> None:
         self.event(
             operation.process,
             kind,

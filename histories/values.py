@@ -117,8 +117,7 @@ def identity(value: Any) -> Any:
     """Return a hashable key that is equal for two values if and only if they are equal as JSON, including their types.
 
     Values that Python's equality cannot confuse are their own key, so the common case is cheap. So is anything that is
-    not a
-    JSON value, such as a model's state.
+    not a JSON value, such as a model's state.
     """
     kind = type(value)
     if kind in PLAIN:

@@ -29,26 +29,28 @@ class CounterSum(CrdtSpecification):
 
     def check_read(self, execution: CrdtExecution, read: LocalOperation) -> CheckResult:
         """Check that the read returned a possible sum of the visible increments."""
-        seen = execution.seen_by(read, self.increment)
-        non_integer = next((each for each in (*seen, read) if type(self._number(each)) is not int), None)
+        visible = execution.seen_by(read, self.increment)
+        non_integer = next((each for each in (*visible, read) if type(self._number(each)) is not int), None)
         if non_integer is not None:
             return f"not applicable: the value of {non_integer} is not an integer"
-        settled = sum(self._number(each) for each in seen if not each.is_pending)
-        pending = [self._number(each) for each in seen if each.is_pending]
-        rest = self._number(read) - settled
+        completed_sum = sum(self._number(each) for each in visible if not each.is_pending)
+        pending = [self._number(each) for each in visible if each.is_pending]
+        remainder = self._number(read) - completed_sum
         low, high = sum(min(0, each) for each in pending), sum(max(0, each) for each in pending)
         sums = subset_sums(pending)
-        if sums is None and low <= rest <= high:
+        if sums is None and low <= remainder <= high:
             return f"{read}: too many pending increments to determine whether a subset has this sum"
-        if low <= rest <= high and sums is not None and rest in sums:
+        if low <= remainder <= high and sums is not None and remainder in sums:
             return None
-        bounds = f"{settled + low}" if low == high else f"between {settled + low} and {settled + high}"
-        gap = ", and no subset of the pending increments gives the returned value" if low <= rest <= high else ""
+        bounds = (
+            f"{completed_sum + low}" if low == high else f"between {completed_sum + low} and {completed_sum + high}"
+        )
+        gap = ", and no subset of the pending increments gives the returned value" if low <= remainder <= high else ""
         return Anomaly(
             kind="wrong-sum",
             explanation=(
                 f"{read}",
-                f"The {len(seen) - len(pending)} completed increments visible to it add up to {settled}",
+                f"The {len(visible) - len(pending)} completed increments visible to it add up to {completed_sum}",
                 f"{len(pending)} more are pending and may or may not count" if pending else "None is pending",
                 f"The result must be {bounds}{gap}",
             ),

@@ -1,8 +1,8 @@
 """Abstract executions: the operations on a replicated object and their visibility relation (Burckhardt 2014, 3.2).
 
 A replicated data type specification defines the result of a read from the updates visible to it and their timestamps
-(Burckhardt, Gotsman, Yang and Zawirski, "Replicated Data Types: Specification, Verification, Optimality", 2014).
-If visibility was recorded, each read can therefore be checked independently, without a search.
+(Burckhardt, Gotsman, Yang and Zawirski, "Replicated Data Types: Specification, Verification, Optimality", 2014). If
+visibility was recorded, each read can therefore be checked independently, without a search.
 """
 
 from __future__ import annotations
@@ -127,13 +127,13 @@ class CrdtExecution:
 
 def updates_of(trace: Trace) -> dict[Hashable, LocalOperation]:
     """Return the updates in the trace's `updated` notes by id, with empty `visible` sets."""
-    found: dict[Hashable, LocalOperation] = {}
+    updates: dict[Hashable, LocalOperation] = {}
     for note in trace.of_kind("updated"):
-        name, action, key, argument, timestamp = note.facts
-        found[identity(name)] = LocalOperation(
-            id=name, action=str(action), key=key, argument=argument, timestamp=timestamp
+        update_id, action, key, argument, timestamp = note.facts
+        updates[identity(update_id)] = LocalOperation(
+            id=update_id, action=str(action), key=key, argument=argument, timestamp=timestamp
         )
-    return found
+    return updates
 
 
 def execution_of(
@@ -155,24 +155,24 @@ def execution_of(
     delivered: dict[str, dict[Hashable, None]] = {}
     visible_at_issue: dict[Hashable, frozenset[Hashable]] = {}
     operations: dict[Hashable, LocalOperation] = {}
-    for at, note in enumerate(trace):
-        here = delivered.setdefault(note.node, {})
+    for index, note in enumerate(trace):
+        at_replica = delivered.setdefault(note.node, {})
         if note.kind in LIFECYCLE:
-            here.clear()
+            at_replica.clear()
         elif note.kind == "updated":
-            visible_at_issue[identity(note.fact("update"))] = frozenset(here)
+            visible_at_issue[identity(note.fact("update"))] = frozenset(at_replica)
         elif note.kind == "merged":
             for update in merged_updates(note):
                 name = identity(update)
                 if name not in updates:
                     raise MalformedHistory(f"{note.node} delivers the unknown update {to_json(update)}")
-                known = updates[name]
+                operation = updates[name]
                 operations.setdefault(
-                    name, replace(known, id=name, visible=visible_at_issue.get(name, frozenset(here)))
+                    name, replace(operation, id=name, visible=visible_at_issue.get(name, frozenset(at_replica)))
                 )
-                here[name] = None
+                at_replica[name] = None
         elif note.kind == "state":
-            name = f"{note.node} at {milliseconds(note.time)} (note {at})"
-            read = LocalOperation(id=name, action="read", result=result(note), visible=frozenset(here))
+            name = f"{note.node} at {milliseconds(note.time)} (note {index})"
+            read = LocalOperation(id=name, action="read", result=result(note), visible=frozenset(at_replica))
             operations[read.id] = read
     return CrdtExecution(tuple(operations.values()))

@@ -50,16 +50,16 @@ class SemilatticeLaws:
 
     def joins(self, evidence: Evidence, /) -> Verdict:
         """Check that merge is commutative, associative, idempotent and inflationary."""
-        make = self.of(evidence)
+        state_type = self.of(evidence)
         states = {identity(note.fact("digest")): note for note in evidence.trace.of_kind("state")}
         return merge_is_a_join(
-            [_state(make, note) for note in states.values()], _join, tries_max=self.tries_max, copy=_no_copy
+            [_state(state_type, note) for note in states.values()], _join, tries_max=self.tries_max, copy=_no_copy
         )
 
     def grows(self, evidence: Evidence, /) -> Verdict:
         """Check that each state of a replica is at least as large as its previous state."""
-        make = self.of(evidence)
-        changes = [(_state(make, one), _state(make, other)) for one, other in _transitions(evidence)]
+        state_type = self.of(evidence)
+        changes = [(_state(state_type, before), _state(state_type, after)) for before, after in _transitions(evidence)]
         return updates_inflate(changes, _join, tries_max=self.tries_max, copy=_no_copy)
 
 
@@ -91,18 +91,18 @@ def _read_value(note: Note) -> Value:
     )
 
 
-def _state(make: Callable[..., Lattice], note: Note) -> Lattice:
-    parts: Any = note.fact("digest")
-    return make(*parts)
+def _state(state_type: Callable[..., Lattice], note: Note) -> Lattice:
+    arguments: Any = note.fact("digest")
+    return state_type(*arguments)
 
 
 def _transitions(evidence: Evidence) -> Iterator[tuple[Note, Note]]:
     """Yield the pairs of consecutive states within one incarnation of a replica."""
     notes = evidence.trace.of_kind("state", *LIFECYCLE)
     for node in evidence.trace.nodes:
-        for one, other in pairwise(note for note in notes if note.node == node):
-            if one.kind == other.kind == "state":
-                yield one, other
+        for before, after in pairwise(note for note in notes if note.node == node):
+            if before.kind == after.kind == "state":
+                yield before, after
 
 
 def _join(one: Lattice, other: Lattice) -> Lattice:

@@ -99,11 +99,11 @@ def _check_laws(
     states, tried = sorted(recorded, key=lambda state: len(repr(state))), {}
     for law in laws:
         count = 0
-        for chosen in _combinations(len(states), law.arity, tries_max):
+        for indices in _combinations(len(states), law.arity, tries_max):
             count += 1
-            if not _holds(law, states, chosen, equal):
-                broken = _explain_violation(law, [states[place] for place in _shrink(law, states, chosen, equal)])
-                return Refuted(broken, checker=checker, method="tested on recorded states")
+            if not _holds(law, states, indices, equal):
+                anomaly = _explain_violation(law, [states[index] for index in _shrink(law, states, indices, equal)])
+                return Refuted(anomaly, checker=checker, method="tested on recorded states")
         tried[law.name] = f"{count} of {len(states) ** law.arity}"
     if not states:
         return Undecided("there are no recorded states to test", is_vacuous=True, checker=checker)
@@ -116,31 +116,31 @@ def _combinations(count: int, arity: int, tries_max: int) -> Iterator[tuple[int,
     if total <= tries_max:
         yield from product(range(count), repeat=arity)
         return
-    step = next(each for each in range(max(1, total * 618 // 1000), total + 2) if gcd(each, total) == 1)
+    stride = next(each for each in range(max(1, total * 618 // 1000), total + 2) if gcd(each, total) == 1)
     for number in range(tries_max):
-        yield tuple(number * step % total // count**digit % count for digit in reversed(range(arity)))
+        yield tuple(number * stride % total // count**digit % count for digit in reversed(range(arity)))
 
 
-def _holds(law: _Law, states: Sequence[Any], chosen: tuple[int, ...], equal: Equal[Any]) -> bool:
-    return equal(*law.sides(*(states[place] for place in chosen)))
+def _holds(law: _Law, states: Sequence[Any], indices: tuple[int, ...], equal: Equal[Any]) -> bool:
+    return equal(*law.sides(*(states[index] for index in indices)))
 
 
-def _shrink(law: _Law, states: Sequence[Any], chosen: tuple[int, ...], equal: Equal[Any]) -> tuple[int, ...]:
+def _shrink(law: _Law, states: Sequence[Any], indices: tuple[int, ...], equal: Equal[Any]) -> tuple[int, ...]:
     """Replace states of the counterexample by smaller ones while the law still fails."""
-    at = 0
-    while at < len(chosen):
-        for place in range(chosen[at]):
-            smaller = (*chosen[:at], place, *chosen[at + 1 :])
+    position = 0
+    while position < len(indices):
+        for index in range(indices[position]):
+            smaller = (*indices[:position], index, *indices[position + 1 :])
             if not _holds(law, states, smaller, equal):
-                chosen, at = smaller, -1
+                indices, position = smaller, -1
                 break
-        at += 1
-    return chosen
+        position += 1
+    return indices
 
 
-def _explain_violation(law: _Law, parts: Sequence[Any]) -> Anomaly:
-    left, right = law.sides(*parts)
-    bindings = [f"{name} = {_format_state(part)}" for name, part in zip("abc", parts, strict=False)]
+def _explain_violation(law: _Law, arguments: Sequence[Any]) -> Anomaly:
+    left, right = law.sides(*arguments)
+    bindings = [f"{name} = {_format_state(argument)}" for name, argument in zip("abc", arguments, strict=False)]
     return Anomaly(
         kind=f"not-{law.name.replace(' ', '-')}",
         explanation=(

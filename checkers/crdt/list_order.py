@@ -36,14 +36,14 @@ class Position(NamedTuple):
     Attributes:
         element: The inserted element.
         others: The other elements that were certainly in the list.
-        perhaps: The elements that may have been in the list, because their insertion or deletion is pending.
+        optional: The elements that may have been in the list, because their insertion or deletion is pending.
         at: The insertion index. An index past the end means the end.
         insertion: The operation that imposes the constraint.
     """
 
     element: Hashable
     others: tuple[Hashable, ...]
-    perhaps: tuple[Hashable, ...]
+    optional: tuple[Hashable, ...]
     at: int
     insertion: LocalOperation
 
@@ -64,22 +64,22 @@ def find_order(constraints: Sequence[Constraint], *, choices_max: int | None = N
     elements = dict.fromkeys(chain.from_iterable(map(_elements, constraints)))
     numbers = {element: number for number, element in enumerate(elements)}
 
-    def bits(some: Sequence[Hashable]) -> int:
-        return sum(1 << numbers[element] for element in some)
+    def bits(subset: Sequence[Hashable]) -> int:
+        return sum(1 << numbers[element] for element in subset)
 
     relation = _Relation([0] * len(numbers), [0] * len(numbers))
     if not all(
-        relation.put(bits([constraint.one]), bits([constraint.other]))
+        relation.add_order(bits([constraint.one]), bits([constraint.other]))
         for constraint in constraints
         if isinstance(constraint, Before)
     ):
         return None
-    places = [
-        _BitPosition(numbers[constraint.element], bits(constraint.others), bits(constraint.perhaps), constraint.at)
+    positions = [
+        _BitPosition(numbers[constraint.element], bits(constraint.others), bits(constraint.optional), constraint.at)
         for constraint in constraints
         if isinstance(constraint, Position)
     ]
-    solved = _solve(relation, places, CHOICES_MAX if choices_max is None else choices_max)
+    solved = _solve(relation, positions, CHOICES_MAX if choices_max is None else choices_max)
     if solved is None:
         return None
     return tuple(sorted(elements, key=lambda element: solved.before[numbers[element]].bit_count()))
@@ -92,18 +92,18 @@ def minimal_core(constraints: Sequence[Constraint]) -> Sequence[Constraint]:
     on the constraints before it. This takes O(log n) searches per constraint found. If a search reaches its limit, the
     result may not be minimal.
     """
-    found: list[Constraint] = []
-    while constraints and not _is_unsatisfiable(found):
-        least, most = 0, len(constraints)
-        while most - least > 1:
-            middle = (least + most) // 2
-            if _is_unsatisfiable([*found, *constraints[:middle]]):
-                most = middle
+    core: list[Constraint] = []
+    while constraints and not _is_unsatisfiable(core):
+        low, high = 0, len(constraints)
+        while high - low > 1:
+            middle = (low + high) // 2
+            if _is_unsatisfiable([*core, *constraints[:middle]]):
+                high = middle
             else:
-                least = middle
-        found.append(constraints[least])
-        constraints = constraints[:least]
-    return found[::-1]
+                low = middle
+        core.append(constraints[low])
+        constraints = constraints[:low]
+    return core[::-1]
 
 
 def _is_unsatisfiable(constraints: Sequence[Constraint]) -> bool:
@@ -117,68 +117,70 @@ def _elements(constraint: Constraint) -> Iterator[Hashable]:
     if isinstance(constraint, Before):
         yield from (constraint.one, constraint.other)
     else:
-        yield from (*constraint.others, *constraint.perhaps, constraint.element)
+        yield from (*constraint.others, *constraint.optional, constraint.element)
 
 
 @dataclass
 class _Relation:
-    """A strict partial order, as bit sets of each element's predecessors (`before`) and successors (`behind`)."""
+    """A strict partial order, as bit sets of each element's predecessors (`before`) and successors (`after`)."""
 
     before: list[int]
-    behind: list[int]
+    after: list[int]
 
-    def put(self, some: int, others: int) -> bool:
-        """Order `some` before `others` and update the transitive closure. Return False if that would create a cycle."""
-        if not some or not others or self._is_known(some, others):
+    def add_order(self, earlier: int, later: int) -> bool:
+        """Order `earlier` before `later` and update the transitive closure. Return False if that creates a cycle."""
+        if not earlier or not later or self._is_known(earlier, later):
             return True
-        first, last = some, others
-        for number in _bit_indices(some):
+        first, last = earlier, later
+        for number in _bit_indices(earlier):
             first |= self.before[number]
-        for number in _bit_indices(others):
-            last |= self.behind[number]
+        for number in _bit_indices(later):
+            last |= self.after[number]
         if first & last:
             return False
         for number in _bit_indices(first):
-            self.behind[number] |= last
+            self.after[number] |= last
         for number in _bit_indices(last):
             self.before[number] |= first
         return True
 
-    def _is_known(self, some: int, others: int) -> bool:
-        return all(not others & ~self.behind[number] for number in _bit_indices(some))
+    def _is_known(self, earlier: int, later: int) -> bool:
+        return all(not later & ~self.after[number] for number in _bit_indices(earlier))
 
 
 class _BitPosition(NamedTuple):
+    """A `Position` whose element is a bit index, and whose sets of elements are bit sets."""
+
     element: int
     others: int
-    perhaps: int
+    optional: int
     at: int
 
     def propagate(self, relation: _Relation) -> tuple[int, int] | None:
         """Return the elements newly forced before and after this one, or None if the constraint is violated."""
-        before, behind = relation.before[self.element], relation.behind[self.element]
-        free = self.others & ~before & ~behind
-        least = (self.others & before).bit_count()
-        most = ((self.others | self.perhaps) & ~behind).bit_count()
-        is_last = not self.others & behind
-        if least > self.at or (not is_last and most < self.at):
+        before, after = relation.before[self.element], relation.after[self.element]
+        unordered = self.others & ~before & ~after
+        preceding_min = (self.others & before).bit_count()
+        preceding_max = ((self.others | self.optional) & ~after).bit_count()
+        is_last = not self.others & after
+        if preceding_min > self.at or (not is_last and preceding_max < self.at):
             return None
-        if least == self.at:
-            return 0, free
-        if not is_last and most == self.at:
-            return (self.others | self.perhaps) & ~before & ~behind, 0
-        return (free if is_last and most <= self.at else 0), 0
+        if preceding_min == self.at:
+            return 0, unordered
+        if not is_last and preceding_max == self.at:
+            return (self.others | self.optional) & ~before & ~after, 0
+        return (unordered if is_last and preceding_max <= self.at else 0), 0
 
-    def choice(self, relation: _Relation) -> int:
+    def branch_element(self, relation: _Relation) -> int:
         """Return the bit of an element to branch on, or 0 if the constraint is satisfied."""
-        before, behind = relation.before[self.element], relation.behind[self.element]
-        free = self.others & ~before & ~behind
-        if not free and self.others & behind and ((self.others | self.perhaps) & before).bit_count() < self.at:
-            free = self.perhaps & ~before & ~behind
-        return free & -free
+        before, after = relation.before[self.element], relation.after[self.element]
+        unordered = self.others & ~before & ~after
+        if not unordered and self.others & after and ((self.others | self.optional) & before).bit_count() < self.at:
+            unordered = self.optional & ~before & ~after
+        return unordered & -unordered
 
 
-def _solve(relation: _Relation, places: Sequence[_BitPosition], choices_max: int) -> _Relation | None:
+def _solve(relation: _Relation, positions: Sequence[_BitPosition], choices_max: int) -> _Relation | None:
     """Extend the relation to satisfy all position constraints, or return None if that is impossible.
 
     The search branches first on the constraint that has failed most often. A conflict among a few insertions is then
@@ -186,47 +188,51 @@ def _solve(relation: _Relation, places: Sequence[_BitPosition], choices_max: int
     Constraints", 2004).
     """
     stack = [relation]
-    failures = [0] * len(places)
+    failures = [0] * len(positions)
     for _ in range(choices_max):
         if not stack:
             return None
         relation = stack.pop()
-        impossible = _propagate(relation, places)
-        if impossible is not None:
-            failures[impossible] += 1
+        violated = _propagate(relation, positions)
+        if violated is not None:
+            failures[violated] += 1
             continue
-        choices = ((number, free) for number, place in enumerate(places) if (free := place.choice(relation)))
-        number, free = max(choices, key=lambda choice: failures[choice[0]], default=(-1, 0))
-        if not free:
+        choices = (
+            (number, unordered)
+            for number, position in enumerate(positions)
+            if (unordered := position.branch_element(relation))
+        )
+        number, unordered = max(choices, key=lambda choice: failures[choice[0]], default=(-1, 0))
+        if not unordered:
             return relation
-        place = places[number]
-        for some, others in ((1 << place.element, free), (free, 1 << place.element)):
-            tried = _Relation(relation.before[:], relation.behind[:])
-            if tried.put(some, others):
-                stack.append(tried)
+        position = positions[number]
+        for earlier, later in ((1 << position.element, unordered), (unordered, 1 << position.element)):
+            branch = _Relation(relation.before[:], relation.after[:])
+            if branch.add_order(earlier, later):
+                stack.append(branch)
     raise SearchLimitReached
 
 
-def _propagate(relation: _Relation, places: Sequence[_BitPosition]) -> int | None:
+def _propagate(relation: _Relation, positions: Sequence[_BitPosition]) -> int | None:
     """Propagate the constraints to a fixed point. Return the index of a violated one, or None."""
     changed = True
     while changed:
         changed = False
-        for number, place in enumerate(places):
-            found = place.propagate(relation)
-            if found is None:
+        for number, position in enumerate(positions):
+            forced = position.propagate(relation)
+            if forced is None:
                 return number
-            before, behind = found
-            if before or behind:
+            before, after = forced
+            if before or after:
                 changed = True
-                element = 1 << place.element
-                if not (relation.put(before, element) and relation.put(element, behind)):
+                element = 1 << position.element
+                if not (relation.add_order(before, element) and relation.add_order(element, after)):
                     return number
     return None
 
 
 def _bit_indices(bits: int) -> Iterator[int]:
     while bits:
-        last = bits & -bits
-        yield last.bit_length() - 1
-        bits ^= last
+        lowest = bits & -bits
+        yield lowest.bit_length() - 1
+        bits ^= lowest

@@ -71,23 +71,23 @@ class StrongList(CrdtSpecification):
             return verdict
         lists = list(self.reads(execution))
         edges = _edges(lists)
-        placed = list(self._indexed_insertions(execution, lists))
-        found = next(filter(None, map(_check_position, placed)), None) or _check_acyclic(edges)
+        insertions = list(self._indexed_insertions(execution, lists))
+        anomaly = next(filter(None, map(_check_position, insertions)), None) or _check_acyclic(edges)
         order: Sequence[Hashable] | None = None
-        if found is None:
-            places = list(self._position_constraints(execution, placed, shown=edges))
+        if anomaly is None:
+            positions = list(self._position_constraints(execution, insertions, returned=edges))
             before = [Before(one, other, read) for one, others in edges.items() for other, read in others.items()]
             try:
-                order = find_order([*before, *places]) if places else tuple(topological_sort(edges)[0])
+                order = find_order([*before, *positions]) if positions else tuple(topological_sort(edges)[0])
             except SearchLimitReached:
                 return Undecided(
                     "the search for an element order that satisfies all insertions reached its limit",
                     **finding_fields(verdict),
                 )
             if order is None:
-                found = _explain_conflict(minimal_core([*before, *places]), execution)
-        if found is not None:
-            return Refuted(found, **finding_fields(verdict))
+                anomaly = _explain_conflict(minimal_core([*before, *positions]), execution)
+        if anomaly is not None:
+            return Refuted(anomaly, **finding_fields(verdict))
         return replace(verdict, witness=order)
 
     def check_read(self, execution: CrdtExecution, read: LocalOperation) -> CheckResult:
@@ -95,30 +95,30 @@ class StrongList(CrdtSpecification):
         result = elements_of(read)
         if result is None:
             return not_a_collection_reason(read)
-        inserted, deleted = self._changes(execution, read)
-        shown: dict[Hashable, Value] = {}
+        inserted, deleted = self._visible_changes(execution, read)
+        returned: dict[Hashable, Value] = {}
         for value in result:
             element = identity(value)
-            if element in shown:
+            if element in returned:
                 return _anomaly("repeated-element", read, f"It returns {to_json(value)} twice")
-            shown[element] = value
+            returned[element] = value
             if element not in inserted:
                 return _anomaly("extra-element", read, f"It returns {to_json(value)}, but saw no insertion of it")
             if element in deleted and not deleted[element].is_pending:
                 return _anomaly("extra-element", read, f"It returns {to_json(value)}, but saw {deleted[element]}")
-        due = (
+        omitted = (
             inserted[each]
             for each in inserted
-            if each not in shown and each not in deleted and not inserted[each].is_pending
+            if each not in returned and each not in deleted and not inserted[each].is_pending
         )
-        missing = next(due, None)
+        missing = next(omitted, None)
         if missing is None:
             return None
         return _anomaly(
             "missing-element", read, f"It saw {missing}", "It saw no deletion of that element, but omits it"
         )
 
-    def _changes(
+    def _visible_changes(
         self, execution: CrdtExecution, read: LocalOperation
     ) -> tuple[Mapping[Hashable, LocalOperation], Mapping[Hashable, LocalOperation]]:
         """Return the visible insertions and deletions by element, preferring a deletion that is not pending."""
@@ -136,17 +136,17 @@ class StrongList(CrdtSpecification):
                 yield _IndexedInsertion(insertion, insertion.key, _list_after(insertion, by_visible, execution))
 
     def _position_constraints(
-        self, execution: CrdtExecution, placed: Sequence[_IndexedInsertion], *, shown: Container[Hashable]
+        self, execution: CrdtExecution, insertions: Sequence[_IndexedInsertion], *, returned: Container[Hashable]
     ) -> Iterator[Position]:
         """Yield a constraint for each insertion whose resulting list was not observed, unless it may have had no effect."""
-        for insertion, index, after in placed:
+        for insertion, index, after in insertions:
             element = identity(insertion.argument)
-            if after is None and (element in shown or not insertion.is_pending):
-                inserted, deleted = self._changes(execution, insertion)
-                there = [each for each in inserted if each not in deleted or deleted[each].is_pending]
-                perhaps = tuple(each for each in there if each in deleted or inserted[each].is_pending)
-                others = tuple(each for each in there if each not in deleted and not inserted[each].is_pending)
-                yield Position(element, others, perhaps, index, insertion)
+            if after is None and (element in returned or not insertion.is_pending):
+                inserted, deleted = self._visible_changes(execution, insertion)
+                present = [each for each in inserted if each not in deleted or deleted[each].is_pending]
+                optional = tuple(each for each in present if each in deleted or inserted[each].is_pending)
+                others = tuple(each for each in present if each not in deleted and not inserted[each].is_pending)
+                yield Position(element, others, optional, index, insertion)
 
 
 class _IndexedInsertion(NamedTuple):
@@ -168,17 +168,19 @@ def _list_after(
     return lists.get(insertion.visible | {insertion.id})
 
 
-def _check_position(placed: _IndexedInsertion) -> Anomaly | None:
+def _check_position(indexed: _IndexedInsertion) -> Anomaly | None:
     """Return an anomaly if the list after the insertion has its element at the wrong index."""
-    insertion, index, after = placed
+    insertion, index, after = indexed
     elements = [identity(value) for value in (elements_of(after) if after else None) or ()]
     element = identity(insertion.argument)
     if after is None or element not in elements or elements.index(element) == min(index, len(elements) - 1):
         return None
     where = f"at {index}" if index < len(elements) else "at the end"
     conclusion = f"So {to_json(insertion.argument)} must be {where}, but it is at {elements.index(element)}"
-    seen = () if after.id == insertion.id else (f"{after} saw exactly this insertion and the updates visible to it",)
-    return _anomaly("misplaced-element", insertion, *seen, conclusion)
+    observation = (
+        () if after.id == insertion.id else (f"{after} saw exactly this insertion and the updates visible to it",)
+    )
+    return _anomaly("misplaced-element", insertion, *observation, conclusion)
 
 
 def _anomaly(kind: str, read: LocalOperation, *lines: str) -> Anomaly:
@@ -224,7 +226,7 @@ def _check_acyclic(edges: Edges) -> Anomaly | None:
     steps = []
     for one, other in zip(cycle, [*cycle[1:], cycle[0]], strict=True):
         read = edges[one][other]
-        first, second = (_value(element, read) for element in (one, other))
+        first, second = (_format_element(element, read) for element in (one, other))
         steps.append(Edge(one, other, "before", f"{first} precedes {second} in {read}"))
     lines = [step.reason[0].upper() + step.reason[1:] for step in steps]
     return Anomaly(
@@ -232,31 +234,31 @@ def _check_acyclic(edges: Edges) -> Anomaly | None:
     )
 
 
-def _explain_conflict(facts: Sequence[Before | Position], execution: CrdtExecution) -> Anomaly:
+def _explain_conflict(constraints: Sequence[Before | Position], execution: CrdtExecution) -> Anomaly:
     """Explain a set of order and position constraints that cannot all be satisfied."""
     values = {identity(each.argument): to_json(each.argument) for each in execution.operations}
     lines = []
-    for fact in facts:
-        if isinstance(fact, Before):
-            lines.append(f"{values[fact.one]} precedes {values[fact.other]} in {fact.read}")
+    for constraint in constraints:
+        if isinstance(constraint, Before):
+            lines.append(f"{values[constraint.one]} precedes {values[constraint.other]} in {constraint.read}")
         else:
-            lines.append(_describe_position(fact, values))
+            lines.append(_describe_position(constraint, values))
     return Anomaly(
         kind="misplaced-element", explanation=(*lines, "No order of the elements puts every insertion at its index")
     )
 
 
-def _describe_position(place: Position, values: Mapping[Hashable, str]) -> str:
+def _describe_position(position: Position, values: Mapping[Hashable, str]) -> str:
     """Describe an insertion's position as a constraint on the element order."""
-    others = ", ".join(values[each] for each in place.others) or "nothing"
-    perhaps = f" (and possibly {', '.join(values[each] for each in place.perhaps)})" if place.perhaps else ""
-    size = len(place.others) + len(place.perhaps)
-    count = "all" if place.at >= size else str(place.at or "none")
-    description = f"{place.insertion} inserted into a list of {others}{perhaps}"
-    return f"{description}: {count} of them must precede {values[place.element]}" if size else description
+    others = ", ".join(values[each] for each in position.others) or "nothing"
+    optional = f" (and possibly {', '.join(values[each] for each in position.optional)})" if position.optional else ""
+    size = len(position.others) + len(position.optional)
+    count = "all" if position.at >= size else str(position.at or "none")
+    description = f"{position.insertion} inserted into a list of {others}{optional}"
+    return f"{description}: {count} of them must precede {values[position.element]}" if size else description
 
 
-def _value(element: Hashable, read: LocalOperation) -> str:
+def _format_element(element: Hashable, read: LocalOperation) -> str:
     """Format an element as the read returned it."""
-    shown = read.result if isinstance(read.result, tuple) else ()
-    return next(to_json(value) for value in shown if identity(value) == element)
+    returned = read.result if isinstance(read.result, tuple) else ()
+    return next(to_json(value) for value in returned if identity(value) == element)

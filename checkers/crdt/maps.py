@@ -32,8 +32,8 @@ class EachKey:
         for read in execution.reads(self.of.read):
             if not isinstance(read.result, Map | None):
                 worst = Undecided(f"not applicable: {read} did not return a map", checker=self.name)
-        for part in self._parts(execution):
-            verdict = self.of.check(part)
+        for projection in self._projections(execution):
+            verdict = self.of.check(projection)
             if isinstance(verdict, Refuted):
                 return verdict
             worst = verdict if worst is None or isinstance(verdict, Undecided) else worst
@@ -44,17 +44,17 @@ class EachKey:
                 return replace(worst, checker=self.name, operations=len(execution.operations))
         return worst
 
-    def _parts(self, execution: CrdtExecution) -> Iterator[CrdtExecution]:
+    def _projections(self, execution: CrdtExecution) -> Iterator[CrdtExecution]:
         """Yield the execution projected onto each key that was updated or read."""
         map_reads = [read for read in execution.reads(self.of.read) if isinstance(read.result, Map | None)]
         updates = [replace(each, key=str(each.key)) for each in execution.operations if each.action != self.of.read]
-        shown = (key for read in map_reads if isinstance(read.result, Map) for key in read.result)
-        for key in dict.fromkeys([*(str(update.key) for update in updates), *shown]):
+        returned_keys = (key for read in map_reads if isinstance(read.result, Map) for key in read.result)
+        for key in dict.fromkeys([*(str(update.key) for update in updates), *returned_keys]):
             key_updates = [update for update in updates if update.key == key]
             ids = frozenset(update.id for update in key_updates)
-            reads = [replace(read, key=key, result=_at(read.result, key)) for read in map_reads]
+            reads = [replace(read, key=key, result=_value_at(read.result, key)) for read in map_reads]
             yield CrdtExecution(tuple(replace(each, visible=each.visible & ids) for each in (*key_updates, *reads)))
 
 
-def _at(result: object, key: str) -> Value:
+def _value_at(result: object, key: str) -> Value:
     return result.get(key) if isinstance(result, Map) else None

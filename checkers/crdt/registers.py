@@ -36,7 +36,7 @@ class LastWriterWins(CrdtSpecification):
 
     def inapplicable_reason(self, execution: CrdtExecution) -> str:
         """Return a reason if timestamps are missing, incomparable or not unique."""
-        stamps: dict[Any, LocalOperation] = {}
+        by_timestamp: dict[Any, LocalOperation] = {}
         first: LocalOperation | None = None
         for write in self._writes(execution):
             first = first or write
@@ -44,24 +44,24 @@ class LastWriterWins(CrdtSpecification):
                 return f"not applicable: {write} has no comparable timestamp"
             if _timestamp_type(write.timestamp) != _timestamp_type(first.timestamp):
                 return f"not applicable: {first} and {write} have timestamps of different types"
-            other = stamps.setdefault(_timestamp(write), write)
+            other = by_timestamp.setdefault(_timestamp(write), write)
             if other is not write:
                 return f"not applicable: {other} and {write} have the same timestamp {to_json(write.timestamp)}"
         return ""
 
     def check_updates(self, execution: CrdtExecution) -> Anomaly | None:
         """Check that each write's timestamp exceeds those of the writes visible to it."""
-        kinds = {_timestamp_type(write.timestamp) for write in self._writes(execution)}
-        if None in kinds or len(kinds) > 1:
+        types = {_timestamp_type(write.timestamp) for write in self._writes(execution)}
+        if None in types or len(types) > 1:
             return None  # the timestamps are incomparable
         for write in self._writes(execution):
-            seen = None if write.is_pending else self._superseding_write(write, execution)
-            if seen is not None:
+            superseding = None if write.is_pending else self._superseding_write(write, execution)
+            if superseding is not None:
                 return Anomaly(
                     kind="timestamp-of-the-past",
                     explanation=(
                         f"{write} has the timestamp {to_json(write.timestamp)}",
-                        f"Its replica had seen {seen}, with the timestamp {to_json(seen.timestamp)}",
+                        f"Its replica had seen {superseding}, with the timestamp {to_json(superseding.timestamp)}",
                         "A new timestamp must exceed all visible ones, or the write loses to a value that it should replace",
                     ),
                 )
@@ -117,8 +117,8 @@ def _timestamp_type(timestamp: Value) -> Any:
         case str():
             return str
         case tuple():
-            kinds = tuple(map(_timestamp_type, timestamp))
-            return None if None in kinds else kinds
+            types = tuple(map(_timestamp_type, timestamp))
+            return None if None in types else types
     return None
 
 
@@ -143,17 +143,17 @@ class MultiValue(CrdtSpecification):
         if result is None:
             return not_a_collection_reason(read)
         writes = execution.seen_by(read, self.write, self.remove)
-        settled = [write for write in writes if not write.is_pending]
-        shown = {identity(value): value for value in result}
-        if not settled and result == (None,):
+        completed = [write for write in writes if not write.is_pending]
+        returned = {identity(value): value for value in result}
+        if not completed and result == (None,):
             return None
-        current = self._current(settled)
-        missing = next((write for value, write in current.items() if value not in shown), None)
-        extra = [value for value in shown if value not in current]
+        current = self._surviving_writes(completed)
+        missing = next((write for value, write in current.items() if value not in returned), None)
+        extra = [value for value in returned if value not in current]
         if missing is None and not extra:
             return None
-        pending = len(writes) - len(settled)
-        explained = self._is_explained(shown, writes) if pending else False
+        pending = len(writes) - len(completed)
+        explained = self._is_explained(returned, writes) if pending else False
         if explained is None:
             return (
                 f"{read}: too many pending writes with equal values to determine whether a subset explains the result"
@@ -172,7 +172,7 @@ class MultiValue(CrdtSpecification):
             kind="stale-sibling", explanation=(f"{read}", *self._explain_stale(extra[0], writes), *pending_lines)
         )
 
-    def _current(self, writes: Sequence[LocalOperation]) -> Mapping[Hashable, LocalOperation]:
+    def _surviving_writes(self, writes: Sequence[LocalOperation]) -> Mapping[Hashable, LocalOperation]:
         """Return, for each value, a write of it that none of the other writes had seen."""
         overwritten = _overwritten_ids(writes)
         return {
@@ -181,45 +181,50 @@ class MultiValue(CrdtSpecification):
             if write.id not in overwritten and write.action == self.write
         }
 
-    def _is_explained(self, shown: Collection[Hashable], writes: Sequence[LocalOperation]) -> bool | None:
-        """Return whether some subset of the pending writes leaves exactly the values `shown`, or None at the limit.
+    def _is_explained(self, returned: Collection[Hashable], writes: Sequence[LocalOperation]) -> bool | None:
+        """Return whether some subset of the pending writes leaves exactly the values `returned`, or None at the limit.
 
         Each value needs one surviving write. Once these are chosen, a pending write that overwrites none of them is
         harmless unless it contributes a value that was not returned, so all other pending writes are included.
         """
         overwritten = _overwritten_ids([write for write in writes if not write.is_pending])
-        survivors: dict[Hashable, list[LocalOperation]] = {value: [] for value in shown}
+        survivors: dict[Hashable, list[LocalOperation]] = {value: [] for value in returned}
         for write in writes:
             value = identity(write.argument)
             if write.action == self.write and value in survivors and write.id not in overwritten:
                 survivors[value].append(write)
         assignments: Iterator[tuple[LocalOperation, ...]] = product(*survivors.values())
-        if any(self._suffices(chosen, shown, writes) for chosen in islice(assignments, CHOICES_MAX)):
+        if any(self._can_survive(chosen, returned, writes) for chosen in islice(assignments, CHOICES_MAX)):
             return True
         return None if next(assignments, None) else False
 
-    def _suffices(
-        self, chosen: Sequence[LocalOperation], shown: Collection[Hashable], writes: Sequence[LocalOperation]
+    def _can_survive(
+        self, chosen: Sequence[LocalOperation], returned: Collection[Hashable], writes: Sequence[LocalOperation]
     ) -> bool:
+        """Return whether some subset of the pending writes lets all `chosen` writes survive, with no extra value."""
         needed = {write.id for write in chosen}
-        taken = [write for write in writes if write.id in needed or not write.is_pending or not needed & write.visible]
+        included = [
+            write for write in writes if write.id in needed or not write.is_pending or not needed & write.visible
+        ]
         while True:
-            overwritten = _overwritten_ids(taken)
+            overwritten = _overwritten_ids(included)
             extra = {
                 write.id: write
-                for write in taken
-                if write.action == self.write and write.id not in overwritten and identity(write.argument) not in shown
+                for write in included
+                if write.action == self.write
+                and write.id not in overwritten
+                and identity(write.argument) not in returned
             }
             if not extra:
                 return not needed & overwritten
             if not all(write.is_pending for write in extra.values()):
                 return False
-            taken = [write for write in taken if write.id not in extra]
+            included = [write for write in included if write.id not in extra]
 
     def _explain_stale(self, value: Any, writes: list[LocalOperation]) -> tuple[str, ...]:
         source = next((each for each in writes if each.action == self.write and identity(each.argument) == value), None)
         if source is None:
-            return ("It returns a value of which it saw no write",)
+            return ("It returns a value that no visible write wrote",)
         later = next((write for write in writes if source.id in write.visible and not write.is_pending), None)
         if later is None:
             return (f"One of its values was written by {source}",)

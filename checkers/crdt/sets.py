@@ -4,9 +4,8 @@ An add-wins set contains an element if some visible add of it was not seen by an
 contains it if an add is visible and no remove is.
 
 `ObservedRemove` and `TwoPhaseSet` follow Shapiro et al., "A comprehensive study of convergent and commutative
-replicated
-data types" (2011), section 3.3: a replica may remove only an element that it contains (the precondition `lookup`).
-`AddWins` follows Burckhardt et al. (2014) and has no such precondition.
+replicated data types" (2011), section 3.3: a replica may remove only an element that it contains (the precondition
+`lookup`). `AddWins` follows Burckhardt et al. (2014) and has no such precondition.
 """
 
 from __future__ import annotations
@@ -65,7 +64,7 @@ class SetSpecification(CrdtSpecification):
         result = elements_of(read)
         if result is None:
             return not_a_collection_reason(read)
-        shown = {identity(element): element for element in result}
+        returned = {identity(element): element for element in result}
         adds = _by_element(execution.seen_by(read, self.add))
         removes = _by_element(
             each
@@ -75,16 +74,16 @@ class SetSpecification(CrdtSpecification):
             or None in self._canceled_before(each, execution)
         )
         for element, element_adds in adds.items():
-            if element in shown:
+            if element in returned:
                 continue
             for add in element_adds:
                 if not add.is_pending and not any(self._canceling(add, removes.get(element, ()))):
                     return _anomaly(
                         "missing-element", read, f"It saw {add}", self._explain_present(), _describe_missing(add)
                     )
-        for element, value in shown.items():
-            settled = [remove for remove in removes.get(element, ()) if not remove.is_pending]
-            cancelers = [next(self._canceling(add, settled), None) for add in adds.get(element, ())]
+        for element, value in returned.items():
+            completed = [remove for remove in removes.get(element, ()) if not remove.is_pending]
+            cancelers = [next(self._canceling(add, completed), None) for add in adds.get(element, ())]
             if None not in cancelers:
                 why = self._explain_absent(adds.get(element, ()), cancelers)
                 return _anomaly("extra-element", read, f"It returns {to_json(value)}", *why)
@@ -98,8 +97,8 @@ class SetSpecification(CrdtSpecification):
         element = _element(remove)
         adds = [each for each in execution.seen_by(remove, self.add) if _element(each) == element]
         removes = [each for each in execution.seen_by(remove, self.remove) if _element(each) == element]
-        settled = [each for each in removes if not each.is_pending]
-        return [next(self._canceling(add, settled), None) for add in adds]
+        completed = [each for each in removes if not each.is_pending]
+        return [next(self._canceling(add, completed), None) for add in adds]
 
     def _explain_present(self) -> str:
         return "It saw no remove of it"

@@ -22,8 +22,8 @@ class Bank(Invariant):
     """Checks that every read of all accounts has the same total, and that no balance is negative. O(n) in balances read.
 
     A read returns an object of balances by account. The default total comes from the header's initial state, or else
-    from the
-    first read. The default accounts are those of the initial state, or else all that appear in reads and transfers.
+    from the first read. The default accounts are those of the initial state, or else all that appear in reads and
+    transfers.
 
     Attributes:
         total: The expected sum of all balances.
@@ -51,11 +51,11 @@ class Bank(Invariant):
 
     def scan(self, history: History) -> ScanResult:
         reads = [(each, _balances(each, history)) for each in completed(history, self.read)]
-        declared = self._declared(history)
-        accounts = set(declared) if declared is not None else self._seen(history, reads)
+        declared = self._declared_accounts(history)
+        accounts = set(declared) if declared is not None else self._observed_accounts(history, reads)
         first: Operation | None = None
         last_correct: Operation | None = None
-        expected = self._expected(history)
+        expected = self._expected_total(history)
         full_reads = 0
         for operation, balances in reads:
             unknown = next((account for account in balances if account not in accounts), None)
@@ -75,29 +75,36 @@ class Bank(Invariant):
             if expected is None:
                 expected, first = total, operation
             elif total != expected and not self.may_vary:
-                moves = self._transfers(history, last_correct, operation)
+                transfers = self._recent_transfers(history, last_correct, operation)
                 return ScanResult(
-                    anomaly=self._wrong_total(operation, total, expected, first, moves), checked=full_reads
+                    anomaly=self._explain_wrong_total(operation, total, expected, first, transfers), checked=full_reads
                 )
             last_correct = operation
         evidence = {"reads": len(reads), "reads_of_all": full_reads, "total": expected}
         notes = ("the expected total is taken from the first read",) if first is not None else ()
         return ScanResult(checked=full_reads - (first is not None), evidence=evidence, notes=notes)
 
-    def _wrong_total(
-        self, operation: Operation, total: int, expected: int, first: Operation | None, moves: RelatedOperations | None
+    def _explain_wrong_total(
+        self,
+        operation: Operation,
+        total: int,
+        expected: int,
+        first: Operation | None,
+        transfers: RelatedOperations | None,
     ) -> Anomaly:
         if first is None:
             headline = f"This read adds up to {total}, but the total must be {expected}:"
-            return self.violation("wrong-total", headline, operation, beside=moves)
+            return self.violation("wrong-total", headline, operation, beside=transfers)
         headline = f"The first of these reads adds up to {expected}, but the second to {total}:"
-        return self.violation("wrong-total", headline, first, operation, beside=moves)
+        return self.violation("wrong-total", headline, first, operation, beside=transfers)
 
-    def _transfers(self, history: History, last_correct: Operation | None, read: Operation) -> RelatedOperations | None:
+    def _recent_transfers(
+        self, history: History, last_correct: Operation | None, read: Operation
+    ) -> RelatedOperations | None:
         """Return the transfers since the last correct read, or None if there are none or real-time order is unknown."""
         if not history.header.has_real_time:
             return None
-        moves = [
+        transfers = [
             each
             for each in history.operations
             if each.action == self.transfer
@@ -105,24 +112,26 @@ class Bank(Invariant):
             and not read.precedes(each)
             and (last_correct is None or not each.precedes(last_correct))
         ]
-        if not moves:
+        if not transfers:
             return None
         headline = "Transfers since the last correct total:" if last_correct else "Earlier transfers:"
-        more = f"and {len(moves) - TRANSFERS_MAX} more" if len(moves) > TRANSFERS_MAX else ""
-        return RelatedOperations(headline, moves[-TRANSFERS_MAX:], more)
+        more = f"and {len(transfers) - TRANSFERS_MAX} more" if len(transfers) > TRANSFERS_MAX else ""
+        return RelatedOperations(headline, transfers[-TRANSFERS_MAX:], more)
 
-    def _declared(self, history: History) -> Sequence[str] | None:
+    def _declared_accounts(self, history: History) -> Sequence[str] | None:
         initial = history.header.initial
         return tuple(initial) if self.accounts is None and isinstance(initial, Map) else self.accounts
 
-    def _seen(self, history: History, reads: Sequence[tuple[Operation, dict[str, int]]]) -> set[str]:
-        found = {account for _, balances in reads for account in balances}
+    def _observed_accounts(self, history: History, reads: Sequence[tuple[Operation, dict[str, int]]]) -> set[str]:
+        accounts = {account for _, balances in reads for account in balances}
         for operation in history.operations:
             if operation.action == self.transfer and isinstance(operation.argument, Map):
-                found |= {account_name(operation.argument[end]) for end in ("from", "to") if end in operation.argument}
-        return found
+                accounts |= {
+                    account_name(operation.argument[end]) for end in ("from", "to") if end in operation.argument
+                }
+        return accounts
 
-    def _expected(self, history: History) -> int | None:
+    def _expected_total(self, history: History) -> int | None:
         initial = history.header.initial
         if self.total is None and isinstance(initial, Map):
             return sum(balance for balance in initial.values() if type(balance) is int)

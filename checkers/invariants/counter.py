@@ -32,38 +32,38 @@ class Ranges:
     is_exact: bool = True
 
     @property
-    def least(self) -> int:
+    def minimum(self) -> int:
         return self.parts[0][0]
 
     @property
-    def greatest(self) -> int:
+    def maximum(self) -> int:
         return self.parts[-1][1]
 
     def __contains__(self, number: int) -> bool:
-        return any(least <= number <= greatest for least, greatest in self.parts)
+        return any(low <= number <= high for low, high in self.parts)
 
-    def or_plus(self, number: int) -> Ranges:
+    def union_shifted(self, number: int) -> Ranges:
         """Return the union of this set and this set shifted by `number`."""
-        moved = ((least + number, greatest + number) for least, greatest in self.parts)
-        parts = _merge_ranges(merge(self.parts, moved))
+        shifted = ((low + number, high + number) for low, high in self.parts)
+        parts = _merge_ranges(merge(self.parts, shifted))
         if len(parts) > RANGES_MAX:
             return Ranges(((parts[0][0], parts[-1][1]),), is_exact=False)
         return Ranges(tuple(parts), self.is_exact)
 
-    def plus(self, number: int) -> Ranges:
+    def shift(self, number: int) -> Ranges:
         """Return this set shifted by `number`."""
-        return Ranges(tuple((least + number, greatest + number) for least, greatest in self.parts), self.is_exact)
+        return Ranges(tuple((low + number, high + number) for low, high in self.parts), self.is_exact)
 
 
 def _merge_ranges(parts: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
     """Merge the sorted ranges that overlap or touch."""
-    joined: list[tuple[int, int]] = []
-    for least, greatest in parts:
-        if joined and least <= joined[-1][1] + 1:
-            joined[-1] = joined[-1][0], max(joined[-1][1], greatest)
+    merged: list[tuple[int, int]] = []
+    for low, high in parts:
+        if merged and low <= merged[-1][1] + 1:
+            merged[-1] = merged[-1][0], max(merged[-1][1], high)
         else:
-            joined.append((least, greatest))
-    return joined
+            merged.append((low, high))
+    return merged
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -71,10 +71,8 @@ class Counter(Invariant):
     """Checks that each read equals the sum of all additions that precede it, plus some of the concurrent or pending ones.
 
     The possible sums are stored as integer ranges, as in Maelstrom's counter checker. This is exact for up to
-    `RANGES_MAX`
-    ranges; beyond that, only reads outside the overall bounds are decided. Each read is checked on its own; whether the
-    reads
-    agree on one order is a question of linearizability. O(n log n + n p) for p clients.
+    `RANGES_MAX` ranges; beyond that, only reads outside the overall bounds are decided. Each read is checked on its
+    own; whether the reads agree on one order is a question of linearizability. O(n log n + n p) for p clients.
 
     Attributes:
         adds: The actions that add their argument, or 1 if they have none.
@@ -94,15 +92,17 @@ class Counter(Invariant):
 
     def scan(self, history: History) -> ScanResult:
         checked, inexact = 0, 0
-        wanted = {*self.adds, *self.subtracts, self.read}
-        operations = [each for each in history.operations if each.action in wanted and self._counts(each, history)]
+        actions = {*self.adds, *self.subtracts, self.read}
+        operations = [
+            each for each in history.operations if each.action in actions and self._is_relevant(each, history)
+        ]
         for key_operations in by_key(operations).values():
-            for reading in self._readings(key_operations, history):
+            for bounds in self._read_bounds(key_operations, history):
                 checked += 1
-                value, sums = self._value(reading.read, history), reading.sums()
+                value, sums = self._value(bounds.read, history), bounds.sums()
                 if value not in sums:
                     return ScanResult(
-                        anomaly=self._outside(reading, value, sums, key_operations, history), checked=checked
+                        anomaly=self._explain_wrong_sum(bounds, value, sums, key_operations, history), checked=checked
                     )
                 inexact += not sums.is_exact
         evidence = {"reads": checked, "reads_between_bounds": inexact}
@@ -113,36 +113,36 @@ class Counter(Invariant):
         )
         return ScanResult(checked=checked, undecided_reason=undecided_reason, evidence=evidence)
 
-    def _counts(self, operation: Operation, history: History) -> bool:
+    def _is_relevant(self, operation: Operation, history: History) -> bool:
         if operation.action != self.read:
             return operation.outcome is not Kind.FAIL
         is_uninformative = operation.result is None and history.header.nil_read == "unknown"
         return operation.outcome is Kind.OK and not is_uninformative
 
-    def _readings(self, operations: Sequence[Operation], history: History) -> Iterator[_Reading]:
+    def _read_bounds(self, operations: Sequence[Operation], history: History) -> Iterator[_ReadBounds]:
         """Yield each read at its completion, with the additions that it must and may count."""
         certain = _initial_value(history)
         pending = Ranges(((0, 0),))
         in_flight: dict[int, int] = {}
-        reading: dict[int, _Reading] = {}
-        for begins, operation in endpoints(operations):
+        open_reads: dict[int, _ReadBounds] = {}
+        for is_invocation, operation in endpoints(operations):
             number = operation.invocation
             if operation.action == self.read:
-                if begins:
-                    reading[number] = _Reading(operation, certain, list(in_flight.values()))
+                if is_invocation:
+                    open_reads[number] = _ReadBounds(operation, certain, list(in_flight.values()))
                 else:
-                    done = reading.pop(number)
-                    done.pending = pending
-                    yield done
-            elif not begins:
+                    bounds = open_reads.pop(number)
+                    bounds.pending = pending
+                    yield bounds
+            elif not is_invocation:
                 certain += in_flight.pop(number)
             else:
                 delta = self._delta(operation, history)
                 if operation.ended is None:
-                    pending = pending.or_plus(delta)
+                    pending = pending.union_shifted(delta)
                     continue
                 in_flight[number] = delta
-                for each in reading.values():
+                for each in open_reads.values():
                     each.optional.append(delta)
 
     def _delta(self, operation: Operation, history: History) -> int:
@@ -156,30 +156,30 @@ class Counter(Invariant):
         result = result_of(read, history, "counter value")
         return _initial_value(history) if result is None else require_integer(result, read, history, "the counter")
 
-    def _outside(
-        self, reading: _Reading, value: int, sums: Ranges, operations: Sequence[Operation], history: History
+    def _explain_wrong_sum(
+        self, bounds: _ReadBounds, value: int, sums: Ranges, operations: Sequence[Operation], history: History
     ) -> Anomaly:
-        read, least, greatest = reading.read, sums.least, sums.greatest
-        begun = [each for each in operations if each.action != self.read and not read.precedes(each)]
-        allowed = f"{least}" if least == greatest else f"{least} to {greatest}"
+        read, low, high = bounds.read, sums.minimum, sums.maximum
+        additions = [each for each in operations if each.action != self.read and not read.precedes(each)]
+        allowed = f"{low}" if low == high else f"{low} to {high}"
         headline = f"A read{key_suffix(read)} returned {value}, but must return {allowed}:"
-        if least < value < greatest:
+        if low < value < high:
             return self.violation(
                 "impossible-sum",
                 f"A read{key_suffix(read)} returned {value}, which is not a possible sum:",
-                *begun,
+                *additions,
                 read,
             )
-        sign = 1 if value < least else -1
+        sign = 1 if value < low else -1
         needed = _fewest_exceeding(
-            [(sign * self._delta(each, history), each) for each in begun if each.precedes(read)],
+            [(sign * self._delta(each, history), each) for each in additions if each.precedes(read)],
             sign * (value - _initial_value(history)),
         )
         return self.violation("too-low" if sign == 1 else "too-high", headline, *needed, read)
 
 
 @dataclass(slots=True)
-class _Reading:
+class _ReadBounds:
     """A read, with the sum that it must count, the concurrent additions, and the possible sums of pending ones."""
 
     read: Operation
@@ -189,9 +189,9 @@ class _Reading:
 
     def sums(self) -> Ranges:
         """Return the values that the read may return."""
-        sums = self.pending.plus(self.certain)
+        sums = self.pending.shift(self.certain)
         for delta in self.optional:
-            sums = sums.or_plus(delta)
+            sums = sums.union_shifted(delta)
         return sums
 
 

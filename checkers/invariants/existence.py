@@ -31,15 +31,15 @@ class RefusesUnknown(Invariant):
     requires: ClassVar[str] = "completed update of a key that was never created"
 
     def scan(self, history: History) -> ScanResult:
-        made: dict[Hashable, int] = {}
+        first_created: dict[Hashable, int] = {}
         for operation in history.operations:
             if operation.action in self.makes:
-                made.setdefault(identity(operation.key), operation.began)
+                first_created.setdefault(identity(operation.key), operation.began)
         checked = 0
         for operation in history.operations:
             if operation.action not in self.changes or operation.outcome is not Kind.OK or operation.ended is None:
                 continue
-            if made.get(identity(operation.key), operation.ended) < operation.ended:
+            if first_created.get(identity(operation.key), operation.ended) < operation.ended:
                 continue
             checked += 1
             if isinstance(operation.result, type(None) | str) and same(operation.result, self.refusal):

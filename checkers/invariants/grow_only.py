@@ -24,27 +24,27 @@ class _Step(NamedTuple):
         operation: The operation.
         creates: The entry that it creates, or None.
         queries: The name of the single entry that it reads, or None if it reads all.
-        shows: The entries in its result.
+        returned: The entries in its result.
     """
 
     operation: Operation
     creates: tuple[str, Value] | None
     queries: Value
-    shows: dict[Hashable, Value]
+    returned: dict[Hashable, Value]
 
-    def shown(self, created: _Step) -> bool | None:
+    def observes(self, created: _Step) -> bool | None:
         """Return whether the result contains the entry of `created`, or None if the result says nothing about it."""
         if self.creates or not created.creates or self.queries not in {None, created.creates[0]}:
             return None
-        return identity(created.creates) in self.shows
+        return identity(created.creates) in self.returned
 
     def comes_before(self, other: _Step) -> str:
         """Return why this step must be linearized before `other`, or "" if it need not be."""
         if self.operation.precedes(other.operation):
             return "the first completed before the second was invoked"
-        if other.shown(self):
+        if other.observes(self):
             return "the second returned the entry that the first created"
-        return "the first did not return the entry that the second created" if self.shown(other) is False else ""
+        return "the first did not return the entry that the second created" if self.observes(other) is False else ""
 
 
 def _step(operation: Operation) -> _Step:
@@ -53,8 +53,8 @@ def _step(operation: Operation) -> _Step:
     result = operation.result
     if operation.action == "get":
         result = () if result is None else ((operation.argument, result),)  # type: ignore[assignment]
-    shows = {identity(shown): shown for shown in result} if isinstance(result, tuple) else {}
-    return _Step(operation, None, operation.argument, shows)
+    returned = {identity(item): item for item in result} if isinstance(result, tuple) else {}
+    return _Step(operation, None, operation.argument, returned)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -62,8 +62,7 @@ class GrowOnly(Invariant):
     """Checks that a `GrowOnlyMap` is linearizable. Entry names must be unique. O(n^2) for n operations on one map.
 
     A result shows for each entry whether it was created earlier, which orders the read relative to that creation. The
-    history is
-    linearizable if and only if these constraints and real-time order form no cycle.
+    history is linearizable if and only if these constraints and real-time order form no cycle.
     """
 
     name: ClassVar[str] = "grow-only"
@@ -86,7 +85,7 @@ class GrowOnly(Invariant):
     def _find_unexpected(self, steps: Sequence[_Step], created: set[Hashable]) -> Anomaly | None:
         """Return an anomaly for a result with an entry that was never created."""
         for step in steps:
-            unexpected = next((value for shown, value in step.shows.items() if shown not in created), None)
+            unexpected = next((value for item, value in step.returned.items() if item not in created), None)
             if unexpected is not None:
                 headline = f"{to_json(unexpected)} was returned, but was never created under this key:"
                 return self.violation("unexpected-element", headline, step.operation)
@@ -108,15 +107,15 @@ class GrowOnly(Invariant):
 def _find_cycle(steps: Sequence[_Step]) -> Sequence[_Step]:
     """Return a minimal cycle, or an empty sequence if there is none."""
     graph = {
-        place: [other for other, earlier in enumerate(steps) if earlier is not later and earlier.comes_before(later)]
-        for place, later in enumerate(steps)
+        index: [other for other, earlier in enumerate(steps) if earlier is not later and earlier.comes_before(later)]
+        for index, later in enumerate(steps)
     }
     try:
         TopologicalSorter(graph).prepare()
     except CycleError as error:
-        places = error.args[1][1:]
-        first = places.index(min(places))
-        found = [steps[place] for place in (*places[first:], *places[:first])]
-        smaller = (_find_cycle([each for each in found if each is not left_out]) for left_out in found)
-        return next(filter(None, smaller), found)
+        indices = error.args[1][1:]
+        first = indices.index(min(indices))
+        cycle = [steps[index] for index in (*indices[first:], *indices[:first])]
+        smaller = (_find_cycle([each for each in cycle if each is not left_out]) for left_out in cycle)
+        return next(filter(None, smaller), cycle)
     return ()

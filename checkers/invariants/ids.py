@@ -57,18 +57,18 @@ class UniqueIds(Invariant):
     def _find_duplicate(self, issued: list[Operation], history: History) -> Anomaly | None:
         first: dict[Any, Operation] = {}
         for operation in issued:
-            known = first.setdefault(identity(result_of(operation, history, "identifier")), operation)
-            if known is not operation:
+            earlier = first.setdefault(identity(result_of(operation, history, "identifier")), operation)
+            if earlier is not operation:
                 headline = f"{to_json(operation.result)} was issued twice:"
                 return self.violation(
-                    "duplicate-id", headline, known, operation, more=_faults_between(known, operation, history)
+                    "duplicate-id", headline, earlier, operation, more=_faults_between(earlier, operation, history)
                 )
         return None
 
     def _find_out_of_order(self, issued: list[Operation]) -> Anomaly | str | None:
         """Return an anomaly for the first out-of-order identifier, the reason why they are not comparable, or None."""
-        kinds = {type(operation.result) for operation in issued}
-        if len(kinds) > 1 or not kinds <= {int, str}:
+        types = {type(operation.result) for operation in issued}
+        if len(types) > 1 or not types <= {int, str}:
             return f"not applicable: the identifiers cannot be ordered, as in {quote(issued[0])}"
         sequences = by_session(issued) if self.order == "session" else [issued]
         for sequence in sequences:

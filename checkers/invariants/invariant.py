@@ -1,9 +1,8 @@
 """The base class and helpers of invariant checkers, which decide a rule in one pass over a history.
 
 Each checker documents its rule and its cost, where n is the number of events. A pending operation may take effect at
-any time
-after its invocation, or never; a failed one has no effect. A checker refutes a history only if no such choice explains
-it.
+any time after its invocation, or never; a failed one has no effect. A checker refutes a history only if no such choice
+explains it.
 """
 
 from __future__ import annotations
@@ -122,8 +121,8 @@ class Invariant(ABC):
 
     def shows(self, history: History, kind: str) -> bool:
         """Return whether `history` has an anomaly of the given kind."""
-        found = self.scan(history).anomaly
-        return found is not None and found.kind == kind
+        anomaly = self.scan(history).anomaly
+        return anomaly is not None and anomaly.kind == kind
 
     def _shrink(self, history: History, anomaly: Anomaly) -> Anomaly:
         """Return `anomaly` with a minimal subhistory that still has an anomaly of its kind."""
@@ -132,11 +131,9 @@ class Invariant(ABC):
             return self.shows(smaller, anomaly.kind)
 
         essential = [each for each in anomaly.operations if each not in anomaly.beside]
-        parts = (
-            history.only(essential),
-            with_non_client_events(history, essential),
-        )  # rules about final reads need the phase events
-        excerpt = next(filter(fails, parts), None)
+        # Rules about final reads need the phase events, which only the second candidate has.
+        candidates = (history.only(essential), with_non_client_events(history, essential))
+        excerpt = next(filter(fails, candidates), None)
         if excerpt is None:
             return anomaly
         if len(anomaly.operations) <= SHRINK_OPERATIONS_MAX:
@@ -174,13 +171,13 @@ class Invariant(ABC):
         quoted = [f"  {quote(operation)}" for operation in operations]
         if len(quoted) > QUOTED_MAX:
             quoted[QUOTED_MAX - 1 : -1] = [f"  and {len(quoted) - QUOTED_MAX} more"]
-        others = () if beside is None else beside.operations
-        known = {operation.invocation for operation in operations}
+        related = () if beside is None else beside.operations
+        listed = {operation.invocation for operation in operations}
         return Anomaly(
             kind,
             (headline, *quoted, *(() if beside is None else beside.lines()), *more, self.rule),
-            operations=(*operations, *(each for each in others if each.invocation not in known)),
-            beside=tuple(each for each in others if each.invocation not in known),
+            operations=(*operations, *(each for each in related if each.invocation not in listed)),
+            beside=tuple(each for each in related if each.invocation not in listed),
         )
 
     breach = violation
@@ -283,10 +280,10 @@ def endpoints(operations: Sequence[Operation]) -> Iterator[tuple[bool, Operation
 
     On a tie the invocation comes first, so the two operations are concurrent. O(n log n).
     """
-    places = [(operation.began, 0, number) for number, operation in enumerate(operations)]
-    places += [(each.ended, 1, number) for number, each in enumerate(operations) if each.ended is not None]
-    places.sort()
-    return ((is_end == 0, operations[number]) for _, is_end, number in places)
+    positions = [(operation.began, 0, number) for number, operation in enumerate(operations)]
+    positions += [(each.ended, 1, number) for number, each in enumerate(operations) if each.ended is not None]
+    positions.sort()
+    return ((is_end == 0, operations[number]) for _, is_end, number in positions)
 
 
 def with_largest_before(
@@ -294,8 +291,8 @@ def with_largest_before(
 ) -> Iterator[tuple[Operation, Operation]]:
     """Yield (largest, operation) for each operation, where `largest` is the largest that precedes it. O(n log n)."""
     largest: Operation | None = None
-    for begins, operation in endpoints(operations):
-        if not begins:
+    for is_invocation, operation in endpoints(operations):
+        if not is_invocation:
             largest = operation if largest is None or size(operation) > size(largest) else largest
         elif largest is not None:
             yield largest, operation

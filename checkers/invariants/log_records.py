@@ -73,12 +73,12 @@ class TopicLog:
     in_order: Sequence[int] = ()
     highest: Polled | None = None
 
-    def add(self, found: Produced | Polled) -> None:
+    def add(self, observation: Produced | Polled) -> None:
         """Record an observation, if its offset is known."""
-        if found.offset is not None:
-            name = identity(found.value)
-            self.at.setdefault(found.offset, {}).setdefault(name, found)
-            self.offsets.setdefault(name, {}).setdefault(found.offset, found)
+        if observation.offset is not None:
+            name = identity(observation.value)
+            self.at.setdefault(observation.offset, {}).setdefault(name, observation)
+            self.offsets.setdefault(name, {}).setdefault(observation.offset, observation)
 
     def rank_offsets(self) -> None:
         """Rank the known offsets. An offset that was never observed holds nothing that a client could see."""
@@ -119,8 +119,8 @@ def _transaction(operation: Operation, history: History) -> LogTransaction:
     polled: list[Polled] = []
     for request, response in zip(requests, responses, strict=True):
         match request, response:
-            case ("send", key, value), ("send", again, found) if same(key, again):
-                sent.append(Produced(name_of(key), value, _offset(value, found, operation, history), operation))
+            case ("send", key, value), ("send", returned_key, returned) if same(key, returned_key):
+                sent.append(Produced(name_of(key), value, _offset(value, returned, operation, history), operation))
             case ("poll", *_), ("poll",):
                 pass
             case ("poll", *_), ("poll", Map() as logs):
@@ -139,11 +139,11 @@ def name_of(key: Value) -> str:
     return key if isinstance(key, str) else to_json(key)
 
 
-def _offset(value: Value, found: Value, operation: Operation, history: History) -> int | None:
+def _offset(value: Value, returned: Value, operation: Operation, history: History) -> int | None:
     """Return the offset in a send's response, or None if it has none."""
-    if same(value, found):
+    if same(value, returned):
         return None
-    match found:
+    match returned:
         case (int() as offset, same_value) if same(value, same_value):
             return offset
         case (None, same_value) if same(value, same_value):

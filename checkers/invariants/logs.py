@@ -38,10 +38,8 @@ class Logs(Invariant):
     """Checks for the anomalies of Jepsen's Kafka workload (see `KINDS`). O(n log n) in values sent and polled.
 
     Offsets need not be consecutive: only an offset that is known to hold a value can be skipped. A process's position
-    may jump
-    after `assign`, `subscribe`, a failed poll or a rebalance (the field `rebalance-log`). The offsets of a pending
-    transaction
-    are unknown, and all of its sends count as acknowledged once one of them is polled.
+    may jump after `assign`, `subscribe`, a failed poll or a rebalance (the field `rebalance-log`). The offsets of a
+    pending transaction are unknown, and all of its sends count as acknowledged once one of them is polled.
 
     Attributes:
         allowed: The anomaly kinds that are not violations. The default is `unseen`, since a consumer may still be
@@ -63,35 +61,37 @@ class Logs(Invariant):
 
     def scan(self, history: History) -> ScanResult:
         txns = list(transactions(history))
-        found, counts = self._found(history, txns)
-        forbidden = [kind for kind in KINDS if kind in found and kind not in self.allowed]
+        anomalies, counts = self._find_anomalies(history, txns)
+        forbidden = [kind for kind in KINDS if kind in anomalies and kind not in self.allowed]
         checked = sum(len(transaction.polled) for transaction in txns)
         sent = sum(len(transaction.sent) for transaction in txns)
         evidence = {"sent": sent, **{kind: counts[kind] for kind in KINDS if counts[kind]}}
-        return ScanResult(anomaly=found[forbidden[0]] if forbidden else None, checked=checked, evidence=evidence)
+        return ScanResult(anomaly=anomalies[forbidden[0]] if forbidden else None, checked=checked, evidence=evidence)
 
     def shows(self, history: History, kind: str) -> bool:
         """Return whether `history` has an anomaly of the given kind, even if it also has others."""
-        return kind in self._found(history, list(transactions(history)))[0]
+        return kind in self._find_anomalies(history, list(transactions(history)))[0]
 
-    def _found(self, history: History, txns: Sequence[LogTransaction]) -> tuple[dict[str, Anomaly], Counter[str]]:
+    def _find_anomalies(
+        self, history: History, txns: Sequence[LogTransaction]
+    ) -> tuple[dict[str, Anomaly], Counter[str]]:
         """Return the first anomaly of each kind, and the count of each kind."""
         logs = logs_of(txns)
-        found: dict[str, Anomaly] = {}
+        anomalies: dict[str, Anomaly] = {}
         counts: Counter[str] = Counter()
-        kinds = (
+        groups = (
             _offset_violations(logs),
             _value_violations(txns, logs),
             _loss_violations(txns, logs),
             order_violations(history, txns, logs),
         )
-        for violations in kinds:
+        for violations in groups:
             for kind, headline, operations in violations:
                 counts[kind] += 1
-                if kind not in found:
+                if kind not in anomalies:
                     unique = {each.invocation: each for each in operations}
-                    found[kind] = self.violation(kind, headline, *(unique[number] for number in sorted(unique)))
-        return found, counts
+                    anomalies[kind] = self.violation(kind, headline, *(unique[number] for number in sorted(unique)))
+        return anomalies, counts
 
 
 def _offset_violations(logs: Mapping[str, TopicLog]) -> Iterator[LogViolation]:
@@ -105,10 +105,10 @@ def _offset_violations(logs: Mapping[str, TopicLog]) -> Iterator[LogViolation]:
         for name, offsets in log.offsets.items():
             sent = log.attempts.get(name, ())
             if len(offsets) > max(1, len(sent)):
-                shown = list(offsets.values())
-                places = ", ".join(map(str, sorted(offsets)))
-                headline = f"{to_json(shown[0].value)} of {log.key} is at offsets {places}:"
-                yield LogViolation("duplicate", headline, [each.by for each in (*sent, *shown)])
+                observations = list(offsets.values())
+                offset_list = ", ".join(map(str, sorted(offsets)))
+                headline = f"{to_json(observations[0].value)} of {log.key} is at offsets {offset_list}:"
+                yield LogViolation("duplicate", headline, [each.by for each in (*sent, *observations)])
 
 
 def _value_violations(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[LogViolation]:
@@ -136,21 +136,21 @@ def _loss_violations(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog
     for transaction in txns:
         if transaction.operation.outcome is Kind.FAIL:
             continue
-        above: dict[str, Polled] = {}
+        polled_later: dict[str, Polled] = {}
         for sent in reversed(transaction.sent):
             polled = logs[sent.key].polled.get(identity(sent.value))
             if polled is not None:
-                above[sent.key] = polled
+                polled_later[sent.key] = polled
                 continue
-            top = logs[sent.key].highest
-            is_below = sent.offset is not None and top is not None and sent.offset < top.offset
-            beyond = top if is_below else above.get(sent.key)
-            if beyond is not None:
+            highest = logs[sent.key].highest
+            is_below = sent.offset is not None and highest is not None and sent.offset < highest.offset
+            higher = highest if is_below else polled_later.get(sent.key)
+            if higher is not None:
                 headline = (
                     f"{to_json(sent.value)} was sent to {sent.key} and never polled, although the higher offset "
-                    f"{beyond.offset} was:"
+                    f"{higher.offset} was:"
                 )
-                yield LogViolation("lost-write", headline, (sent.by, beyond.by))
+                yield LogViolation("lost-write", headline, (sent.by, higher.by))
             elif transaction.operation.outcome is Kind.OK:
                 yield LogViolation(
                     "unseen", f"{to_json(sent.value)} was sent to {sent.key} and never polled:", (sent.by,)
@@ -184,12 +184,12 @@ def order_violations(
             if operation.action in REPOSITIONING_ACTIONS:
                 client.polled.clear()
             continue
-        was_moved = _was_rebalanced(history, operation)
-        if was_moved:
+        was_rebalanced = _was_rebalanced(history, operation)
+        if was_rebalanced:
             client.polled.clear()
         yield from _send_violations(transaction, client)
         yield from _poll_violations(transaction, client, logs)
-        if was_moved or (operation.outcome is not Kind.OK and operation.action != "send"):
+        if was_rebalanced or (operation.outcome is not Kind.OK and operation.action != "send"):
             client.polled.clear()
 
 
@@ -197,33 +197,33 @@ def _send_violations(transaction: LogTransaction, client: _Client) -> Iterator[L
     for sent in transaction.sent:
         if sent.offset is None:
             continue
-        before = client.sent.get(sent.key)
+        previous = client.sent.get(sent.key)
         client.sent[sent.key] = sent
-        if before is not None and before.offset is not None and sent.offset <= before.offset:
-            kind = "int-nonmonotonic-send" if before.by is sent.by else "nonmonotonic-send"
-            headline = f"A send to {sent.key} got offset {before.offset}, and the next send got offset {sent.offset}:"
-            yield LogViolation(kind, headline, (before.by, sent.by))
+        if previous is not None and previous.offset is not None and sent.offset <= previous.offset:
+            kind = "int-nonmonotonic-send" if previous.by is sent.by else "nonmonotonic-send"
+            headline = f"A send to {sent.key} got offset {previous.offset}, and the next send got offset {sent.offset}:"
+            yield LogViolation(kind, headline, (previous.by, sent.by))
 
 
 def _poll_violations(
     transaction: LogTransaction, client: _Client, logs: Mapping[str, TopicLog]
 ) -> Iterator[LogViolation]:
     for polled in transaction.polled:
-        before = client.polled.get(polled.key)
+        previous = client.polled.get(polled.key)
         client.polled[polled.key] = polled
-        if before is None:
+        if previous is None:
             continue
         log = logs[polled.key]
-        steps = log.rank[polled.offset] - log.rank[before.offset]
-        prefix = "int-" if before.by is polled.by else ""
-        where = f"Polls of {polled.key} returned offset {before.offset} and then {polled.offset}"
-        if steps < 1:
-            yield LogViolation(f"{prefix}nonmonotonic-poll", f"{where}:", (before.by, polled.by))
-        elif steps > 1:
-            between = log.in_order[log.rank[before.offset] + 1]
-            witness = next(iter(log.at[between].values())).by
-            headline = f"{where}, skipping the value at offset {between}:"
-            yield LogViolation(f"{prefix}poll-skip", headline, (before.by, polled.by, witness))
+        distance = log.rank[polled.offset] - log.rank[previous.offset]
+        prefix = "int-" if previous.by is polled.by else ""
+        description = f"Polls of {polled.key} returned offset {previous.offset} and then {polled.offset}"
+        if distance < 1:
+            yield LogViolation(f"{prefix}nonmonotonic-poll", f"{description}:", (previous.by, polled.by))
+        elif distance > 1:
+            skipped = log.in_order[log.rank[previous.offset] + 1]
+            witness = next(iter(log.at[skipped].values())).by
+            headline = f"{description}, skipping the value at offset {skipped}:"
+            yield LogViolation(f"{prefix}poll-skip", headline, (previous.by, polled.by, witness))
 
 
 def _was_rebalanced(history: History, operation: Operation) -> bool:

@@ -49,10 +49,16 @@ def _step(step: Value, operation: Operation, history: History) -> TransactionSte
 
 
 class _View(NamedTuple):
-    """For each key that a transaction read and did not write itself, whether it saw the key's write."""
+    """What one transaction observed.
+
+    Attributes:
+        read: The transaction.
+        saw_write: For each key that it read and did not write itself, whether it saw the key's write.
+        names: Each key's value, by its `identity`.
+    """
 
     read: Operation
-    shows: Mapping[Hashable, bool]
+    saw_write: Mapping[Hashable, bool]
     names: Mapping[Hashable, Value]
 
 
@@ -61,10 +67,8 @@ class LongFork(Invariant):
     """Checks that no read sees the write of x but not of y while another sees the write of y but not of x.
 
     Each key must start as null and be written at most once; otherwise the checker does not apply. Reads that share two
-    keys
-    are compared. O(n + v k^2) for v distinct views of at most k keys. Parallel snapshot isolation allows long forks;
-    snapshot
-    isolation and prefix consistency forbid them.
+    keys are compared. O(n + v k^2) for v distinct views of at most k keys. Parallel snapshot isolation allows long
+    forks; snapshot isolation and prefix consistency forbid them.
     """
 
     name: ClassVar[str] = "long-fork"
@@ -80,48 +84,48 @@ class LongFork(Invariant):
         for operation, steps in transactions(history):
             if operation.outcome is Kind.FAIL:
                 continue
-            wrote = dict.fromkeys(identity(step.key) for step in steps if step.action == "w")
-            for name in wrote:
-                known = writers.setdefault(name, operation)
-                if known is not operation:
+            written_keys = dict.fromkeys(identity(step.key) for step in steps if step.action == "w")
+            for name in written_keys:
+                writer = writers.setdefault(name, operation)
+                if writer is not operation:
                     return ScanResult(
-                        undecided_reason=f"not applicable: a key is written twice, by {quote(known)}, and {quote(operation)}"
+                        undecided_reason=f"not applicable: a key is written twice, by {quote(writer)}, and {quote(operation)}"
                     )
             if operation.outcome is not Kind.OK:
                 continue
-            shows = {
+            saw_write = {
                 identity(step.key): step.value is not None
                 for step in steps
-                if step.action == "r" and identity(step.key) not in wrote
+                if step.action == "r" and identity(step.key) not in written_keys
             }
-            if len(shows) > 1:
-                view = frozenset(shows.items())
-                views.setdefault(view, _View(operation, shows, {identity(step.key): step.key for step in steps}))
-                read_counts[frozenset(shows)] += 1
-        return self._compare(tuple(views.values()), writers, _comparable(read_counts))
+            if len(saw_write) > 1:
+                view = frozenset(saw_write.items())
+                views.setdefault(view, _View(operation, saw_write, {identity(step.key): step.key for step in steps}))
+                read_counts[frozenset(saw_write)] += 1
+        return self._compare(tuple(views.values()), writers, _count_comparable(read_counts))
 
     def _compare(self, views: Collection[_View], writers: Mapping[Hashable, Operation], checked: int) -> ScanResult:
         """Find the first two views that order two writes oppositely."""
         order: dict[tuple[Hashable, Hashable], _View] = {}
         for view in views:
-            shown = [key for key, shows in view.shows.items() if shows]
-            hidden = [key for key, shows in view.shows.items() if not shows]
-            for first in shown:
-                for second in hidden:
+            seen = [key for key, saw_write in view.saw_write.items() if saw_write]
+            missed = [key for key, saw_write in view.saw_write.items() if not saw_write]
+            for first in seen:
+                for second in missed:
                     order.setdefault((first, second), view)
                     other = order.get((second, first))
                     if other is not None:
                         x, y = to_json(other.names[second]), to_json(other.names[first])
                         headline = f"One read saw the write of {x} but not of {y}; the other saw the write of {y} but not of {x}:"
-                        wrote = [writers[key] for key in (second, first) if key in writers]
+                        writes = [writers[key] for key in (second, first) if key in writers]
                         return ScanResult(
-                            anomaly=self.violation("long-fork", headline, *wrote, other.read, view.read),
+                            anomaly=self.violation("long-fork", headline, *writes, other.read, view.read),
                             checked=checked,
                         )
         return ScanResult(checked=checked, evidence={"views": len(views)})
 
 
-def _comparable(read_counts: Counter[frozenset[Hashable]]) -> int:
+def _count_comparable(read_counts: Counter[frozenset[Hashable]]) -> int:
     """Return the number of reads that share two keys with another read, given the read count of each key set."""
     pairs: Counter[frozenset[Hashable]] = Counter()
     for group, count in read_counts.items():

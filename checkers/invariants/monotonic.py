@@ -14,7 +14,7 @@ from ..verdict import Anomaly
 from .invariant import Invariant, ScanResult, completed, quote, result_of, with_largest_before
 
 
-class _Seen(NamedTuple):
+class _VersionRead(NamedTuple):
     """A version and the read that returned it."""
 
     version: Value
@@ -26,8 +26,7 @@ class MonotonicKeys(Invariant):
     """Checks that no read returns an older version of a key than an earlier read in the same session. O(n log n).
 
     A read without a key that returns an object reads several keys at once. Null is older than every version, unless the
-    header
-    sets `nil_read` to `unknown`.
+    header sets `nil_read` to `unknown`.
 
     Attributes:
         versions: The versions of all keys, from oldest to newest. By default versions are increasing numbers.
@@ -58,7 +57,7 @@ class MonotonicKeys(Invariant):
         return ScanResult(checked=checked)
 
     def _find_regression(
-        self, key: Value, sequence: Sequence[_Seen], rank_by_read: Mapping[int, float | None]
+        self, key: Value, sequence: Sequence[_VersionRead], rank_by_read: Mapping[int, float | None]
     ) -> tuple[int, Anomaly | None]:
         """Return the number of reads that follow another, and an anomaly for the first that returns an older version."""
         versions = {seen.read.invocation: to_json(seen.version) for seen in sequence}
@@ -70,26 +69,28 @@ class MonotonicKeys(Invariant):
         for newer, later in with_largest_before([seen.read for seen in sequence], rank):
             pairs += 1
             if rank(later) < rank(newer):
-                of = "" if key is None else f" of {to_json(key)}"
+                suffix = "" if key is None else f" of {to_json(key)}"
                 headline = (
-                    f"This session read {versions[newer.invocation]}{of}, "
+                    f"This session read {versions[newer.invocation]}{suffix}, "
                     f"and then the older version {versions[later.invocation]}:"
                 )
                 return pairs, self.violation("older-version-read", headline, newer, later)
         return pairs, None
 
     @staticmethod
-    def _versions_by_key(reads: Sequence[Operation], history: History) -> Iterator[tuple[Value, Sequence[_Seen]]]:
+    def _versions_by_key(
+        reads: Sequence[Operation], history: History
+    ) -> Iterator[tuple[Value, Sequence[_VersionRead]]]:
         """Yield each key with the versions that `reads` returned for it, in invocation order."""
         keys: dict[Any, Value] = {}
-        sequences: dict[Any, list[_Seen]] = {}
+        sequences: dict[Any, list[_VersionRead]] = {}
         for read in reads:
             result = result_of(read, history, "version")
-            shown = result.items() if isinstance(result, Map) and read.key is None else ((read.key, result),)
-            for key, version in shown:
+            returned = result.items() if isinstance(result, Map) and read.key is None else ((read.key, result),)
+            for key, version in returned:
                 if version is not None or history.header.nil_read == "absent":
                     keys.setdefault(identity(key), key)
-                    sequences.setdefault(identity(key), []).append(_Seen(version, read))
+                    sequences.setdefault(identity(key), []).append(_VersionRead(version, read))
         return ((keys[name], sequence) for name, sequence in sequences.items())
 
 

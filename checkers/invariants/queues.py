@@ -25,7 +25,7 @@ from .invariant import (
 )
 
 
-class _Taken(NamedTuple):
+class _Dequeued(NamedTuple):
     """A dequeued element and the operation that returned it."""
 
     element: Value
@@ -48,20 +48,22 @@ class _QueueInvariant(Invariant):
 
     requires: ClassVar[str] = "dequeued element"
 
-    def _queues(self, history: History) -> Iterator[tuple[list[Operation], list[_Taken], list[Operation]]]:
+    def _queues(self, history: History) -> Iterator[tuple[list[Operation], list[_Dequeued], list[Operation]]]:
         """Yield for each queue the enqueues that did not fail, the dequeued elements, and all dequeues and drains."""
         for group in by_key(history.operations).values():
-            put = [each for each in group if each.action == self.enqueue and each.outcome is not Kind.FAIL]
-            takes = [each for each in group if each.action in {self.dequeue, self.drain}]
-            taken = [_Taken(element, each) for each in takes for element in self._elements(each, history)]
-            if put or takes:
-                yield put, taken, takes
+            enqueues = [each for each in group if each.action == self.enqueue and each.outcome is not Kind.FAIL]
+            dequeues = [each for each in group if each.action in {self.dequeue, self.drain}]
+            dequeued = [_Dequeued(element, each) for each in dequeues for element in self._elements(each, history)]
+            if enqueues or dequeues:
+                yield enqueues, dequeued, dequeues
 
     def sources(self, history: History, operations: Sequence[Operation]) -> Iterable[Operation]:
         """Return the enqueues of the elements that `operations` dequeued."""
-        takes = [each for each in operations if each.action in {self.dequeue, self.drain}]
-        taken = {(identity(each.key), identity(element)) for each in takes for element in self._elements(each, history)}
-        return [each for each in history.operations if each.action == self.enqueue and element_of(each) in taken]
+        dequeues = [each for each in operations if each.action in {self.dequeue, self.drain}]
+        dequeued = {
+            (identity(each.key), identity(element)) for each in dequeues for element in self._elements(each, history)
+        }
+        return [each for each in history.operations if each.action == self.enqueue and element_of(each) in dequeued]
 
     def _elements(self, operation: Operation, history: History) -> Sequence[Value]:
         if operation.outcome is not Kind.OK:
@@ -90,76 +92,80 @@ class Queue(_QueueInvariant):
 
     def scan(self, history: History) -> ScanResult:
         checked = compared = 0
-        for put, taken, _ in self._queues(history):
-            checked += len(taken)
-            sessions = list(_in_order(put, taken)) if self.fifo else []
+        for enqueues, dequeued, _ in self._queues(history):
+            checked += len(dequeued)
+            sessions = list(_session_pairs(enqueues, dequeued)) if self.fifo else []
             compared += sum(len(pairs) for pairs in sessions)
-            anomaly = next((found for pairs in sessions if (found := self._overtaken(pairs))), None)
-            anomaly = anomaly or next(self._unexplained(put, taken, history), None)
+            anomaly = next((violation for pairs in sessions if (violation := self._find_fifo_violation(pairs))), None)
+            anomaly = anomaly or next(self._find_excess_dequeues(enqueues, dequeued, history), None)
             if anomaly is not None:
                 return ScanResult(anomaly=anomaly, checked=checked)
         return ScanResult(checked=checked, evidence={"ordered": compared} if self.fifo else {})
 
     def shows(self, history: History, kind: str) -> bool:
         """Return whether `history` has an anomaly of the given kind. One drain may cause several kinds."""
-        found = (
-            each.kind for put, taken, _ in self._queues(history) for each in self._unexplained(put, taken, history)
+        kinds = (
+            each.kind
+            for enqueues, dequeued, _ in self._queues(history)
+            for each in self._find_excess_dequeues(enqueues, dequeued, history)
         )
-        return super().shows(history, kind) or kind in found
+        return super().shows(history, kind) or kind in kinds
 
-    def _unexplained(self, put: Sequence[Operation], taken: Sequence[_Taken], history: History) -> Iterator[Anomaly]:
+    def _find_excess_dequeues(
+        self, enqueues: Sequence[Operation], dequeued: Sequence[_Dequeued], history: History
+    ) -> Iterator[Anomaly]:
         """Yield an anomaly whenever an element has been dequeued more often than its enqueue has been invoked."""
-        begun: Counter[Hashable] = Counter()
-        left: dict[Hashable, list[Operation]] = {}
+        invoked_enqueues: Counter[Hashable] = Counter()
+        dequeues_by_element: dict[Hashable, list[Operation]] = {}
         elements: dict[int, list[Value]] = {}
-        for element, by in taken:
+        for element, by in dequeued:
             elements.setdefault(by.invocation, []).append(element)
-        takers = {by.invocation: by for _, by in taken}
-        for begins, operation in endpoints([*put, *takers.values()]):
+        dequeues = {by.invocation: by for _, by in dequeued}
+        for is_invocation, operation in endpoints([*enqueues, *dequeues.values()]):
             if operation.action == self.enqueue:
-                begun[identity(operation.argument)] += begins
+                invoked_enqueues[identity(operation.argument)] += is_invocation
                 continue
-            for element in () if begins else elements[operation.invocation]:
+            for element in () if is_invocation else elements[operation.invocation]:
                 name = identity(element)
-                before = left.setdefault(name, [])
-                before.append(operation)
-                if len(before) > begun[name]:
-                    yield self._too_often(element, put, before, history)
+                so_far = dequeues_by_element.setdefault(name, [])
+                so_far.append(operation)
+                if len(so_far) > invoked_enqueues[name]:
+                    yield self._explain_excess(element, enqueues, so_far, history)
 
-    def _too_often(
-        self, element: Value, put: Sequence[Operation], takers: Sequence[Operation], history: History
+    def _explain_excess(
+        self, element: Value, enqueues: Sequence[Operation], dequeues: Sequence[Operation], history: History
     ) -> Anomaly:
-        sources = [each for each in put if identity(each.argument) == identity(element)]
-        where = _from_queue(takers[-1])
-        invocations = tuple(dict.fromkeys(each.invocation for each in takers))
-        shown = [next(each for each in takers if each.invocation == number) for number in invocations]
+        sources = [each for each in enqueues if identity(each.argument) == identity(element)]
+        where = _from_queue(dequeues[-1])
+        invocations = tuple(dict.fromkeys(each.invocation for each in dequeues))
+        distinct = [next(each for each in dequeues if each.invocation == number) for number in invocations]
         if not sources:
             headline = f"{to_json(element)} was dequeued{where}, but never enqueued:"
-            beside = failed_attempts(history, (self.enqueue,), shown[-1], element)
-            return self.violation("unexpected-element", headline, shown[-1], beside=beside)
-        early = [each for each in sources if takers[-1].precedes(each)]
-        if len(sources) >= len(takers):
+            beside = failed_attempts(history, (self.enqueue,), distinct[-1], element)
+            return self.violation("unexpected-element", headline, distinct[-1], beside=beside)
+        late_enqueues = [each for each in sources if dequeues[-1].precedes(each)]
+        if len(sources) >= len(dequeues):
             headline = f"{to_json(element)} was dequeued{where} before it was enqueued:"
-            return self.violation("dequeued-before-enqueue", headline, *shown, *early)
-        times = f"{len(takers)} times" if len(takers) > 2 else "twice"
-        headline = f"{to_json(element)} was dequeued{where} {times}, but enqueued {_times(len(sources))}:"
-        return self.violation("dequeued-twice", headline, *sources, *shown)
+            return self.violation("dequeued-before-enqueue", headline, *distinct, *late_enqueues)
+        times = f"{len(dequeues)} times" if len(dequeues) > 2 else "twice"
+        headline = f"{to_json(element)} was dequeued{where} {times}, but enqueued {_format_times(len(sources))}:"
+        return self.violation("dequeued-twice", headline, *sources, *distinct)
 
-    def _overtaken(self, pairs: Sequence[tuple[Operation, Operation]]) -> Anomaly | None:
+    def _find_fifo_violation(self, pairs: Sequence[tuple[Operation, Operation]]) -> Anomaly | None:
         """Return an anomaly if an element was dequeued before one that the same session enqueued earlier."""
         earliest: list[tuple[Operation, Operation]] = []
         for pair in reversed(pairs):
             earliest.append(min([pair, *earliest[-1:]], key=lambda each: completion_position(each[1])))
         earliest.reverse()
-        begins = [put.began for put, _ in pairs]
-        for put, by in pairs:
-            later = len(pairs) if put.ended is None else bisect_right(begins, put.ended)
-            if later < len(pairs) and earliest[later][1].precedes(by):
-                other, taker = earliest[later]
+        invocations = [enqueue.began for enqueue, _ in pairs]
+        for enqueue, dequeue in pairs:
+            later = len(pairs) if enqueue.ended is None else bisect_right(invocations, enqueue.ended)
+            if later < len(pairs) and earliest[later][1].precedes(dequeue):
+                other, other_dequeue = earliest[later]
                 headline = (
-                    f"{to_json(other.argument)} was enqueued after {to_json(put.argument)}, but dequeued before it:"
+                    f"{to_json(other.argument)} was enqueued after {to_json(enqueue.argument)}, but dequeued before it:"
                 )
-                return self.violation("out-of-order", headline, put, other, taker, by)
+                return self.violation("out-of-order", headline, enqueue, other, other_dequeue, dequeue)
         return None
 
 
@@ -168,8 +174,8 @@ class TotalQueue(_QueueInvariant):
     """Checks that every enqueued element is dequeued, and no other. Duplicates are allowed. O(n log n).
 
     A queue is drained if, after every enqueue that is not pending has completed, a drain completes or a dequeue finds
-    it empty.
-    Only then can an element be lost. A pending dequeue may have removed one element, and a pending drain any number.
+    it empty. Only then can an element be lost. A pending dequeue may have removed one element, and a pending drain any
+    number.
     """
 
     name: ClassVar[str] = "total-queue"
@@ -178,21 +184,23 @@ class TotalQueue(_QueueInvariant):
     def scan(self, history: History) -> ScanResult:
         evidence: Counter[str] = Counter()
         checked, undrained = 0, ""
-        for put, taken, takes in self._queues(history):
-            checked += len(taken)
-            attempts = Counter(identity(each.argument) for each in put)
-            missing = _missing(put, taken)
-            evidence += _count_elements(put, taken, attempts, len(missing))
-            drained = self._drained(put, takes, history)
+        for enqueues, dequeued, dequeues in self._queues(history):
+            checked += len(dequeued)
+            attempts = Counter(identity(each.argument) for each in enqueues)
+            missing = _unmatched_enqueues(enqueues, dequeued)
+            evidence += _count_elements(enqueues, dequeued, attempts, len(missing))
+            drained = self._find_drain(enqueues, dequeues, history)
             if drained is not None:
-                checked += sum(each.outcome is Kind.OK for each in put)
-                lost = self._lost(missing, takes, drained)
+                checked += sum(each.outcome is Kind.OK for each in enqueues)
+                lost = self._find_lost(missing, dequeues, drained)
                 if lost is not None:
                     return ScanResult(anomaly=lost, checked=checked, evidence=dict(evidence))
                 evidence["perhaps_taken"] += len(missing)
-            elif put and not undrained:
-                undrained = f"the queue{key_suffix(put[0])} was never drained, so its remaining elements are unknown"
-            unexpected = next((each for each in taken if identity(each.element) not in attempts), None)
+            elif enqueues and not undrained:
+                undrained = (
+                    f"the queue{key_suffix(enqueues[0])} was never drained, so its remaining elements are unknown"
+                )
+            unexpected = next((each for each in dequeued if identity(each.element) not in attempts), None)
             if unexpected is not None:
                 element, where = to_json(unexpected.element), _from_queue(unexpected.by)
                 headline = f"{element} was dequeued{where}, but never enqueued:"
@@ -201,10 +209,12 @@ class TotalQueue(_QueueInvariant):
                 return ScanResult(anomaly=anomaly, checked=checked)
         return ScanResult(checked=checked, undecided_reason=undrained, evidence=dict(evidence))
 
-    def _drained(self, put: Sequence[Operation], takes: Sequence[Operation], history: History) -> Operation | None:
+    def _find_drain(
+        self, enqueues: Sequence[Operation], dequeues: Sequence[Operation], history: History
+    ) -> Operation | None:
         """Return the operation that drained the queue or found it empty, or None."""
-        last = max((each.ended for each in put if each.ended is not None), default=-1)
-        for each in takes:
+        last = max((each.ended for each in enqueues if each.ended is not None), default=-1)
+        for each in dequeues:
             if (
                 each.outcome is Kind.OK
                 and each.began > last
@@ -213,61 +223,65 @@ class TotalQueue(_QueueInvariant):
                 return each
         return None
 
-    def _lost(self, missing: Sequence[Operation], takes: Sequence[Operation], drained: Operation) -> Anomaly | None:
+    def _find_lost(
+        self, missing: Sequence[Operation], dequeues: Sequence[Operation], drained: Operation
+    ) -> Anomaly | None:
         """Return an anomaly if more elements are missing than the pending dequeues can have removed."""
-        pending = [each for each in takes if each.outcome is Kind.INFO]
-        least = missing[: len(pending) + 1]
-        if len(least) <= len(pending) or any(each.action == self.drain for each in pending):
+        pending = [each for each in dequeues if each.outcome is Kind.INFO]
+        listed = missing[: len(pending) + 1]
+        if len(listed) <= len(pending) or any(each.action == self.drain for each in pending):
             return None
-        names = ", ".join(to_json(each.argument) for each in least)
-        perhaps = f", and pending dequeues account for only {len(pending)} of them" if pending else ""
-        headline = f"The queue{key_suffix(drained)} was drained without returning {names}{perhaps}:"
-        return self.violation("lost-element", headline, *least, *pending, drained)
+        names = ", ".join(to_json(each.argument) for each in listed)
+        suffix = f", and pending dequeues account for only {len(pending)} of them" if pending else ""
+        headline = f"The queue{key_suffix(drained)} was drained without returning {names}{suffix}:"
+        return self.violation("lost-element", headline, *listed, *pending, drained)
 
 
 def _from_queue(operation: Operation) -> str:
     return "" if operation.key is None else f" from {to_json(operation.key)}"
 
 
-def _times(count: int) -> str:
+def _format_times(count: int) -> str:
     return "once" if count == 1 else f"{count} times"
 
 
-def _missing(put: Sequence[Operation], taken: Sequence[_Taken]) -> list[Operation]:
+def _unmatched_enqueues(enqueues: Sequence[Operation], dequeued: Sequence[_Dequeued]) -> list[Operation]:
     """Return the acknowledged enqueues that no dequeue matches. For a repeated element, these are the latest ones.
 
     Pending enqueues are matched last: each explains one dequeue beyond the acknowledged enqueues.
     """
-    out = Counter(identity(each.element) for each in taken)
+    unmatched = Counter(identity(each.element) for each in dequeued)
     missing = []
-    for operation in put:
+    for operation in enqueues:
         if operation.outcome is Kind.OK:
-            out[identity(operation.argument)] -= 1
-            if out[identity(operation.argument)] < 0:
+            unmatched[identity(operation.argument)] -= 1
+            if unmatched[identity(operation.argument)] < 0:
                 missing.append(operation)
     return missing
 
 
 def _count_elements(
-    put: Sequence[Operation], taken: Sequence[_Taken], attempts: Counter[Hashable], missing: int
+    enqueues: Sequence[Operation], dequeued: Sequence[_Dequeued], attempts: Counter[Hashable], missing: int
 ) -> Counter[str]:
     """Count the elements that were acknowledged, dequeued, duplicated, recovered from pending enqueues, and lost."""
-    acknowledged = Counter(identity(each.argument) for each in put if each.outcome is Kind.OK)
-    out = Counter(identity(each.element) for each in taken)
+    acknowledged = Counter(identity(each.argument) for each in enqueues if each.outcome is Kind.OK)
+    counts = Counter(identity(each.element) for each in dequeued)
     return Counter(
         acknowledged=acknowledged.total(),
-        taken=out.total(),
-        duplicated=(out - attempts).total(),
-        recovered=((out & attempts) - acknowledged).total(),
+        taken=counts.total(),
+        duplicated=(counts - attempts).total(),
+        recovered=((counts & attempts) - acknowledged).total(),
         lost=missing,
     )
 
 
-def _in_order(put: Sequence[Operation], taken: Sequence[_Taken]) -> Iterator[list[tuple[Operation, Operation]]]:
+def _session_pairs(
+    enqueues: Sequence[Operation], dequeued: Sequence[_Dequeued]
+) -> Iterator[list[tuple[Operation, Operation]]]:
     """Yield for each session the (enqueue, dequeue) pairs of the elements that were enqueued and dequeued once."""
-    enqueued = Counter(identity(each.argument) for each in put)
-    out = Counter(identity(element) for element, _ in taken)
-    by = {identity(element): operation for element, operation in taken if out[identity(element)] == 1}
-    for group in by_session(put):
+    enqueued = Counter(identity(each.argument) for each in enqueues)
+    counts = Counter(identity(element) for element, _ in dequeued)
+    dequeue_of = {identity(element): operation for element, operation in dequeued if counts[identity(element)] == 1}
+    for group in by_session(enqueues):
         names = [(each, identity(each.argument)) for each in group]
-        yield [(each, by[name]) for each, name in names if enqueued[name] == 1 and name in by]
+        yield [(each, dequeue_of[name]) for each, name in names if enqueued[name] == 1 and name in dequeue_of]

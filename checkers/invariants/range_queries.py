@@ -38,43 +38,43 @@ class RangeQueries(Invariant):
     def scan(self, history: History) -> ScanResult:
         adds = not_failed(history, self.adds)
         queries = completed(history, self.query)
-        shown = 0
+        returned_count = 0
         for query in queries:
-            found = _pairs(query, history)
-            shown += len(found)
-            anomaly = next(self._violations(query, found, adds, _bounds(query, history)), None)
+            returned = _pairs(query, history)
+            returned_count += len(returned)
+            anomaly = next(self._violations(query, returned, adds, _bounds(query, history)), None)
             if anomaly is not None:
                 return ScanResult(anomaly=anomaly, checked=len(queries))
-        return ScanResult(checked=len(queries), evidence={"shown": shown})
+        return ScanResult(checked=len(queries), evidence={"shown": returned_count})
 
     def _violations(
-        self, query: Operation, found: list[tuple[Any, Value]], adds: list[Operation], bounds: tuple[Any, Any]
+        self, query: Operation, returned: list[tuple[Any, Value]], adds: list[Operation], bounds: tuple[Any, Any]
     ) -> Iterator[Anomaly]:
         """Yield the anomalies in the result of `query`."""
         first, last = bounds
-        for (key, _), (following, _) in pairwise(found):
+        for (key, _), (following, _) in pairwise(returned):
             if following < key:
                 yield self.violation("out-of-order", f"{to_json(following)} was returned after {to_json(key)}:", query)
-        shown = [identity(pair) for pair in found]
-        for pair, element in zip(found, shown, strict=True):
-            if shown.count(element) > 1:
+        identities = [identity(pair) for pair in returned]
+        for pair, element in zip(returned, identities, strict=True):
+            if identities.count(element) > 1:
                 yield self.violation("duplicate-element", f"{to_json(pair)} was returned more than once:", query)
         by_element = {identity((add.key, add.argument)): add for add in adds}
         for element, add in by_element.items():
-            is_due = add.outcome is Kind.OK and add.precedes(query) and first <= add.key <= last
-            if is_due and element not in shown:
+            is_required = add.outcome is Kind.OK and add.precedes(query) and first <= add.key <= last
+            if is_required and element not in identities:
                 headline = (
                     f"{to_json(add.argument)} was acknowledged before this range was queried, but was not returned:"
                 )
                 yield self.violation("lost-element", headline, add, query)
-        for pair, element in zip(found, shown, strict=True):
+        for pair, element in zip(returned, identities, strict=True):
             added = by_element.get(element)
             if added is None or query.precedes(added) or not first <= pair[0] <= last:
-                known = (query,) if added is None else (query, added)
+                involved = (query,) if added is None else (query, added)
                 yield self.violation(
                     "unexpected-element",
                     f"{to_json(pair)} was returned, but is outside the range or had not been added:",
-                    *known,
+                    *involved,
                 )
 
 

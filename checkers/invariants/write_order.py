@@ -19,8 +19,7 @@ class WriteOrder(SetInvariant):
     """Checks that a read that returns a write also returns every write acknowledged before that write began.
 
     Each value is written once, and a read returns all values. Strict serializability forbids this anomaly, which Jepsen
-    calls
-    causal reverse; serializability allows it. O(n log n + e) for e values in all results.
+    calls causal reverse; serializability allows it. O(n log n + e) for e values in all results.
     """
 
     adds: tuple[str, ...] = ("write",)
@@ -32,21 +31,21 @@ class WriteOrder(SetInvariant):
     def scan(self, history: History) -> ScanResult:
         checked = 0
         for observed in self._sets(history):
-            began: dict[Hashable, Operation] = {}
+            first_writes: dict[Hashable, Operation] = {}
             for write in observed.adds:
-                began.setdefault(identity(write.argument), write)
-            acknowledged = _acknowledged(observed.adds)
+                first_writes.setdefault(identity(write.argument), write)
+            acknowledged = _first_acknowledged(observed.adds)
             in_order = sorted(acknowledged.values(), key=completion_position)
             ends = [completion_position(write) for write in in_order]
             for read in observed.reads:
-                writes = (began[each] for each in read.shown if each in began)
+                writes = (first_writes[each] for each in read.shown if each in first_writes)
                 latest = max(writes, key=lambda write: write.began, default=None)
-                due = 0 if latest is None else bisect_left(ends, latest.began)
-                if latest is None or not due:
+                required_count = 0 if latest is None else bisect_left(ends, latest.began)
+                if latest is None or not required_count:
                     continue
                 checked += 1
-                shown = [acknowledged[each] for each in read.shown if each in acknowledged]
-                if sum(write.precedes(latest) for write in shown) < due:
+                returned = [acknowledged[each] for each in read.shown if each in acknowledged]
+                if sum(write.precedes(latest) for write in returned) < required_count:
                     missing = next(each for each in in_order if identity(each.argument) not in read.shown)
                     headline = (
                         f"This read{key_suffix(read.operation)} returned {to_json(latest.argument)} but not "
@@ -62,7 +61,7 @@ class WriteOrder(SetInvariant):
         return ScanResult(checked=checked)
 
 
-def _acknowledged(writes: Sequence[Operation]) -> dict[Hashable, Operation]:
+def _first_acknowledged(writes: Sequence[Operation]) -> dict[Hashable, Operation]:
     """Return the first acknowledged write of each value."""
     first: dict[Hashable, Operation] = {}
     for write in sorted((each for each in writes if each.outcome is Kind.OK), key=completion_position):

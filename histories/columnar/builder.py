@@ -24,11 +24,11 @@ class ColumnsBuilder:
         self._value, self._session, self._node = array("i"), array("i"), array("i")
         self._tables = Table(), StringTable(), Table(absent=None), Table(absent=None), Table()
         self._texts: list[Any] = []
-        self._use(self._tables)
+        self._set_tables(self._tables)
         self._errors: dict[int, Value] = {}
         self._extras: dict[int, Map] = {}
 
-    def _use(self, tables: Sequence[Table | NativeTable]) -> None:
+    def _set_tables(self, tables: Sequence[Table | NativeTable]) -> None:
         self._processes, self._actions, self._sessions, self._nodes, self._values = tables
 
     def __len__(self) -> int:
@@ -80,9 +80,8 @@ class ColumnsBuilder:
     ) -> None:
         """Append a batch of events, several times faster than calling `add` for each."""
         begin = len(self)
-        interleaved: list[Any] = [MISSING] * (
-            2 * len(key)
-        )  # keys and values share a table; interleave them to keep code order
+        # Keys and values share a table. Interleave them, so that codes are assigned in the same order as by `add`.
+        interleaved: list[Any] = [MISSING] * (2 * len(key))
         interleaved[::2], interleaved[1::2] = [MISSING if each is None else each for each in key], value
         codes = self._values.codes(interleaved)
         columns = (
@@ -95,8 +94,8 @@ class ColumnsBuilder:
             (self._session, self._sessions.codes(session)),
             (self._node, self._nodes.codes(node)),
         )
-        for column, more in columns:
-            column.frombytes(more.tobytes())
+        for column, appended in columns:
+            column.frombytes(appended.tobytes())
         if error.count(None) < len(error):
             self._errors.update({index: each for index, each in enumerate(error, begin) if each is not None})
         self._extras.update({index: each for index, each in enumerate(extra, begin) if each})
@@ -116,10 +115,9 @@ class ColumnsBuilder:
             (self._session, self._sessions.codes(columns.sessions), columns.session),
             (self._node, self._nodes.codes(columns.nodes), columns.node),
         )
-        for column, known, codes in coded:
-            column.frombytes(
-                np.append(known, np.int32(ABSENT))[codes].tobytes()
-            )  # ABSENT (-1) selects the appended element
+        for column, new_codes, codes in coded:
+            # ABSENT (-1) selects the appended element.
+            column.frombytes(np.append(new_codes, np.int32(ABSENT))[codes].tobytes())
         self._kind.frombytes(columns.kind.tobytes())
         self._time.frombytes(columns.time.tobytes())
         for row in np.flatnonzero(np.isin(columns.index, [*columns.errors, *columns.extras])).tolist():
@@ -132,7 +130,7 @@ class ColumnsBuilder:
     def texts(self) -> Sequence[Any]:
         """Return the Rust core's view of the value tables. From the first call on, the core may add to them."""
         if not self._texts:
-            self._use(shared := [NativeTable(table) for table in self._tables])
+            self._set_tables(shared := [NativeTable(table) for table in self._tables])
             self._texts = [table.texts for table in shared]
         return self._texts
 
@@ -141,8 +139,8 @@ class ColumnsBuilder:
         begin = len(self)
         self._errors.update({begin + row: error for row, error in errors})
         codes = (self._process, self._action, self._session, self._node, self._key, self._value)
-        for column, more in zip((*codes, self._kind, self._time), arrays, strict=True):
-            column.frombytes(more)
+        for column, appended in zip((*codes, self._kind, self._time), arrays, strict=True):
+            column.frombytes(appended)
 
     def columns(self) -> Columns:
         """Return a copy of the events added so far."""
@@ -185,10 +183,10 @@ def client_mask(
 ) -> npt.NDArray[np.bool_]:
     """Return a mask of the client processes: those with an event other than `info`, except for reserved names."""
     clients = np.zeros(len(processes), dtype=np.bool_)
-    acts = kind != CODES[Kind.INFO]
-    clients[process[acts]] = True
+    is_not_info = kind != CODES[Kind.INFO]
+    clients[process[is_not_info]] = True
     for code, name in enumerate(processes):
         if name in RESERVED and clients[code]:
-            done = np.unique(action[(process == code) & acts])
-            clients[code] = any(may_be_client(name, actions[what]) for what in done.tolist())
+            performed = np.unique(action[(process == code) & is_not_info])
+            clients[code] = any(may_be_client(name, actions[action_code]) for action_code in performed.tolist())
     return clients

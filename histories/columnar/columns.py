@@ -32,10 +32,9 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
     """Events as arrays of equal length, with the tables that their codes index.
 
     `process`, `action`, `key`, `value`, `session` and `node` are int32 codes into the tables. ABSENT (-1) means MISSING
-    in
-    `value`, and None in `key`, `session` and `node`. `kind` is an int8 code into KINDS. `time` is int64 nanoseconds, or
-    NO_TIME. `index` is the position in the recorded history. The sparse fields are dicts keyed by index.
-    Values are interned by `identity`, so two codes are equal if and only if the values are equal as JSON.
+    in `value`, and None in `key`, `session` and `node`. `kind` is an int8 code into KINDS. `time` is int64 nanoseconds,
+    or NO_TIME. `index` is the position in the recorded history. The sparse fields are dicts keyed by index. Values are
+    interned by `identity`, so two codes are equal if and only if the values are equal as JSON.
     """
 
     index: npt.NDArray[np.int64]
@@ -62,9 +61,9 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
         for name in ARRAYS:
             getattr(self, name).flags.writeable = False
 
-    def take(self, chosen: Any) -> Columns:
+    def take(self, selection: Any) -> Columns:
         """Return the rows selected by a slice, mask or index array. The tables are shared."""
-        return msgspec.structs.replace(self, **{name: getattr(self, name)[chosen] for name in ARRAYS})
+        return msgspec.structs.replace(self, **{name: getattr(self, name)[selection] for name in ARRAYS})
 
     def event(self, row: int) -> Event:
         """Return the event in `row`."""
@@ -114,7 +113,7 @@ class Table:
         """Return the code of `value`, assigning one if it is new."""
         key = value if type(value) in _SELF_KEYED else identity(value)
         code = self._codes.get(key)
-        return self._new(key, value) if code is None else code
+        return self._intern(key, value) if code is None else code
 
     def codes(self, values: Sequence[Any]) -> npt.NDArray[np.int32]:
         """Return the codes of `values`, assigning codes to new ones."""
@@ -123,24 +122,24 @@ class Table:
             return np.full(len(values), ABSENT, dtype=np.int32)
         keys = values if types <= _SELF_KEYED else [identity(value) for value in values]
         try:
-            return self._known(keys)
+            return self._look_up(keys)
         except KeyError:  # some are new
             if keys is values and type(self) is Table:  # each value is its own key, so add them in bulk
                 new = [*filterfalse(self._codes.__contains__, dict.fromkeys(keys))]
                 self._codes.update(zip(new, count(len(self.values))))
                 self.values += new
-                return self._known(keys)
+                return self._look_up(keys)
             for key, value in zip(keys, values, strict=True):
                 if key not in self._codes:
-                    self._new(key, value)
-            return self._known(keys)
+                    self._intern(key, value)
+            return self._look_up(keys)
 
-    def _new(self, key: Any, value: Any) -> int:
+    def _intern(self, key: Any, value: Any) -> int:
         code = self._codes[key] = len(self.values)
         self.values.append(value)
         return code
 
-    def _known(self, keys: Sequence[Any]) -> npt.NDArray[np.int32]:
+    def _look_up(self, keys: Sequence[Any]) -> npt.NDArray[np.int32]:
         return np.fromiter(map(self._codes.__getitem__, keys), dtype=np.int32, count=len(keys))
 
 
@@ -149,11 +148,11 @@ class StringTable(Table):
 
     __slots__ = ()
 
-    def _new(self, key: Any, value: Any) -> int:
+    def _intern(self, key: Any, value: Any) -> int:
         normalized = normalize("NFC", value)
         code = self._codes.get(normalized)
         if code is None:
-            code = self._codes[normalized] = super()._new(key, value)
+            code = self._codes[normalized] = super()._intern(key, value)
         self._codes[key] = code
         return code
 
@@ -175,15 +174,15 @@ def distinct_codes(codes: Codes) -> list[int]:
 
 def renumber_codes(codes: Codes) -> tuple[npt.NDArray[np.int64], npt.NDArray[np.int64]]:
     """Return the distinct codes in order of first appearance, and each code's position among them. O(n + codes)."""
-    least = int(codes.min(initial=0))
-    place = codes - least
-    first = np.full(int(codes.max(initial=0)) - least + 1, len(codes))
-    first[place[::-1]] = np.arange(len(codes))[::-1]  # the last assignment wins
-    occur = np.flatnonzero(first < len(codes))
-    distinct = occur[np.argsort(first[occur])]
+    minimum = int(codes.min(initial=0))
+    offsets = codes - minimum
+    first = np.full(int(codes.max(initial=0)) - minimum + 1, len(codes))
+    first[offsets[::-1]] = np.arange(len(codes))[::-1]  # the last assignment wins
+    present = np.flatnonzero(first < len(codes))
+    distinct = present[np.argsort(first[present])]
     rank = np.empty(len(first), dtype=np.int64)
     rank[distinct] = np.arange(len(distinct))
-    return distinct + least, rank[place]
+    return distinct + minimum, rank[offsets]
 
 
 def sort_order(indices: npt.NDArray[np.int64]) -> npt.NDArray[np.int64] | None:
@@ -196,11 +195,11 @@ def sort_order(indices: npt.NDArray[np.int64]) -> npt.NDArray[np.int64] | None:
 
 def reorder(columns: Columns, order: npt.NDArray[np.int64]) -> Columns:
     """Return the events permuted by `order` and renumbered from 0."""
-    place = np.empty(len(order), dtype=np.int64)
-    place[order] = np.arange(len(order))
+    new_index = np.empty(len(order), dtype=np.int64)
+    new_index[order] = np.arange(len(order))
     return msgspec.structs.replace(
         columns.take(order),
         index=np.arange(len(order)),
-        errors={int(place[index]): error for index, error in columns.errors.items()},
-        extras={int(place[index]): extra for index, extra in columns.extras.items()},
+        errors={int(new_index[index]): error for index, error in columns.errors.items()},
+        extras={int(new_index[index]): extra for index, extra in columns.extras.items()},
     )

@@ -15,7 +15,7 @@ from .external_sort import Batch, object_column
 
 def batch_of(columns: Columns) -> Batch:
     """Return the events of `columns` as a batch of decoded values."""
-    size, places = len(columns.index), columns.index.tolist()
+    size, indices = len(columns.index), columns.index.tolist()
     return {
         "process": _decode(columns.processes, columns.process),
         "kind": _decode(KINDS, columns.kind),
@@ -25,8 +25,8 @@ def batch_of(columns: Columns) -> Batch:
         "time": columns.time,
         "session": _decode(columns.sessions, columns.session),
         "node": _decode(columns.nodes, columns.node),
-        "error": object_column(map(columns.errors.get, places), size),
-        "extra": object_column((columns.extras.get(place, NOTHING) for place in places), size),
+        "error": object_column(map(columns.errors.get, indices), size),
+        "extra": object_column((columns.extras.get(index, NOTHING) for index in indices), size),
     }
 
 

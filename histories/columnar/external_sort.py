@@ -29,7 +29,7 @@ class Sorter:
         self._by, self._buffer = by, spill_buffer
         self._run: list[Batch] = []
         self._size = 0
-        self._firsts: list[Key] = []
+        self._first_keys: list[Key] = []
 
     def add(self, batch: Batch) -> None:
         self._run.append(batch)
@@ -41,15 +41,15 @@ class Sorter:
         run = _sorted(self._run, self._by)
         for begin in range(0, self._size, PAGE_ROWS):
             page = take(run, slice(begin, begin + PAGE_ROWS))
-            self._firsts.append(tuple(int(page[name][0]) for name in self._by))
+            self._first_keys.append(tuple(int(page[name][0]) for name in self._by))
             self._buffer.put(page)
         self._run, self._size = [], 0
 
     def __iter__(self) -> Iterator[Batch]:
         if self._size:
             self._end_run()
-        order = sorted(range(len(self._firsts)), key=self._firsts.__getitem__)
-        bounds = [*(self._firsts[place] for place in order[1:]), None][: len(order)]
+        order = sorted(range(len(self._first_keys)), key=self._first_keys.__getitem__)
+        bounds = [*(self._first_keys[index] for index in order[1:]), None][: len(order)]
         return merge_pages(zip(map(self._buffer.__getitem__, order), bounds, strict=True), self._by)
 
 
@@ -59,18 +59,18 @@ def merge_pages(pages: Iterable[tuple[Batch, Key | None]], by: Sequence[str]) ->
     Each page comes with a lower bound on the keys of all later pages; the last page comes with None.
     """
     buffered: list[Batch] = []
-    size = wanted = 0
+    size = size_min = 0
     for page, bound in pages:
         buffered.append(page)
         size += size_of(page)
-        if bound is not None and size < wanted:
+        if bound is not None and size < size_min:
             continue
         rows = _sorted(buffered, by)
         ready = size if bound is None else _count_before(rows, by, bound)
         if ready:
             yield take(rows, slice(ready))
         buffered, size = [{name: column[ready:].copy() for name, column in rows.items()}], size - ready
-        wanted = 2 * size
+        size_min = 2 * size
 
 
 def size_of(batch: Batch) -> int:

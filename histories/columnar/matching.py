@@ -59,11 +59,11 @@ class Matcher:
             MalformedHistory: A completion has no invocation, or differs from it in action or key; a process has two
                 open operations; or an ok read has no value.
         """
-        found = self.take(columns)
-        validate_completions(columns, *found, self.where)
-        return found
+        pairs = self.pair_unchecked(columns)
+        validate_completions(columns, *pairs, self.where)
+        return pairs
 
-    def take(self, columns: Columns, before: int = 0) -> tuple[Rows, Rows]:
+    def pair_unchecked(self, columns: Columns, before: int = 0) -> tuple[Rows, Rows]:
         """Pair events like `pair`, but without validating the completions' contents.
 
         Args:
@@ -74,17 +74,17 @@ class Matcher:
             MalformedHistory: A completion has no invocation, or a process has two open operations.
         """
         process, kind = columns.process.astype(np.int32, copy=False), columns.kind.astype(np.int8, copy=False)
-        found = (
+        pairs = (
             pair_in_turn(process, kind, columns.clients) if self._ended_by_info.isdisjoint(columns.processes) else None
         )
-        if found is None:
-            return self._one_by_one(columns, np.flatnonzero(columns.is_client()), before)
+        if pairs is None:
+            return self._pair_in_python(columns, np.flatnonzero(columns.is_client()), before)
         infos = process[kind == _INFO]
         self._ended_by_info.update(map(columns.processes.__getitem__, infos[columns.clients[infos]].tolist()))
-        return found[0], found[1]
+        return pairs[0], pairs[1]
 
-    def _one_by_one(self, columns: Columns, rows: Rows, before: int) -> tuple[Rows, Rows]:
-        begins, ends = array("q"), array("q")
+    def _pair_in_python(self, columns: Columns, rows: Rows, before: int) -> tuple[Rows, Rows]:
+        invocations, completions = array("q"), array("q")
         open_at = [ABSENT] * len(columns.processes)
         ended_by_info = [process in self._ended_by_info for process in columns.processes]
         events = zip(rows.tolist(), columns.process[rows].tolist(), columns.kind[rows].tolist(), strict=True)
@@ -92,24 +92,24 @@ class Matcher:
             at = open_at[process]
             if kind == _INVOKE:
                 if at != ABSENT:
-                    raise _two_open(columns, begins[at], row, self.where)
+                    raise _two_open_error(columns, invocations[at], row, self.where)
                 if ended_by_info[process] and row >= before:
                     self._reused[columns.processes[process]] += 1
-                open_at[process] = len(begins)
-                begins.append(row)
-                ends.append(ABSENT)
+                open_at[process] = len(invocations)
+                invocations.append(row)
+                completions.append(ABSENT)
             elif at != ABSENT:
-                ends[at] = row
+                completions[at] = row
                 open_at[process] = ABSENT
                 ended_by_info[process] |= kind == _INFO
             elif ended_by_info[process]:
                 self.late[columns.processes[process]] += 1
             else:
-                raise _no_invocation(columns, row, self.where)
+                raise _no_invocation_error(columns, row, self.where)
         self._ended_by_info.update(
-            name for name, gave_up in zip(columns.processes, ended_by_info, strict=True) if gave_up
+            name for name, has_info in zip(columns.processes, ended_by_info, strict=True) if has_info
         )
-        return np.array(begins, dtype=np.int64), np.array(ends, dtype=np.int64)
+        return np.array(invocations, dtype=np.int64), np.array(completions, dtype=np.int64)
 
 
 def _remark(process: Process, what: str, times: Counter[Process]) -> str:
@@ -119,25 +119,27 @@ def _remark(process: Process, what: str, times: Counter[Process]) -> str:
 
 def validate_completions(columns: Columns, invocation: Rows, completion: Rows, where: Where) -> None:
     """Check that each completion has its invocation's action and key (or no key), and that each ok read has a value."""
-    begins, is_open = invocation, completion == ABSENT
-    ends = np.where(is_open, begins, completion) if is_open.any() else completion  # an invocation matches itself
-    other_action = columns.action[begins] != columns.action[ends]
-    key = columns.key[ends]
-    other_key = (key != ABSENT) & (key != columns.key[begins])
-    no_value = is_ok_read(columns, ends) & (columns.value[ends] == ABSENT)
+    invocations, is_open = invocation, completion == ABSENT
+    completions = (
+        np.where(is_open, invocations, completion) if is_open.any() else completion
+    )  # an invocation matches itself
+    other_action = columns.action[invocations] != columns.action[completions]
+    key = columns.key[completions]
+    other_key = (key != ABSENT) & (key != columns.key[invocations])
+    no_value = is_ok_read(columns, completions) & (columns.value[completions] == ABSENT)
     wrong = np.flatnonzero(other_action | other_key | no_value)
     if len(wrong):
-        first = wrong[np.argmin(ends[wrong])]
-        raise _mismatch(columns.event(int(begins[first])), columns.event(int(ends[first])), where)
+        first = wrong[np.argmin(completions[wrong])]
+        raise _mismatch_error(columns.event(int(invocations[first])), columns.event(int(completions[first])), where)
 
 
 def is_ok_read(columns: Columns, rows: Rows) -> npt.NDArray[np.bool_]:
     """Return a mask of the `rows` that are ok reads."""
-    found: npt.NDArray[np.bool_] = (columns.kind[rows] == _OK) & columns.has_action(READS)[rows]
-    return found
+    mask: npt.NDArray[np.bool_] = (columns.kind[rows] == _OK) & columns.has_action(READS)[rows]
+    return mask
 
 
-def _mismatch(begin: Event, end: Event, where: Where) -> MalformedHistory:
+def _mismatch_error(begin: Event, end: Event, where: Where) -> MalformedHistory:
     if begin.action != end.action:
         return MalformedHistory(
             f"process {end.process} invoked {begin.action} but completed {end.action}",
@@ -160,17 +162,17 @@ def _mismatch(begin: Event, end: Event, where: Where) -> MalformedHistory:
     )
 
 
-def _two_open(columns: Columns, begin: int, again: int, where: Where) -> MalformedHistory:
-    waiting, event = columns.event(begin), columns.event(again)
+def _two_open_error(columns: Columns, begin: int, second: int, where: Where) -> MalformedHistory:
+    open_event, event = columns.event(begin), columns.event(second)
     return MalformedHistory(
-        f"process {event.process} invoked {event.action} while its {waiting.action} was still open",
+        f"process {event.process} invoked {event.action} while its {open_event.action} was still open",
         field="process",
         hint="A process runs one operation at a time; use a separate process for each concurrent operation",
         **where(event.index),
     )
 
 
-def _no_invocation(columns: Columns, row: int, where: Where) -> MalformedHistory:
+def _no_invocation_error(columns: Columns, row: int, where: Where) -> MalformedHistory:
     event = columns.event(row)
     return MalformedHistory(
         f"process {event.process} completed {event.action} without an invocation",

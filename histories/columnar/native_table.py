@@ -27,29 +27,32 @@ class NativeTable:
 
     Attributes:
         texts: All values, stored in the Rust core.
-        given: The values that Python added first, by code. They need not be a `PlainValue`.
+        python_values: The values that Python added first, by code. They need not be a `PlainValue`.
     """
 
     def __init__(self, table: Table) -> None:
         assert native.core is not None
         self.texts = native.core.Texts()
-        self.given: dict[int, Value] = {}
-        self._names: dict[frozenset[str], tuple[str, ...]] = {}
-        self._own, self._codes = table, array("i", [ABSENT])  # maps each code of `table`, from ABSENT up, to ours
+        self.python_values: dict[int, Value] = {}
+        self._key_orders: dict[frozenset[str], tuple[str, ...]] = {}
+        self._python_table, self._codes = (
+            table,
+            array("i", [ABSENT]),
+        )  # maps each code of `table`, from ABSENT up, to ours
         self._sync()
 
     def code(self, value: Any) -> int:
         """Return the code of `value`, assigning one if it is new."""
-        place = self._own.code(value) + 1
-        if place == len(self._codes):
+        index = self._python_table.code(value) + 1
+        if index == len(self._codes):
             self._sync()
-        return self._codes[place]
+        return self._codes[index]
 
     def codes(self, values: Sequence[Any]) -> npt.NDArray[np.int32]:
         """Return the codes of `values`, assigning codes to new ones."""
-        places = self._own.codes(values) + 1
+        indices = self._python_table.codes(values) + 1
         self._sync()
-        return np.frombuffer(self._codes, dtype=np.int32)[places]
+        return np.frombuffer(self._codes, dtype=np.int32)[indices]
 
     @property
     def values(self) -> list[Any]:
@@ -59,29 +62,29 @@ class NativeTable:
     def take(self, codes: npt.NDArray[np.int64]) -> list[Any]:
         """Return the decoded values of `codes`."""
         is_given = np.zeros(len(self.texts), dtype=np.bool_)
-        is_given[[*self.given]] = True
+        is_given[[*self.python_values]] = True
         text = self.texts.array(np.where(is_given[codes], ABSENT, codes))
         values: list[Any] = PLAIN_VALUES.decode(text)
         if b"{" in text:
             values = [Map(each) if type(each) is dict else each for each in values]
-        places = np.flatnonzero(is_given[codes])
-        for place, code in zip(places.tolist(), codes[places].tolist(), strict=True):
-            values[place] = self.given[code]
+        indices = np.flatnonzero(is_given[codes])
+        for index, code in zip(indices.tolist(), codes[indices].tolist(), strict=True):
+            values[index] = self.python_values[code]
         return values
 
     def _canonical(self, value: Any) -> Any:
         """Normalize `value` so that equal values have equal JSON: a map uses the key order of the first map with its keys."""
         if type(value) is not Map:
-            return normalize("NFC", value) if isinstance(self._own, StringTable) else value
-        if (names := frozenset(value)) not in self._names:
-            self._names[names] = tuple(value)
+            return normalize("NFC", value) if isinstance(self._python_table, StringTable) else value
+        if (names := frozenset(value)) not in self._key_orders:
+            self._key_orders[names] = tuple(value)
             self.texts.know("".join(map(to_json, value)))
-        return Map({name: value[name] for name in self._names[names]})
+        return Map({name: value[name] for name in self._key_orders[names]})
 
     def _sync(self) -> None:
-        for value in self._own.values[len(self._codes) - 1 :]:
+        for value in self._python_table.values[len(self._codes) - 1 :]:
             new = len(self.texts)
             code = self.texts.code(to_json(self._canonical(value)))
             self._codes.append(code)
             if code == new:
-                self.given[code] = value
+                self.python_values[code] = value

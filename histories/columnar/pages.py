@@ -22,21 +22,21 @@ class Page(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         columns: The invocations still open from earlier pages, then the page's own events, all numbered from 0.
-        before: The number of invocations carried over from earlier pages.
+        carried_over: The number of invocations carried over from earlier pages.
         first: The position in the history of the page's first own event.
     """
 
     columns: Columns
-    before: int = 0
+    carried_over: int = 0
     first: int = 0
 
     def __len__(self) -> int:
-        return len(self.columns.index) - self.before
+        return len(self.columns.index) - self.carried_over
 
     @property
     def own(self) -> Columns:
         """The page's own events, without the carried-over invocations."""
-        return self.columns.take(slice(self.before, None)) if self.before else self.columns
+        return self.columns.take(slice(self.carried_over, None)) if self.carried_over else self.columns
 
 
 class Paged(Protocol):
@@ -80,8 +80,8 @@ class PageBuffer(Protocol):
         """Return the number of pages."""
         ...
 
-    def __getitem__(self, place: int, /) -> Any:
-        """Return the page at position `place`."""
+    def __getitem__(self, index: int, /) -> Any:
+        """Return the page at position `index`."""
         ...
 
     def __iter__(self) -> Iterator[Any]: ...
@@ -100,9 +100,9 @@ class PageFile:
 
     def __init__(self) -> None:
         self._context = ExitStack()
-        self._places: list[int] = []
+        self._offsets: list[int] = []
 
-    def another(self) -> PageFile:
+    def new_sibling(self) -> PageFile:
         """Return a new `PageFile` that is closed together with this one."""
         return self._context.enter_context(PageFile())
 
@@ -113,7 +113,7 @@ class PageFile:
         self._context.close()
 
     def __len__(self) -> int:
-        return len(self._places)
+        return len(self._offsets)
 
     @cached_property
     def _file(self) -> IO[bytes]:
@@ -126,7 +126,7 @@ class PageFile:
             UsageError: The temporary file cannot be written.
         """
         try:
-            self._places.append(self._file.seek(0, os.SEEK_END))
+            self._offsets.append(self._file.seek(0, os.SEEK_END))
             pickle.dump(page, self._file, pickle.HIGHEST_PROTOCOL)
             self._file.flush()
         except OSError as error:
@@ -135,8 +135,8 @@ class PageFile:
                 "there while it is read; set TMPDIR to use another directory"
             ) from error
 
-    def __getitem__(self, place: int) -> Any:
-        self._file.seek(self._places[place])
+    def __getitem__(self, index: int) -> Any:
+        self._file.seek(self._offsets[index])
         return pickle.load(self._file)  # noqa: S301  # written by `put`
 
     def __iter__(self) -> Iterator[Any]:
@@ -147,6 +147,6 @@ class PageFile:
 
     def clear(self) -> None:
         """Remove all pages and free their disk space."""
-        if self._places:
-            self._places.clear()
+        if self._offsets:
+            self._offsets.clear()
             self._file.truncate(0)

@@ -33,14 +33,14 @@ class Pairing(msgspec.Struct, frozen=True, kw_only=True):
     def __len__(self) -> int:
         return len(self.invocation)
 
-    def take(self, chosen: npt.NDArray[np.bool_] | Rows) -> Pairing:
+    def take(self, selection: npt.NDArray[np.bool_] | Rows) -> Pairing:
         """Return the operations selected by a mask or an index array."""
         names = ("invocation", "completion", "began", "ended")
-        return msgspec.structs.replace(self, **{name: getattr(self, name)[chosen] for name in names})
+        return msgspec.structs.replace(self, **{name: getattr(self, name)[selection] for name in names})
 
 
-def pair(columns: Columns, *, places: Rows, where: Where) -> Pairing:
-    """Pair each process's events in line order. `places` gives each row's position in real-time order.
+def pair(columns: Columns, *, positions: Rows, where: Where) -> Pairing:
+    """Pair each process's events in line order. `positions` gives each row's position in real-time order.
 
     Raises:
         MalformedHistory: A completion has no invocation, or differs from it in action or key; a process has two open
@@ -48,11 +48,11 @@ def pair(columns: Columns, *, places: Rows, where: Where) -> Pairing:
     """
     matcher = Matcher(where)
     invocation, completion = matcher.pair(columns)
-    began = places[invocation]
+    began = positions[invocation]
     if np.any(began[1:] < began[:-1]):
         order = np.argsort(began, kind="stable")
         invocation, completion, began = invocation[order], completion[order], began[order]
-    ended = places[completion]
+    ended = positions[completion]
     ended[(completion == ABSENT) | (columns.kind[completion] == _INFO)] = ABSENT
     return Pairing(invocation=invocation, completion=completion, began=began, ended=ended, remarks=matcher.remarks)
 
@@ -61,8 +61,8 @@ def nil_reads(columns: Columns, pairing: Pairing) -> npt.NDArray[np.bool_]:
     """Return a mask of the operations that are ok reads of null."""
     null = [code for code, value in enumerate(columns.values) if value is None]
     ends = pairing.completion
-    found: npt.NDArray[np.bool_] = (ends != ABSENT) & is_ok_read(columns, ends) & np.isin(columns.value[ends], null)
-    return found
+    mask: npt.NDArray[np.bool_] = (ends != ABSENT) & is_ok_read(columns, ends) & np.isin(columns.value[ends], null)
+    return mask
 
 
 def operations(columns: Columns, pairing: Pairing) -> tuple[Operation, ...]:

@@ -39,21 +39,19 @@ def event_times(columns: Columns) -> EventTimes:
 def real_time_places(columns: Columns, *, clock_error_ns: int, where: Where) -> Rows:
     """Return each row's position in the real-time order given by the timestamps.
 
-    Intervals are widened by the clock error, and intervals that touch are concurrent. A session is sequential, though,
-    so if one
-    of its operations completes when the next is invoked, the completion comes first. If several sessions do this at the
-    same
-    time, only one of them can be ordered that way: no total order keeps each of them sequential and also all of them
-    concurrent (see `keeps_own_order`).
+    Each interval is widened by the clock error, and intervals that share an instant are concurrent. The exception is a
+    session, which is sequential: if one of its operations completes when the next is invoked, the completion comes
+    first. If several sessions do this at the same time, only one of them can be ordered that way, because no total
+    order keeps each session sequential and the sessions concurrent with one another (see `keeps_own_order`).
 
     Raises:
         MalformedHistory: A client event has no time.
     """
     require_times(columns, where)
-    return places_by_time(event_times(columns), clock_error_ns)
+    return positions_by_time(event_times(columns), clock_error_ns)
 
 
-def places_by_time(events: EventTimes, clock_error_ns: int) -> Rows:
+def positions_by_time(events: EventTimes, clock_error_ns: int) -> Rows:
     """Return each event's position in real-time order. All client events must have a time."""
     is_later = events.kind != _INVOKE
     return _keep_sessions_sequential(
@@ -68,37 +66,37 @@ def widen(times: Rows, is_later: npt.NDArray[np.bool_], clock_error_ns: int) -> 
 
 def require_times(columns: Columns, where: Where) -> None:
     """Raise `MalformedHistory` if a client event has no time."""
-    without = np.flatnonzero((columns.time == NO_TIME) & columns.is_client())
-    if len(without):
+    untimed = np.flatnonzero((columns.time == NO_TIME) & columns.is_client())
+    if len(untimed):
         raise MalformedHistory(
             "the event has no time, but the history is ordered by time",
             field="time",
             hint='Add a time to every client event, or order by line ("order":"lines")',
-            **where(int(columns.index[without[0]])),
+            **where(int(columns.index[untimed[0]])),
         )
 
 
 def ranks(*keys: npt.NDArray[Any]) -> Rows:
     """Return each row's rank when sorted by `keys`. The last key is the primary one, as in `np.lexsort`."""
-    places = np.empty(len(keys[0]), dtype=np.int64)
-    places[np.lexsort(keys)] = np.arange(len(places))
-    return places
+    positions = np.empty(len(keys[0]), dtype=np.int64)
+    positions[np.lexsort(keys)] = np.arange(len(positions))
+    return positions
 
 
-def _keep_sessions_sequential(events: EventTimes, places: Rows) -> Rows:
-    """Adjust `places` so that a session's completion precedes its next invocation if no other event forces otherwise.
+def _keep_sessions_sequential(events: EventTimes, positions: Rows) -> Rows:
+    """Adjust `positions` so that a session's completion precedes its next invocation if no other event forces otherwise.
 
     The order consists of rounds: a run of invocations followed by a run of completions. All operations in a round are
     concurrent, and they stay so when one session's completions and invocations are moved to the middle of the round.
     """
     ends = is_end(events.kind)
-    in_order = ends[np.argsort(places)]
-    round_of = np.cumsum(np.append(0, in_order[:-1] & ~in_order[1:])[: len(places)])[places]
+    in_order = ends[np.argsort(positions)]
+    round_of = np.cumsum(np.append(0, in_order[:-1] & ~in_order[1:])[: len(positions)])[positions]
     end, begin = session_successions(events)
-    touches = (places[begin] < places[end]) & (round_of[begin] == round_of[end])
+    touches = (positions[begin] < positions[end]) & (round_of[begin] == round_of[end])
     end, begin = end[touches], begin[touches]
     if not len(end):
-        return places
+        return positions
     session = events.session
     rounds, first = np.unique(round_of[end], return_index=True)
     chosen, at = session[end[first]], np.searchsorted(rounds, round_of[end])
@@ -111,7 +109,7 @@ def _keep_sessions_sequential(events: EventTimes, places: Rows) -> Rows:
     between = (rounds[at] == round_of) & (chosen[at] == session)
     between &= np.where(ends, time_rank < until[at], time_rank > since[at])
     part = np.where(between, 1, 2 * ends)
-    return ranks(np.where(between, time_rank, places), part, round_of)
+    return ranks(np.where(between, time_rank, positions), part, round_of)
 
 
 def is_end(kind: npt.NDArray[np.int8]) -> npt.NDArray[np.bool_]:
@@ -131,16 +129,16 @@ def session_successions(events: EventTimes) -> tuple[Rows, Rows]:
 def session_numbers(columns: Columns) -> Rows:
     """Return a session number for each row: that of the session named by its invocation, or else that of its process."""
     by_process = stable_argsort(columns.process)
-    named = columns.session[by_process]
+    sessions = columns.session[by_process]
     last_invocation = np.maximum.accumulate(
         np.where(columns.kind[by_process] == _INVOKE, np.arange(len(by_process)), 0)
     )
-    found = np.empty(len(by_process), dtype=np.int64)
-    found[by_process] = named[last_invocation]
-    return np.where(found == ABSENT, len(columns.sessions) + columns.process, found)
+    numbers = np.empty(len(by_process), dtype=np.int64)
+    numbers[by_process] = sessions[last_invocation]
+    return np.where(numbers == ABSENT, len(columns.sessions) + columns.process, numbers)
 
 
-def keeps_own_order(columns: Columns, places: Rows) -> bool:
-    """Return whether `places` puts each definite completion before its session's next invocation."""
+def keeps_own_order(columns: Columns, positions: Rows) -> bool:
+    """Return whether `positions` puts each definite completion before its session's next invocation."""
     end, begin = session_successions(event_times(columns))
-    return bool(np.all(places[end] < places[begin]))
+    return bool(np.all(positions[end] < positions[begin]))

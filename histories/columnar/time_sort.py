@@ -13,7 +13,7 @@ from .event_batches import batch_of
 from .external_sort import Batch, Sorter, concatenate, size_of, take
 from .matching import Rows
 from .pages import Page, PageBuffer
-from .real_time import EventTimes, is_end, places_by_time, session_numbers, session_successions, widen
+from .real_time import EventTimes, is_end, positions_by_time, session_numbers, session_successions, widen
 
 _FIRST_PROCESS_SESSION: Final = 1 << 40
 """The first session number used for processes; named sessions have lower numbers."""
@@ -28,7 +28,7 @@ class TimeSorter:
 
     def __init__(self, pages: Iterable[Page], clock_error_ns: int, spill_buffer: Callable[[], PageBuffer]) -> None:
         self.keeps_own_order = True
-        self._error = clock_error_ns
+        self._clock_error_ns = clock_error_ns
         self._in_order = Sorter(("widened", "is_later", "row"), spill_buffer())
         self._as_timed = Sorter(("time", "row"), spill_buffer())
         self._sessions: dict[Any, int] = {}
@@ -47,19 +47,19 @@ class TimeSorter:
             "index": row,
             "code": columns.kind,
             "is_later": is_later,
-            "widened": widen(columns.time, is_later, self._error),
+            "widened": widen(columns.time, is_later, self._clock_error_ns),
             "is_client": columns.is_client(),
-            "session_number": self._session_numbers(page.columns)[page.before :],
+            "session_number": self._session_numbers(page.columns)[page.carried_over :],
         }
 
     def _session_numbers(self, columns: Columns) -> Rows:
         """Return a session number for each row that is consistent across pages."""
-        named = [self._sessions.setdefault(name, len(self._sessions)) for name in columns.sessions]
-        others = [
+        session_numbers_by_code = [self._sessions.setdefault(name, len(self._sessions)) for name in columns.sessions]
+        process_numbers = [
             self._processes.setdefault(name, _FIRST_PROCESS_SESSION + len(self._processes))
             for name in columns.processes
         ]
-        return np.array([*named, *others], dtype=np.int64)[session_numbers(columns)]
+        return np.array([*session_numbers_by_code, *process_numbers], dtype=np.int64)[session_numbers(columns)]
 
     def as_timed(self) -> Iterator[Batch]:
         """Return all events ordered by their recorded times, ignoring the clock error."""
@@ -74,35 +74,35 @@ class TimeSorter:
         within the clock error.
         """
         buffered: list[Batch] = []
-        done = 0
+        yielded = 0
         for batch in self._in_order:
             buffered.append(batch)
             rows = concatenate(buffered)
-            cut = self._cut(rows)
-            if cut > done:
-                yield self._part(rows, done, cut)
-                window_start = int(np.searchsorted(rows["widened"], self._long_before(rows["widened"][cut])))
-                rows, done = take(rows, slice(window_start, None)), cut - window_start
+            cut = self._last_safe_cut(rows)
+            if cut > yielded:
+                yield self._ordered_slice(rows, yielded, cut)
+                window_start = int(np.searchsorted(rows["widened"], self._safe_horizon(rows["widened"][cut])))
+                rows, yielded = take(rows, slice(window_start, None)), cut - window_start
             buffered = [rows]
         if buffered:
             rows = concatenate(buffered)
-            yield self._part(rows, done, size_of(rows))
+            yield self._ordered_slice(rows, yielded, size_of(rows))
 
-    def _cut(self, rows: Batch) -> int:
+    def _last_safe_cut(self, rows: Batch) -> int:
         """Return the last row at which an invocation follows a completion and enough later events are buffered."""
         ends = is_end(rows["code"])
         begins = np.flatnonzero(ends[:-1] & ~ends[1:]) + 1
-        known = begins[rows["widened"][begins] < self._long_before(rows["widened"][-1])]
-        return int(known[-1]) if len(known) else 0
+        safe_cuts = begins[rows["widened"][begins] < self._safe_horizon(rows["widened"][-1])]
+        return int(safe_cuts[-1]) if len(safe_cuts) else 0
 
-    def _long_before(self, time: int) -> int:
+    def _safe_horizon(self, time: int) -> int:
         """Return the time before which an event certainly precedes events at `time`."""
-        return max(int(time) - 2 * self._error, NO_TIME)
+        return max(int(time) - 2 * self._clock_error_ns, NO_TIME)
 
-    def _part(self, rows: Batch, begin: int, end: int) -> Batch:
+    def _ordered_slice(self, rows: Batch, begin: int, end: int) -> Batch:
         """Return the rows at positions `begin` to `end` of the real-time order."""
-        in_lines = np.argsort(rows["row"])
-        by_line = take(rows, in_lines)
+        line_order = np.argsort(rows["row"])
+        by_line = take(rows, line_order)
         events = EventTimes(
             index=by_line["row"],
             time=by_line["time"],
@@ -110,8 +110,8 @@ class TimeSorter:
             is_client=by_line["is_client"],
             session=by_line["session_number"],
         )
-        places = places_by_time(events, self._error)
+        positions = positions_by_time(events, self._clock_error_ns)
         completions, next_invocations = session_successions(events)
-        in_range = (places[next_invocations] >= begin) & (places[next_invocations] < end)
-        self.keeps_own_order &= bool(np.all(places[completions[in_range]] < places[next_invocations[in_range]]))
-        return take(by_line, np.argsort(places)[begin:end])
+        in_range = (positions[next_invocations] >= begin) & (positions[next_invocations] < end)
+        self.keeps_own_order &= bool(np.all(positions[completions[in_range]] < positions[next_invocations[in_range]]))
+        return take(by_line, np.argsort(positions)[begin:end])

@@ -1,6 +1,5 @@
 """File formats for histories.
 
 `codec` defines the interface of a format, and `registry` lists the formats and detects which one a file uses. `parsing`
-and
-`line_based` hold shared code. The other packages and modules implement formats.
+and `line_based` hold shared code. The other packages and modules implement formats.
 """

@@ -29,6 +29,16 @@ FailedCas: TypeAlias = Literal["drop", "observe"]
 SORTED_BY_INDEX_NOTE: Final = "the lines are not in index order; events were sorted by index"
 
 
+def ignored_note(count: int, singular: str, plural: str) -> str:
+    """Return the note that a reader ignored `count` parts of a file, such as "ignored 2 lines that are not rows"."""
+    return f"ignored {count} {singular if count == 1 else plural}"
+
+
+def ignored_lines_note(count: int) -> str:
+    """Return the note that a reader ignored `count` lines of a log."""
+    return ignored_note(count, "log line that is not an event", "log lines that are not events")
+
+
 class Codec(Protocol):
     """A readable history format, implemented as a module with these three members."""
 
@@ -69,7 +79,7 @@ class PartialHistory:
         columns: The user's column names, by role.
         dates: Whether the day or the month comes first in dates such as 1/3/2026, if the user specified it.
         uses_index: Whether events are sorted by their `index` field, if they have one, instead of by line.
-        began: The origin that is subtracted from all timestamps.
+        time_origin: The origin that is subtracted from all timestamps.
     """
 
     def __init__(
@@ -86,7 +96,7 @@ class PartialHistory:
         self.notes: list[str] = []
         self.pairs: bool | None = False
         self.anonymous, self.uses_index = False, True
-        self.began: int | None = None
+        self.time_origin: int | None = None
         self._builder = ColumnsBuilder()
         self._lines, self._indices = array("q"), array("q")
         self._open: dict[Process, str | None] = {}
@@ -153,7 +163,7 @@ class PartialHistory:
         """Append the events of consecutive lines starting at line `first`; see `ColumnsBuilder.extend`."""
         begin = len(self._builder)
         self._builder.extend(**columns)
-        self._indices.extend(place for place in index if place is not None)
+        self._indices.extend(each for each in index if each is not None)
         self._lines.extend(range(first, first + len(self._builder) - begin))
         self._after_add()
 
@@ -184,8 +194,8 @@ class PartialHistory:
         self.add(line, **fields_of(event))
 
     def lower_time_origin(self, times: Iterable[int]) -> None:
-        """Lower the time origin `began` to the earliest of `times`."""
-        self.began = min(chain(times, () if self.began is None else (self.began,)), default=None)
+        """Lower `time_origin` to the earliest of `times`."""
+        self.time_origin = min(chain(times, () if self.time_origin is None else (self.time_origin,)), default=None)
 
     def spill_buffer(self) -> PageBuffer:
         """Return a new buffer for data that must wait until the whole file has been read."""
@@ -212,7 +222,7 @@ class PartialHistory:
     def finish(self) -> Columns:
         """Return the final columns of the history. No event may be added afterwards."""
         columns, table = self._builder.finish()
-        columns = self._in_order(self._relative_times(columns))
+        columns = self._sort_by_index(self._relative_times(columns))
         if self.pairs is None and are_pairs([(columns, table if isinstance(table, NativeTable) else table.values)]):
             self._assume_pairs()
         return (
@@ -220,16 +230,16 @@ class PartialHistory:
         )
 
     def _relative_times(self, columns: Columns) -> Columns:
-        if not self.began:
+        if not self.time_origin:
             return columns
-        time = np.where(columns.time == NO_TIME, NO_TIME, columns.time - self.began)
+        time = np.where(columns.time == NO_TIME, NO_TIME, columns.time - self.time_origin)
         return msgspec.structs.replace(columns, time=time)
 
     def _assume_pairs(self) -> None:
         self.pairs = True
         self.notes.append("every value is a pair, so each is read as [key value]")
 
-    def _in_order(self, columns: Columns) -> Columns:
+    def _sort_by_index(self, columns: Columns) -> Columns:
         """Sort the events by their `index` field, if each has a distinct one and the lines are in another order."""
         if len(self._indices) != len(self) or not self.uses_index:
             return columns
@@ -242,16 +252,18 @@ class PartialHistory:
 
     def _repair_pairing(self, line: int, process: Process, kind: Kind, action: str) -> None:
         """Repair the pairing after skipped lines: an operation whose completion was skipped becomes pending."""
-        waiting = self._open.get(process)
+        open_action = self._open.get(process)
         if kind is not Kind.INVOKE:
-            if waiting != action and (waiting is not None or process not in self._open):
+            if open_action != action and (open_action is not None or process not in self._open):
                 raise MalformedHistory(
                     f"process {process} completed {action} without an invocation", line=line, field="process"
                 )
             self._open[process] = None
             return
-        if waiting is not None and self.notes:
-            self.notes.append(f"line {line}: process {process} invokes again, so its {waiting} is treated as pending")
-            self._builder.add(process, Kind.INFO, waiting, error="its completion was left out")
+        if open_action is not None and self.notes:
+            self.notes.append(
+                f"line {line}: process {process} invokes again, so its {open_action} is treated as pending"
+            )
+            self._builder.add(process, Kind.INFO, open_action, error="its completion was left out")
             self._lines.append(line)
         self._open[process] = action

@@ -56,10 +56,10 @@ def extract_row(line: bytes) -> bytes:
 
 
 def _extract(find: Finder, line: bytes) -> bytes:
-    found = find(line.decode(errors="surrogateescape").rstrip("\r\n"))
+    extracted = find(line.decode(errors="surrogateescape").rstrip("\r\n"))
     if not line.endswith(b"\n"):
-        return line if found is None else found.encode(errors="surrogateescape")
-    return (found or "").encode(errors="surrogateescape") + b"\n"
+        return line if extracted is None else extracted.encode(errors="surrogateescape")
+    return (extracted or "").encode(errors="surrogateescape") + b"\n"
 
 
 def is_log(head: bytes) -> bool:
@@ -73,14 +73,14 @@ def is_log_of_rows(head: bytes) -> bool:
 
 
 def _is_log(find: Finder, head: bytes) -> bool:
-    others = False
+    has_log_record = False
     for line in head.decode(errors="replace").split("\n"):
-        if found := find(line.rstrip("\r")):
-            before = line.partition(found[:9])[0]
-            is_inside = not line.strip().startswith(found)
-            return others or (is_inside and (line.startswith("{") or _LOG_PREFIX.search(before) is not None))
+        if extracted := find(line.rstrip("\r")):
+            before = line.partition(extracted[:9])[0]
+            is_inside = not line.strip().startswith(extracted)
+            return has_log_record or (is_inside and (line.startswith("{") or _LOG_PREFIX.search(before) is not None))
         decoded = _try_decode(line) if line.startswith("{") else None
-        others = others or (isinstance(decoded, dict) and not _LOG_FIELDS.isdisjoint(decoded))
+        has_log_record = has_log_record or (isinstance(decoded, dict) and not _LOG_FIELDS.isdisjoint(decoded))
     return False
 
 
@@ -90,9 +90,9 @@ def _event(text: str) -> str | None:
 
 def _row(text: str) -> str | None:
     """Return the JSON object in `text` if it describes an operation or event."""
-    found = text[text.find("{") : text.rfind("}") + 1]
-    decoded = _try_decode(found) if found else None
-    return found if isinstance(decoded, dict) and may_be_row(decoded) else None
+    extracted = text[text.find("{") : text.rfind("}") + 1]
+    decoded = _try_decode(extracted) if extracted else None
+    return extracted if isinstance(decoded, dict) and may_be_row(decoded) else None
 
 
 def _unwrap(text: str, depth: int) -> str | None:
@@ -125,8 +125,8 @@ def _events(decoded: Any, depth: int) -> Iterator[str]:
     if depth == 0:
         return
     if isinstance(decoded, str):
-        if found := _unwrap(decoded.rstrip("\r\n"), depth - 1):
-            yield found.replace("\n", " ")
+        if extracted := _unwrap(decoded.rstrip("\r\n"), depth - 1):
+            yield extracted.replace("\n", " ")
     elif isinstance(decoded, dict):
         if decoded.keys() >= _EVENT:
             yield to_json(decoded)

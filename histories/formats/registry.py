@@ -63,21 +63,21 @@ def detect_format(source: Source, draft: PartialHistory, codecs: Sequence[Codec]
     """
     if not source.head().strip():
         raise empty_file_error()
-    found = _detect(source, codecs)
+    detected = _detect(source, codecs)
     if len(codecs) == 1:
         return codecs[0]  # its reader reports any error
     head = source.head()
-    if draft.columns and found not in {porcupine, etcd, otlp}:
-        is_logfmt = found is logfmt or logfmt.has_named_column(head, draft.columns)
+    if draft.columns and detected not in {porcupine, etcd, otlp}:
+        is_logfmt = detected is logfmt or logfmt.has_named_column(head, draft.columns)
         return records if head.lstrip()[:1] in {b"{", b"["} else logfmt if is_logfmt else csv_table
-    if found:
-        return found
+    if detected:
+        return detected
     if records.has_operation_rows(head):
         return records  # its reader reports the missing column
     if head.lstrip().startswith(b"{"):
         return jsonl  # its reader reports the missing field
-    if found := _detect_after_banner(source, draft):
-        return found
+    if detected := _detect_after_banner(source, draft):
+        return detected
     if csv_table.looks_like_a_table(head):
         return csv_table
     raise _unknown_format_error(head)
@@ -85,11 +85,11 @@ def detect_format(source: Source, draft: PartialHistory, codecs: Sequence[Codec]
 
 def _detect(source: Source, codecs: Sequence[Codec] = CODECS) -> Codec | None:
     """Detect the format of events that are bare, nested in an object, or embedded in log lines."""
-    if found := _first_match(codecs, source.head()):
-        return found
+    if detected := _first_match(codecs, source.head()):
+        return detected
     head = source.head(LONG_HEAD_BYTES)
-    if _INVOKE in head and (found := _detect_embedded(source, head, codecs)):
-        return found
+    if _INVOKE in head and (detected := _detect_embedded(source, head, codecs)):
+        return detected
     if records in codecs and embedded_events.is_log_of_rows(head):
         source.rewrite(embedded_events.extract_row)
         return records
@@ -99,18 +99,18 @@ def _detect(source: Source, codecs: Sequence[Codec] = CODECS) -> Codec | None:
 def _detect_embedded(source: Source, head: bytes, codecs: Sequence[Codec]) -> Codec | None:
     """Detect the format of events that are nested in an object or embedded in log lines."""
     if (at := json_array.find_event_list(head) or edn_events.find_event_list(head)) and (
-        found := _first_match(codecs, head[at:])
+        detected := _first_match(codecs, head[at:])
     ):
         source.skip(at)
         source.is_enclosed = True
-        return found
+        return detected
     if jepsen_log in codecs and jepsen_log.recognize(head):
         return jepsen_log
     if embedded_events.is_log(head) and (
-        found := _first_match(codecs, b"".join(map(embedded_events.extract_event, head.splitlines(keepends=True))))
+        detected := _first_match(codecs, b"".join(map(embedded_events.extract_event, head.splitlines(keepends=True))))
     ):
         source.rewrite(embedded_events.extract_event)
-        return found
+        return detected
     return None
 
 
@@ -128,13 +128,13 @@ def _detect_after_banner(source: Source, draft: PartialHistory) -> Codec | None:
     for at in (match.end() for match in re.finditer(rb"\n(?=[^\S\n]*\S)", head)):
         rest = head[at : at + HEAD_BYTES]
         if (_INVOKE in rest[:_INVOKE_OFFSET_MAX] or rest.startswith((b'{"', b"[{", b"[\n"))) and (
-            found := _first_match(CODECS, rest)
+            detected := _first_match(CODECS, rest)
         ):
             line = head.count(b"\n", 0, at) + 1
             message = f"not an event; the history starts on line {line}. Pass --lenient to skip the lines before it"
             draft.skip_or_raise(MalformedHistory(message, line=1))
             source.skip(at)
-            return found
+            return detected
     return None
 
 

@@ -52,7 +52,7 @@ def write(history: Paged) -> Iterator[bytes]:
 
 
 def _lines(columns: Columns) -> Iterator[bytes]:
-    def rest(index: int) -> str:
+    def format_trailing_fields(index: int) -> str:
         error = columns.errors.get(index)
         text = "" if error is None else f" error={format_token(error)}"
         return text + render_extra(columns.extras.get(index, NOTHING))
@@ -66,7 +66,7 @@ def _lines(columns: Columns) -> Iterator[bytes]:
         (columns.time, time_field(" time=")),
         (columns.node, optional_field(" node=", columns.nodes, format_token)),
         (columns.session, optional_field(" session=", columns.sessions, format_token)),
-        trailing_fields(columns, "\n", rest),
+        trailing_fields(columns, "\n", format_trailing_fields),
     )
 
 

@@ -50,10 +50,10 @@ class PlainLines:
         if not draft.takes_all(len(lines)):
             return False
         try:
-            found = _LINE.findall(b"\n".join(lines).decode())
-            if len(found) != len(lines):
+            matches = _LINE.findall(b"\n".join(lines).decode())
+            if len(matches) != len(lines):
                 return False
-            process, kind, action, key, value, time, node, session, error = zip(*found, strict=True)
+            process, kind, action, key, value, time, node, session, error = zip(*matches, strict=True)
             draft.add_all(
                 first,
                 index=(),

@@ -106,12 +106,14 @@ def _open_member(stream: io.BufferedReader, path: str, is_wanted: IsWanted) -> i
     if any(sheet in names for sheet in _SPREADSHEET_MEMBERS):
         raise UsageError(f"{path}: cannot read spreadsheets. Save the sheet with the events as CSV")
     try:
-        found = names if len(names) == 1 else [name for name in names if is_wanted(buffered(archive.open(name)), name)]
-        if len(found) == 1:
-            return buffered(archive.open(found[0]))
+        candidates = (
+            names if len(names) == 1 else [name for name in names if is_wanted(buffered(archive.open(name)), name)]
+        )
+        if len(candidates) == 1:
+            return buffered(archive.open(candidates[0]))
     except RuntimeError as error:  # encrypted, or an unsupported compression method
         raise UsageError(f"{path}: cannot be extracted: {error}. Extract it manually") from error
-    contents = f"{len(found)} histories: {', '.join(found)}" if found else "no history"
+    contents = f"{len(candidates)} histories: {', '.join(candidates)}" if candidates else "no history"
     raise UsageError(f"{path}: the zip file contains {contents}. Extract it, and pass a file or directory")
 
 

@@ -76,7 +76,7 @@ class Source:
     ) -> None:
         self.path, self.limits = path, limits
         self.number, self.complete, self.is_enclosed = 0, True, False
-        self.ignored_lines, self._taken, self._errors = 0, 0, UNREADABLE
+        self.ignored_lines, self._bytes_read, self._errors = 0, 0, UNREADABLE
         self._head, self._head_bytes = b"", 0
         self.guessed_encoding: str | None = None
 
@@ -93,7 +93,7 @@ class Source:
                 self.skip(len(_BYTE_ORDER_MARK))
             self._stream, self._head_bytes = from_code_page(self._stream, self._set_guessed_encoding), 0
         except self._errors as error:
-            raise self._unreadable(error) from error
+            raise self._read_error(error) from error
 
     def _set_guessed_encoding(self, encoding: str) -> None:
         self.guessed_encoding = encoding
@@ -104,7 +104,7 @@ class Source:
             try:
                 self._head, self._stream = peek_head(self._stream, size)
             except self._errors as error:
-                raise self._unreadable(error) from error
+                raise self._read_error(error) from error
             self._head_bytes = size
         return self._head[:size]
 
@@ -113,20 +113,20 @@ class Source:
         self.number += self._stream.read(size).count(b"\n")
         self._head_bytes = 0
 
-    def rewrite(self, line: Callable[[bytes], bytes]) -> None:
-        """Pass each remaining line, with its newline, through `line`. Lines that become blank are counted."""
+    def rewrite(self, transform: Callable[[bytes], bytes]) -> None:
+        """Pass each remaining line, with its newline, through `transform`. Lines that become blank are counted."""
         read, size = self._stream.readline, self.limits.line_bytes_max + 1
 
         def lines() -> Iterator[bytes]:
             while original := read(size):
-                rewritten = line(original)
+                rewritten = transform(original)
                 self.ignored_lines += rewritten.isspace() and not original.isspace()
                 yield rewritten
 
         self._stream, self._head_bytes = stream_of(lines()), 0
 
     def __iter__(self) -> Iterator[bytes]:
-        while line := self._next():
+        while line := self._read_line():
             yield line.rstrip(b"\r\n")
 
     def batches(self) -> Iterator[tuple[int, list[bytes]]]:
@@ -138,12 +138,12 @@ class Source:
 
         The error for an overlong line is raised after the lines before it have been yielded.
         """
-        if head := self._next():
+        if head := self._read_line():
             yield self.number, head
         limit = self.limits.line_bytes_max
-        while text := self._take(self._stream.read, PIECE_BYTES):
+        while text := self._read_bytes(self._stream.read, PIECE_BYTES):
             if not self.complete:
-                text += self._take(self._stream.readline, limit + 1)
+                text += self._read_bytes(self._stream.readline, limit + 1)
             first, is_long = self.number + 1, len(text) > limit and max(map(len, lines_of(text))) > limit
             if is_long:
                 text = b"".join(line + b"\n" for line in takewhile(lambda line: len(line) <= limit, lines_of(text)))
@@ -158,45 +158,44 @@ class Source:
         """Yield the text in chunks, for formats in which a newline is only whitespace. Line 1 is its own chunk.
 
         Such a file may be a single line, so a line longer than a chunk is split after a closing brace. The unsplit
-        remainder is
-        limited to `line_bytes_max`. `number` is the line on which the current chunk starts.
+        remainder is limited to `line_bytes_max`. `number` is the line on which the current chunk starts.
         """
         self.number += 1
         rest, read = b"", self._stream.readline
-        while more := self._take(read, PIECE_BYTES):
+        while more := self._read_bytes(read, PIECE_BYTES):
             piece = rest + more
             cut = piece.rfind(b"\n") + 1 or piece.rfind(b"}") + 1
             rest, read = piece[cut:], self._stream.read
-            ends = _count_newlines(piece)
+            newlines = _count_newlines(piece)
             if cut:
                 yield piece[:cut]
-            self.number += ends
+            self.number += newlines
             if len(rest) > self.limits.line_bytes_max:
                 raise self.limits.exceeded("line_bytes_max", "a value has more bytes", line=self.number)
         if rest:
             yield rest
 
-    def _next(self) -> bytes:
+    def _read_line(self) -> bytes:
         limit = self.limits.line_bytes_max
-        line = self._take(self._stream.readline, limit + 1)
+        line = self._read_bytes(self._stream.readline, limit + 1)
         self.number += bool(line)
         if len(line) > limit:
             raise self.limits.exceeded("line_bytes_max", "the line has more bytes", line=self.number)
         return line
 
-    def _take(self, read: Callable[[int], bytes], bytes_max: int) -> bytes:
+    def _read_bytes(self, read: Callable[[int], bytes], bytes_max: int) -> bytes:
         try:
-            taken = read(bytes_max)
+            data = read(bytes_max)
         except self._errors as error:
-            raise self._unreadable(error) from error
-        self._taken += len(taken)
-        if self._taken > self.limits.bytes_max:
+            raise self._read_error(error) from error
+        self._bytes_read += len(data)
+        if self._bytes_read > self.limits.bytes_max:
             raise self.limits.exceeded("bytes_max", "the file has more bytes", line=self.number + 1)
-        if taken:
-            self.complete = taken.endswith(b"\n")
-        return taken
+        if data:
+            self.complete = data.endswith(b"\n")
+        return data
 
-    def _unreadable(self, error: Exception) -> MalformedHistory | UsageError:
+    def _read_error(self, error: Exception) -> MalformedHistory | UsageError:
         if isinstance(error, OSError) and error.errno is not None:
             return UsageError(f"{self.path}: cannot be read: {error.strerror}")
         if isinstance(error, UnicodeDecodeError):

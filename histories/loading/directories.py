@@ -80,21 +80,21 @@ def find_histories(directory: Path | str) -> list[Path]:
     """
     if not Path(directory).is_dir():
         raise UsageError(f"{directory}: no such directory")
-    found = sorted(path for path in _files(Path(directory)) if _begins_like_a_history(path))
-    if not found:
+    paths = sorted(path for path in _files(Path(directory)) if _begins_like_a_history(path))
+    if not paths:
         raise UsageError(
             f"{directory}: no history in this directory. Histories are detected by their content; "
             "if one was missed, pass its path and --format"
         )
-    return found
+    return paths
 
 
 def _files(directory: Path) -> Iterator[Path]:
-    for folder, inner, names in os.walk(directory):
+    for folder, subfolders, names in os.walk(directory):
         if stored := stored_history(names):
-            inner.clear()
+            subfolders.clear()
             names = [stored]  # noqa: PLW2901  # the other files are derived from it
-        inner[:] = [name for name in inner if not name.startswith(".")]
+        subfolders[:] = [name for name in subfolders if not name.startswith(".")]
         yield from (Path(folder, name) for name in names if not name.startswith("."))
 
 

@@ -13,7 +13,7 @@ import msgspec
 from ..columnar.pages import Paged, PageFile
 from ..errors import MalformedHistory
 from ..event import MISSING, Missing
-from ..formats.codec import FailedCas, PartialHistory
+from ..formats.codec import FailedCas, PartialHistory, ignored_lines_note
 from ..formats.parsing.dates import DateOrder
 from ..formats.registry import CODECS, detect_format, empty_file_error, find_format, is_history
 from ..formats.tables.frames import add_frame
@@ -83,7 +83,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
             codec = detect_format(source, draft, CODECS if self.format is None else [find_format(self.format, CODECS)])
             codec.read(source, draft)
             if source.ignored_lines:
-                draft.notes.append(f"ignored {source.ignored_lines} log lines that are not events")
+                draft.notes.append(ignored_lines_note(source.ignored_lines))
             if source.guessed_encoding:
                 draft.notes.append(
                     f"the file is not UTF-8 and was read as {source.guessed_encoding}; pass --encoding to override"

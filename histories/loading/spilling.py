@@ -41,8 +41,8 @@ class SpillingHistory(PartialHistory):
 
     def _begin_file(self) -> None:
         self._file.clear()
-        self._spilled = self._before = self._indexed = 0
-        self._highest, self._ascends = -(2**63), True
+        self._spilled = self._carried_over = self._indexed_count = 0
+        self._index_max, self._indices_ascend = -(2**63), True
 
     def __len__(self) -> int:
         return self._spilled + super().__len__()
@@ -55,9 +55,14 @@ class SpillingHistory(PartialHistory):
         """
         if len(self._file):
             self._spill()
-            if self.uses_index and not self._ascends and self._indexed == len(self) and self._has_distinct_indices():
+            if (
+                self.uses_index
+                and not self._indices_ascend
+                and self._indexed_count == len(self)
+                and self._has_distinct_indices()
+            ):
                 self._sort()
-            return self._streamed(header, path)
+            return self._build_streamed(header, path)
         return History.of_draft(self, header, path)
 
     def _has_distinct_indices(self) -> bool:
@@ -92,7 +97,7 @@ class SpillingHistory(PartialHistory):
                 self._after_add()
         self._spill()
 
-    def _streamed(self, header: Header, path: str | None) -> StreamedHistory:
+    def _build_streamed(self, header: Header, path: str | None) -> StreamedHistory:
         if self.pairs is None and are_pairs((page.columns, page.columns.values) for page in self._pages()):
             self._assume_pairs()
         in_order = partial(self._in_real_time, header, path)
@@ -103,36 +108,36 @@ class SpillingHistory(PartialHistory):
 
     def _where(self, path: str | None, index: int) -> dict[str, Any]:
         """Return the location of an event, as `History.where` does."""
-        near = {}
+        nearby_lines = {}
         for page, lines, _ in self._file:
-            places = range(max(index - 1, page.first), min(index + 2, page.first + len(page)))
-            near.update({place: int(lines[place - page.first]) for place in places})
-        is_shared = near[index] in (near.get(index - 1), near.get(index + 1))
-        return {"path": path, "line": near[index], "event": index + 1 if is_shared else None}
+            indices_on_page = range(max(index - 1, page.first), min(index + 2, page.first + len(page)))
+            nearby_lines.update({each: int(lines[each - page.first]) for each in indices_on_page})
+        is_shared = nearby_lines[index] in (nearby_lines.get(index - 1), nearby_lines.get(index + 1))
+        return {"path": path, "line": nearby_lines[index], "event": index + 1 if is_shared else None}
 
-    def _in_real_time(self, header: Header, path: str | None, is_late: bool) -> Paged:  # noqa: FBT001  # a positional callback
+    def _in_real_time(self, header: Header, path: str | None, has_late_completion: bool) -> Paged:  # noqa: FBT001  # a positional callback
         """Return the history in real-time order.
 
         A completion after an `info` may be arbitrarily far from its invocation, so that case loads the whole history.
         """
-        if not is_late:
+        if not has_late_completion:
             with suppress(MalformedHistory):
-                return self._by_time(header)
+                return self._sort_by_time(header)
         return History.of_draft(self, header, path).in_order()
 
-    def _by_time(self, header: Header) -> Paged:
+    def _sort_by_time(self, header: Header) -> Paged:
         events = TimeSorter(self._pages(), header.clock_error_ns or 0, self.spill_buffer)
-        pages = self._ordered(events.in_order())
+        pages = self._spill_to_new_file(events.in_order())
         if not events.keeps_own_order:
-            pages = self._ordered(events.as_timed())
-        found = StreamedHistory(pages, size=len(self), header=header, notes=())
-        if found.has_late_completion:
+            pages = self._spill_to_new_file(events.as_timed())
+        history = StreamedHistory(pages, size=len(self), header=header, notes=())
+        if history.has_late_completion:
             raise MalformedHistory("the timestamps put a completion before its invocation")
-        return found
+        return history
 
-    def _ordered(self, batches: Iterable[Batch]) -> Callable[[], Iterator[Page]]:
+    def _spill_to_new_file(self, batches: Iterable[Batch]) -> Callable[[], Iterator[Page]]:
         """Spill `batches` to a new file and return a function that iterates over its pages."""
-        draft = SpillingHistory(self._file.another(), self.limits)
+        draft = SpillingHistory(self._file.new_sibling(), self.limits)
         draft._spill_batches(batches)  # same class
         return draft._pages
 
@@ -143,10 +148,10 @@ class SpillingHistory(PartialHistory):
 
     def batches_so_far(self) -> Iterator[Columns]:
         yield from (page.own for page, _, _ in self._file)
-        yield self._builder.columns().take(slice(self._before, None))
+        yield self._builder.columns().take(slice(self._carried_over, None))
 
     def spill_buffer(self) -> PageBuffer:
-        return self._file.another()
+        return self._file.new_sibling()
 
     def _after_add(self) -> None:
         if len(self._lines) >= PAGE_EVENTS:
@@ -156,16 +161,18 @@ class SpillingHistory(PartialHistory):
         """Spill the current page, and start the next one with the invocations that are still open."""
         columns = self._builder.columns()
         lines, indices = np.array(self._lines, dtype=np.int64), np.array(self._indices, dtype=np.int64)
-        self._file.put((Page(columns=columns, before=self._before, first=self._spilled), lines, indices))
-        self._clients.update(name for name, is_one in zip(columns.processes, columns.clients, strict=True) if is_one)
-        self._ascends &= bool(np.all(indices > np.append(self._highest, indices)[:-1]))
-        self._highest = int(indices.max(initial=self._highest))
-        self._indexed += len(indices)
+        self._file.put((Page(columns=columns, carried_over=self._carried_over, first=self._spilled), lines, indices))
+        self._clients.update(
+            name for name, is_client in zip(columns.processes, columns.clients, strict=True) if is_client
+        )
+        self._indices_ascend &= bool(np.all(indices > np.append(self._index_max, indices)[:-1]))
+        self._index_max = int(indices.max(initial=self._index_max))
+        self._indexed_count += len(indices)
         self._spilled += len(lines)
         self._begin_page()
         for row in _open_invocations(columns):
             self._builder.add_event(columns.event(row))
-        self._before = len(self._builder)
+        self._carried_over = len(self._builder)
 
     def _begin_page(self) -> None:
         self._builder, self._lines, self._indices = ColumnsBuilder(), array("q"), array("q")

@@ -46,7 +46,7 @@ class StreamedHistory:
         self.header = header
         self.pages = pages
         self._size, self._in_order = size, in_order
-        self._matcher = Matcher(lambda index: where(page.first - page.before + index))
+        self._matcher = Matcher(lambda index: where(page.first - page.carried_over + index))
         self._problems: dict[int, MalformedHistory] = {}
         latest, goes_back = np.array([NO_TIME]), False
         for page in pages():
@@ -63,15 +63,19 @@ class StreamedHistory:
         )
 
     def _pair_page(self, page: Page) -> None:
-        """Pair the events of `page`. Errors are ranked so that the most fundamental is reported, on whichever page it is."""
+        """Pair the events of `page`, and store any errors by rank.
+
+        The ranks are 0 for a missing time, 1 for an event that cannot be paired, and 2 for an invalid completion. The
+        error with the lowest rank is reported, whichever page it is on.
+        """
         if self.header.order == "time":
             with self._catching(0):
                 require_times(page.own, self._matcher.where)
         if 1 not in self._problems:
             with self._catching(1):
-                found = self._matcher.take(page.columns, page.before)
+                pairs = self._matcher.pair_unchecked(page.columns, page.carried_over)
                 with self._catching(2):
-                    validate_completions(page.columns, *found, self._matcher.where)
+                    validate_completions(page.columns, *pairs, self._matcher.where)
 
     @contextmanager
     def _catching(self, rank: int) -> Iterator[None]:

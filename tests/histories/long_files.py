@@ -24,10 +24,10 @@ from upheld.histories.loading import spilling as long_draft
 def few_at_once(size: int) -> Iterator[None]:
     """Let everything that is held be short, so that a short file is a long one."""
     short = {
-        (table, "PART_ROWS"): size,
-        (record_parts, "PART_ROWS"): size,
-        (etcd, "PART_ROWS"): size,
-        (spans, "PART_ROWS"): size,
+        (table, "BATCH_ROWS"): size,
+        (record_parts, "BATCH_ROWS"): size,
+        (etcd, "BATCH_ROWS"): size,
+        (spans, "BATCH_ROWS"): size,
         (operations, "_BATCH_EVENTS"): size,
         (sorting, "RUN_ROWS"): 2 * size,
         (sorting, "PAGE_ROWS"): size,

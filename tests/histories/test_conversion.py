@@ -80,7 +80,7 @@ def test_what_is_converted_page_by_page_is_what_is_read_and_written(
         return Conversion(len(history), history.remarks)
 
     expected = outcome(whole, target)
-    few = patch.object(table, "PART_ROWS", page_events), patch.object(sources, "PIECE_BYTES", 100)
+    few = patch.object(table, "BATCH_ROWS", page_events), patch.object(sources, "PIECE_BYTES", 100)
     with few[0], few[1], patch.object(long_draft, "PAGE_EVENTS", page_events):
         assert outcome(lambda: convert_history(source, target, format=to, options=options), target) == expected
 
@@ -110,7 +110,7 @@ def test_ten_times_as_many_events_need_no_more_memory(tmp_path: Path, of: str, t
             tracemalloc.stop()
 
     with (
-        patch.object(table, "PART_ROWS", 100),
+        patch.object(table, "BATCH_ROWS", 100),
         patch.object(sources, "PIECE_BYTES", 5_000),
         patch.object(unpacking, "PIECE_BYTES", 5_000),
         patch.object(formats, "LONG_HEAD_BYTES", 5_000),

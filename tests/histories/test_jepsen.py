@@ -190,7 +190,7 @@ def test_the_text_for_people_has_the_error_after_the_value(tmp_path: Path) -> No
         "nemesis info start-partition majority",
         '0 info write 7 error="Connection lost: n1"',
     ]
-    assert history.notes == ("ignored 1 log lines that are not events",)
+    assert history.notes == ("ignored 1 log line that is not an event",)
 
 
 def test_the_log_of_a_test_names_the_worker_first(tmp_path: Path) -> None:

@@ -129,7 +129,7 @@ def test_a_range_tells_of_each_key_what_it_holds(tmp_path: Path) -> None:
     )
     reads = [(operation.key, operation.result) for operation in history.operations if operation.action == "get"]
     assert reads == [("a", "1"), ("b", None), ("a", "1")]
-    assert "ignored 1 reads of old revisions" in history.notes
+    assert "ignored 1 read of an old revision" in history.notes
 
 
 def test_a_transaction_does_what_its_answer_says(tmp_path: Path) -> None:
@@ -180,7 +180,7 @@ def test_a_span_is_an_operation_with_its_attributes(tmp_path: Path) -> None:
     other = exported(span("get", 5, 6, key="x", result=1), span("serve", 5, 6, kind=2), client="B")
     history = read(tmp_path, [one, other])
     assert told(history) == ['process A: put("x", 1)', 'process A: put("x", 2) -> ?', 'process B: get("x") -> 1']
-    assert "ignored 1 spans that are not client operations" in history.notes
+    assert "ignored 1 span that is not a client operation" in history.notes
 
 
 def test_attributes_with_other_names_are_named(tmp_path: Path) -> None:

@@ -33,12 +33,14 @@ edn_as_json: Final[Callable[[str], str | None]] = getattr(native.core, "edn_as_j
 
 _PLAIN_DEPTH: Final = 32
 """The maximum depth of the forms that `edn_as_json` converts, counting record tags."""
-_BEGINS: Final = re.compile(
+_FIRST_MAP: Final = re.compile(
     rb"(?:[\s,]+|;[^\n]*\n|#_\s*(?:(?!\{\s*:)\S)*)*+[\[(]?(?:[\s,]+|;[^\n]*\n)*+(?:#[\w.$-]+\s*)?\{\s*:"
 )
 _LIST: Final = re.compile(rb":[\w./*+!?-]+[\s,]*(?=[\[(](?:[\s,]|;[^\n]*\n)*(?:#[\w.$-]+\s*)?\{)")
 """A map key whose value is a list of maps."""
-_STEP: Final = re.compile(rb"(?P<opens>[\[({])|(?P<closes>[\])}])|:type[\s,]+:(?:" + "|".join(Kind).encode() + rb")\b")
+_BRACKET_OR_TYPE: Final = re.compile(
+    rb"(?P<opens>[\[({])|(?P<closes>[\])}])|:type[\s,]+:(?:" + "|".join(Kind).encode() + rb")\b"
+)
 """A bracket, or an event's `:type` entry."""
 _WORD: Final = re.compile(r"[A-Za-z_][\w-]*(?:/[A-Za-z_][\w-]*)?", re.ASCII)
 _INTEGER: Final = re.compile(r"0|-?[1-9]\d{0,17}", re.ASCII)
@@ -46,14 +48,14 @@ _INTEGER: Final = re.compile(r"0|-?[1-9]\d{0,17}", re.ASCII)
 
 def recognize(head: bytes) -> bool:
     """Return whether `head` starts with a map that has an event type."""
-    begun = _BEGINS.match(head)
-    if begun is None:
+    start = _FIRST_MAP.match(head)
+    if start is None:
         return False
     depth = 0
-    for step in _STEP.finditer(head, begun.end() - 1):
-        if step.lastgroup is None and depth == 0:
+    for token in _BRACKET_OR_TYPE.finditer(head, start.end() - 1):
+        if token.lastgroup is None and depth == 0:
             return True
-        depth += {"opens": 1, "closes": -1}.get(step.lastgroup or "", 0)
+        depth += {"opens": 1, "closes": -1}.get(token.lastgroup or "", 0)
         if depth < 0:
             break
     return False
@@ -66,10 +68,10 @@ def find_event_list(head: bytes) -> int:
         MalformedHistory: There are several such lists.
     """
     lists = _LIST.finditer(head) if head.lstrip().startswith(b"{") else ()
-    found = [match.end() for match in lists if recognize(head[match.end() :])]
-    if len(found) > 1:
+    offsets = [match.end() for match in lists if recognize(head[match.end() :])]
+    if len(offsets) > 1:
         raise MalformedHistory("found a second list of events", hint="Put each list in its own file")
-    return found[0] if found else 0
+    return offsets[0] if offsets else 0
 
 
 def write(history: Paged) -> Iterator[bytes]:
@@ -81,10 +83,10 @@ def write(history: Paged) -> Iterator[bytes]:
     notation = Notation(
         begin="{:index ",
         between=" ",
-        name=lambda name: f", {_key(name)} ",
+        name=lambda name: f", {_format_key(name)} ",
         value=to_edn,
-        word=lambda word: _key(word) if isinstance(word, str) and _WORD.fullmatch(word) else to_json(word),
-        transaction=_transaction,
+        word=lambda word: _format_key(word) if isinstance(word, str) and _WORD.fullmatch(word) else to_json(word),
+        transaction=_format_transaction,
     )
     return jepsen_lines(history, notation)
 
@@ -96,11 +98,11 @@ def read(source: Source, draft: PartialHistory) -> None:
         MalformedHistory: The file is not valid EDN, or a map is not an event.
     """
     draft.pairs = None
-    events = _EventReader(draft, alone=source.is_enclosed)
-    natively = NativeLines("edn", has_result_field=True, is_ready=events.are_complete, count=events.count)
+    events = _EventReader(draft, ignore_rest=source.is_enclosed)
+    native_lines = NativeLines("edn", has_result_field=True, is_ready=events.is_between_events, count=events.count)
     for piece in source.pieces():
-        for first, left in natively.read(piece, source.number, draft):
-            for number, line in enumerate(BytesIO(left), first):
+        for first, unparsed in native_lines.read(piece, source.number, draft):
+            for number, line in enumerate(BytesIO(unparsed), first):
                 events.take(line, number)
     events.end()
 
@@ -108,31 +110,31 @@ def read(source: Source, draft: PartialHistory) -> None:
 class _EventReader:
     """An incremental reader of EDN events."""
 
-    def __init__(self, draft: PartialHistory, *, alone: bool) -> None:
+    def __init__(self, draft: PartialHistory, *, ignore_rest: bool) -> None:
         self._draft = draft
-        self._reader = self._new_parser(enclosed=True, alone=alone)
-        self._began, self._next, self._bytes = 0, 0, 0
+        self._reader = self._new_parser(enclosed=True, ignore_rest=ignore_rest)
+        self._event_line, self._next_line, self._event_bytes = 0, 0, 0
 
-    def _new_parser(self, *, enclosed: bool, alone: bool = False) -> EdnReader:
-        return EdnReader(depth_max=self._draft.limits.depth_max + 1, enclosed=enclosed, alone=alone)
+    def _new_parser(self, *, enclosed: bool, ignore_rest: bool = False) -> EdnReader:
+        return EdnReader(depth_max=self._draft.limits.depth_max + 1, enclosed=enclosed, ignore_rest=ignore_rest)
 
-    def are_complete(self) -> bool:
+    def is_between_events(self) -> bool:
         """Return whether the parser is between two events."""
         return self._reader.is_between
 
     def count(self, lines: int, _events: int) -> None:
         """Advance past the lines that the fast path has read."""
-        self._next += lines
-        self._began = self._next - 1
+        self._next_line += lines
+        self._event_line = self._next_line - 1
 
     def take(self, piece: bytes, line: int) -> None:
         """Add the events that end in `piece`. A malformed one is skipped if reading is lenient."""
-        self._next = line + piece.endswith(b"\n")
+        self._next_line = line + piece.endswith(b"\n")
         if not self._reader.is_inside:
-            self._began = line
+            self._event_line = line
         elif self._draft.lenient and piece[:1] in b"{#":  # a new event starts, so the previous one is incomplete
-            self._skip_or_raise(MalformedHistory("the event is incomplete"), self._began)
-            self._began = line
+            self._skip_or_raise(MalformedHistory("the event is incomplete"), self._event_line)
+            self._event_line = line
         try:
             forms = self._forms(decode(piece))
         except MalformedHistory as problem:
@@ -140,9 +142,9 @@ class _EventReader:
             return
         for form in forms:
             self._add(form, line)
-        self._bytes = 0 if forms or not self._reader.is_inside else self._bytes + len(piece)
-        if self._bytes > self._draft.limits.line_bytes_max:
-            raise self._draft.limits.exceeded("line_bytes_max", "an event has more bytes", line=self._began)
+        self._event_bytes = 0 if forms or not self._reader.is_inside else self._event_bytes + len(piece)
+        if self._event_bytes > self._draft.limits.line_bytes_max:
+            raise self._draft.limits.exceeded("line_bytes_max", "an event has more bytes", line=self._event_line)
 
     def _forms(self, text: str) -> list[Any]:
         """Return the forms that end in `text`. Plain forms take a faster path through the Rust core and a JSON decoder."""
@@ -157,10 +159,10 @@ class _EventReader:
 
     def _add(self, form: Any, line: int) -> None:
         try:
-            add_jepsen(_event(form), self._began, self._draft)
+            add_jepsen(_event(form), self._event_line, self._draft)
         except MalformedHistory as problem:
-            self._draft.skip_or_raise(problem.located(line=self._began))
-        self._began = line  # the next event starts on this line
+            self._draft.skip_or_raise(problem.located(line=self._event_line))
+        self._event_line = line  # the next event starts on this line
 
     def _skip_or_raise(self, problem: MalformedHistory, line: int) -> None:
         self._draft.skip_or_raise(problem.located(line=line))
@@ -170,7 +172,9 @@ class _EventReader:
         """Finish reading. An incomplete last event is an error, or is skipped if reading is lenient."""
         if self._reader.is_open:
             hint = "A bracket is missing, or the writer was interrupted; pass --lenient to skip the event"
-            self._draft.skip_or_raise(MalformedHistory("the last event is incomplete", line=self._began, hint=hint))
+            self._draft.skip_or_raise(
+                MalformedHistory("the last event is incomplete", line=self._event_line, hint=hint)
+            )
         if any(tag.startswith(PAIR_TAG) for tag in self._reader.tags):
             self._draft.pairs = True
 
@@ -181,19 +185,19 @@ def _event(form: Any) -> Mapping[str, Any]:
     raise MalformedHistory("not a map", hint="An event is a map, such as {:process 0, :type :invoke, ...}")
 
 
-def _key(name: str) -> str:
+def _format_key(name: str) -> str:
     """Format a map key, as a keyword or number if that parses back to the same string."""
     if _WORD.fullmatch(name):
         return f":{name}"
     return name if _INTEGER.fullmatch(name) else to_json(name)
 
 
-def _transaction(value: Value) -> str:
+def _format_transaction(value: Value) -> str:
     """Format `value` as a transaction if it is a list, and as plain EDN otherwise."""
-    return f"[{' '.join(_step(part) for part in value)}]" if isinstance(value, tuple) else to_edn(value)
+    return f"[{' '.join(_format_step(part) for part in value)}]" if isinstance(value, tuple) else to_edn(value)
 
 
-def _step(part: Value) -> str:
+def _format_step(part: Value) -> str:
     """Format a micro-operation of a transaction, which starts with a keyword."""
     match part:
         case (str(word), *rest) if _WORD.fullmatch(word):
@@ -209,5 +213,5 @@ def to_edn(value: Any) -> str:
         case tuple():
             return f"[{' '.join(map(to_edn, value))}]"
         case Mapping():
-            return f"{{{', '.join(f'{_key(name)} {to_edn(inner)}' for name, inner in value.items())}}}"
+            return f"{{{', '.join(f'{_format_key(name)} {to_edn(inner)}' for name, inner in value.items())}}}"
     return to_json(value)

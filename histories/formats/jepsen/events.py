@@ -55,9 +55,9 @@ def _add_anonymous(fields: Mapping[str, Any], line: int, draft: PartialHistory) 
 
 def _apply_extensions(fields: dict[str, Any], draft: PartialHistory) -> dict[str, Any]:
     if isinstance(header := fields.pop(HEADER, None), Mapping):
-        about = dict(header)
-        draft.pairs = bool(about.pop(PAIRS, False))
-        add_header(about, draft)
+        metadata = dict(header)
+        draft.pairs = bool(metadata.pop(PAIRS, False))
+        add_header(metadata, draft)
     if RESULT_FIELD in fields:
         fields |= {"type": "ok", "value": fields.pop(RESULT_FIELD)}
     if fields.get("f") is None and _is_transaction(fields.get("value")):

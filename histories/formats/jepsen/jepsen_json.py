@@ -53,7 +53,7 @@ def read(source: Source, draft: PartialHistory) -> None:
     if source.head().lstrip().startswith(b"["):
         read_array(source, draft, add_jepsen, add_jepsen_lines, has_result_field=True)
     else:
-        read_lines(source, draft, _line, add_jepsen_lines, natively=NativeLines("json", has_result_field=True))
+        read_lines(source, draft, _line, add_jepsen_lines, native_lines=NativeLines("json", has_result_field=True))
 
 
 def write(history: Paged) -> Iterator[bytes]:

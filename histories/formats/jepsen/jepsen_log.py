@@ -7,8 +7,7 @@ r"""Jepsen's text output: its log, from a file or the terminal, and the `history
     3\t:info\t:write\t7\t:timed-out
 
 An error may follow the value. In a client's `fail` or `info`, an error keyword may replace the value. A failed cas did
-not
-find the old value. If tabs were converted to spaces, the value ends with its EDN form.
+not find the expected value. If tabs were converted to spaces, the value is the first EDN form after the action.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from ...errors import MalformedHistory
 from ...event import MISSING, Kind, Process
 from ...io.sources import Source
 from ...values import Value
-from ..codec import PartialHistory
+from ..codec import PartialHistory, ignored_lines_note
 from ..line_based.fields import decode, fault_name, kind_of
 from ..line_based.native_lines import NativeLines
 from ..line_based.reader import read_lines
@@ -46,26 +45,26 @@ def recognize(head: bytes) -> bool:
 def read(source: Source, draft: PartialHistory) -> None:
     """Add the events to `draft`. Lines from other loggers are ignored, and counted in a note."""
     draft.pairs = None
-    others = 0
+    ignored = 0
 
     def line(text: bytes, number: int, draft: PartialHistory) -> None:
-        nonlocal others
-        others += not _line(text, number, draft, may_be_torn=number == source.number and not source.complete)
+        nonlocal ignored
+        ignored += not _line(text, number, draft, may_be_truncated=number == source.number and not source.complete)
 
     def count(lines: int, events: int) -> None:
-        nonlocal others
-        others += lines - events
+        nonlocal ignored
+        ignored += lines - events
 
-    read_lines(source, draft, line, natively=NativeLines("log", count=count), closed=False)
-    if others:
-        draft.notes.append(f"ignored {others} log lines that are not events")
+    read_lines(source, draft, line, native_lines=NativeLines("log", count=count), closed=False)
+    if ignored:
+        draft.notes.append(ignored_lines_note(ignored))
 
 
-def _line(raw: bytes, number: int, draft: PartialHistory, *, may_be_torn: bool) -> bool:
+def _line(raw: bytes, number: int, draft: PartialHistory, *, may_be_truncated: bool) -> bool:
     """Add the event on this line, and return whether there was one."""
     match = _event(raw.decode(errors="replace"))
     if match is None:
-        if may_be_torn:
+        if may_be_truncated:
             raise MalformedHistory("not an event")
         return False
     if "\ufffd" in match.string:
@@ -85,8 +84,8 @@ def _line(raw: bytes, number: int, draft: PartialHistory, *, may_be_torn: bool) 
 
 def _event(text: str) -> re.Match[str] | None:
     """Match the event in a line, either from its start or after the logger's name."""
-    if found := _EVENT.match(text):
-        return found
+    if match := _EVENT.match(text):
+        return match
     logger = _LOGGER.search(text)
     return _EVENT.match(text, logger.end()) if logger else None
 

@@ -35,7 +35,7 @@ def recognize(head: bytes) -> bool:
 def read(source: Source, draft: PartialHistory) -> None:
     """Add the events to `draft`, with the empty string as the initial value of every key."""
     draft.header = msgspec.structs.replace(draft.header, initial="")
-    read_lines(source, draft, _line, natively=NativeLines("edn"))
+    read_lines(source, draft, _line, native_lines=NativeLines("edn"))
 
 
 def _line(line: bytes, number: int, draft: PartialHistory) -> None:

@@ -67,12 +67,12 @@ def jepsen_lines(history: Paged, notation: Notation) -> Iterator[bytes]:
 
 def _lines(page: Page, header: Mapping[str, Any], notation: Notation) -> Iterator[bytes]:
     """Yield the lines of one page. The history's first line carries the header."""
-    columns, pairs, shift = page.columns, header[PAIRS], page.first - page.before
+    columns, pairs, shift = page.columns, header[PAIRS], page.first - page.carried_over
     name, table = notation.name, columns.values
     clients, rows, invocation = columns.is_client(), np.arange(len(columns.index)), _invocation_rows(columns)
     result, value = _result_codes(columns, clients, invocation)
-    refused = np.isin(result, [code for code, each in enumerate(table) if each is False])
-    unusual = columns.errors.keys() | columns.extras.keys()
+    returned_false = np.isin(result, [code for code, each in enumerate(table) if each is False])
+    with_extras = columns.errors.keys() | columns.extras.keys()
 
     def format_code(code: int, formatter: Callable[[Value], str] = notation.value) -> str:
         return formatter(None if code == ABSENT else table[code])
@@ -82,20 +82,20 @@ def _lines(page: Page, header: Mapping[str, Any], notation: Notation) -> Iterato
         text = format_code(code, notation.transaction if flags & 2 else notation.value) if code != _OMITTED else ""
         return f"{text}]" if pairs and flags & 1 else text and name("value") + text
 
-    def rest(row: int) -> str:
+    def format_trailing_fields(row: int) -> str:
         index = int(columns.index[row])
-        if row + shift and index not in unusual:
+        if row + shift and index not in with_extras:
             return "}\n"
         fields: dict[str, Any] = {"error": columns.errors[index]} if index in columns.errors else {}
         fields |= {} if row + shift else {HEADER: header}
         extra = columns.extras.get(index, NOTHING)
-        if taken := (FIELDS | {HEADER, RESULT_FIELD}) & extra.keys():
-            raise UsageError(f"an extra field cannot be called {min(taken)!r}: the name is reserved")
+        if reserved := (FIELDS | {HEADER, RESULT_FIELD}) & extra.keys():
+            raise UsageError(f"an extra field cannot be called {min(reserved)!r}: the name is reserved")
         return "".join(name(each) + notation.value(inner) for each, inner in {**fields, **extra}.items()) + "}\n"
 
     fields = (
         (rows, lambda row: f"{notation.begin}{row + shift}"),
-        (np.where(refused, _FAIL, columns.kind), optional_field(name("type"), KINDS, notation.word)),
+        (np.where(returned_false, _FAIL, columns.kind), optional_field(name("type"), KINDS, notation.word)),
         (columns.process, optional_field(name("process"), columns.processes, notation.word)),
         (columns.action, optional_field(name("f"), columns.actions, notation.word)),
         (result, lambda code: "" if code == _OMITTED else name(RESULT_FIELD) + format_code(code)),
@@ -108,9 +108,9 @@ def _lines(page: Page, header: Mapping[str, Any], notation: Notation) -> Iterato
         (columns.time, time_field(name("time"))),
         (columns.session, optional_field(name("session"), columns.sessions, notation.value)),
         (columns.node, optional_field(name("node"), columns.nodes, notation.value)),
-        (rows, rest),
+        (rows, format_trailing_fields),
     )
-    return format_lines(*((codes[page.before :], formatter) for codes, formatter in fields))
+    return format_lines(*((codes[page.carried_over :], formatter) for codes, formatter in fields))
 
 
 def _invocation_rows(columns: Columns) -> Rows:

@@ -1,8 +1,7 @@
 """The Python fast path for JSON: decodes many plain events at once, one per line, without the Rust core.
 
 A batch with any unusual or invalid event is left to the line-by-line reader. A plain event contains no nested object,
-so if
-every line starts with a brace, no event spans two lines.
+so if every line starts with a brace, no event spans two lines.
 """
 
 from __future__ import annotations

@@ -22,7 +22,7 @@ from ...io.sources import PIECE_BYTES, Source
 from ..codec import PartialHistory
 from ..line_based.fields import abbreviate, decode_lines
 from ..line_based.native_lines import NativeLines
-from ..line_based.reader import BulkParser, read_parts
+from ..line_based.reader import BulkParser, read_bisecting
 from . import jsonl
 from .fast_path import add_json_lines
 from .jsonl import add_object, decode_object
@@ -33,7 +33,7 @@ _BEGINS: Final = re.compile(rb"\s*\[\s*\{\s*[\"}]")
 LIST: Final = re.compile(rb'"\s*:\s*(?=\[\s*\{)')
 """The end of an object key whose value is an array of objects."""
 _BETWEEN: Final = re.compile(r"[\s,]*")
-_NEXT: Final = b",\n"
+_SEPARATOR: Final = b",\n"
 _JSON: Final = json.JSONDecoder()
 
 Add: TypeAlias = Callable[[dict[str, Any], int, PartialHistory], None]
@@ -70,22 +70,22 @@ def array_of(lines: Iterable[bytes]) -> Iterator[bytes]:
     """Wrap batches of JSON lines in an array."""
     before = b"[\n"
     for objects in lines:
-        yield before + objects[:-1].replace(b"\n", _NEXT)
-        before = _NEXT
+        yield before + objects[:-1].replace(b"\n", _SEPARATOR)
+        before = _SEPARATOR
     yield b"\n]\n"
 
 
 def read_array(
-    source: Source, draft: PartialHistory, add: Add, at_once: BulkParser, *, has_result_field: bool = False
+    source: Source, draft: PartialHistory, add: Add, parse_bulk: BulkParser, *, has_result_field: bool = False
 ) -> None:
     """Add each object of one array, with any line layout. Objects that have a line each are added in bulk.
 
     Raises:
         MalformedHistory: The file is not an array of objects, or an object is malformed and reading is not lenient.
     """
-    array = _ArrayReader(draft, add, at_once, line=source.number + 1, is_enclosed=source.is_enclosed)
+    array = _ArrayReader(draft, add, parse_bulk, line=source.number + 1, is_enclosed=source.is_enclosed)
 
-    def one_by_one(lines: Sequence[bytes], first: int, _: PartialHistory) -> None:
+    def parse_each(lines: Sequence[bytes], first: int, _: PartialHistory) -> None:
         text = list[str]()
         try:
             text.extend(decode_lines([line], number) for number, line in enumerate(lines, first))
@@ -94,10 +94,10 @@ def read_array(
             raise
         array.take("".join(text))
 
-    natively = NativeLines("json-item", has_result_field, array.is_between, array.count)
+    native_lines = NativeLines("json-item", has_result_field, array.is_between, array.count)
     for piece in source.pieces():
-        for first, left in natively.read(piece, source.number, draft):
-            read_parts(BytesIO(left).readlines(), first, draft, array.take_lines, one_by_one)
+        for first, unparsed in native_lines.read(piece, source.number, draft):
+            read_bisecting(BytesIO(unparsed).readlines(), first, draft, array.take_lines, parse_each)
     array.end()
 
 
@@ -107,17 +107,19 @@ class _ArrayReader:
     An incomplete object is buffered, and parsed again when the buffer has doubled in size.
     """
 
-    def __init__(self, draft: PartialHistory, add: Add, at_once: BulkParser, *, line: int, is_enclosed: bool) -> None:
-        self._draft, self._add, self._at_once, self._is_enclosed = draft, add, at_once, is_enclosed
+    def __init__(
+        self, draft: PartialHistory, add: Add, parse_bulk: BulkParser, *, line: int, is_enclosed: bool
+    ) -> None:
+        self._draft, self._add, self._parse_bulk, self._is_enclosed = draft, add, parse_bulk, is_enclosed
         self._text, self._line, self._event = "", line, 0
-        self._more: list[str] = []
-        self._size, self._wanted = 0, 0
+        self._chunks: list[str] = []
+        self._size, self._retry_size = 0, 0
         self._is_open, self._is_closed = False, False
 
     def take_lines(self, lines: Sequence[bytes], first: int, draft: PartialHistory) -> bool:
         """Try to add these lines in bulk, which requires one plain event per line. Return whether they were added."""
-        *objects, rest = b"".join(lines).split(_NEXT)
-        if not self.is_between() or rest or len(objects) != len(lines) or not self._at_once(objects, first, draft):
+        *objects, rest = b"".join(lines).split(_SEPARATOR)
+        if not self.is_between() or rest or len(objects) != len(lines) or not self._parse_bulk(objects, first, draft):
             return False
         self.count(len(lines), len(lines))
         return True
@@ -133,22 +135,22 @@ class _ArrayReader:
 
     def take(self, piece: str, *, is_last: bool = False) -> None:
         """Add the objects that end in `piece`."""
-        self._more.append(piece)
+        self._chunks.append(piece)
         self._size += len(piece)
         if self._size > self._draft.limits.line_bytes_max + PIECE_BYTES:
             raise self._draft.limits.exceeded("line_bytes_max", "an event has more bytes", line=self._line)
-        if is_last or self._size >= self._wanted:
+        if is_last or self._size >= self._retry_size:
             self._read()
 
     def _read(self) -> None:
-        self._text = "".join((self._text, *self._more))
-        self._more.clear()
+        self._text = "".join((self._text, *self._chunks))
+        self._chunks.clear()
         at = 0
-        while (end := self._end_of_next(at)) > at:
+        while (end := self._consume_next(at)) > at:
             at = end
         self._text = self._text[at:]
         self._size = len(self._text)
-        self._wanted = 2 * self._size
+        self._retry_size = 2 * self._size
 
     def end(self) -> None:
         """Finish reading. An unclosed array or object is an error, or is skipped if reading is lenient."""
@@ -159,31 +161,31 @@ class _ArrayReader:
         elif not self._is_closed:
             self._skip_or_raise(MalformedHistory("the array is not closed", hint="The writer was probably interrupted"))
 
-    def _end_of_next(self, at: int) -> int:
+    def _consume_next(self, at: int) -> int:
         """Consume whitespace, a bracket or an object (which is added) at offset `at`, and return the offset after it."""
         if self._is_closed and self._is_enclosed:
-            return self._outside(at)
+            return self._skip_enclosing(at)
         begin = self._skip(at)
-        sign = self._text[begin : begin + 1]
-        if not sign:
+        character = self._text[begin : begin + 1]
+        if not character:
             return begin
-        if sign == "[" and not self._is_open:
+        if character == "[" and not self._is_open:
             self._is_open = True
             return begin + 1
-        if sign == "]" and self._is_open and not self._is_closed:
+        if character == "]" and self._is_open and not self._is_closed:
             self._is_closed = True
             return begin + 1
-        if sign != "{" or not self._is_open or self._is_closed:
+        if character != "{" or not self._is_open or self._is_closed:
             raise _syntax_error(self._text[begin:].partition("\n")[0]).located(line=self._line, event=self._event + 1)
         try:
             _, end = _JSON.raw_decode(self._text, begin)
         except (ValueError, RecursionError):
             return begin
-        self._object(self._text[begin:end])
+        self._add_object(self._text[begin:end])
         self._line += self._text.count("\n", begin, end)
         return end
 
-    def _outside(self, at: int) -> int:
+    def _skip_enclosing(self, at: int) -> int:
         """Skip the rest of the object that encloses the array."""
         if find_event_list(b"{" + self._text[at:].encode()):
             raise MalformedHistory(
@@ -197,7 +199,7 @@ class _ArrayReader:
         self._line += match[0].count("\n")
         return match.end()
 
-    def _object(self, text: str) -> None:
+    def _add_object(self, text: str) -> None:
         self._event += 1
         try:
             self._add(decode_object(text.encode()), self._line, self._draft)

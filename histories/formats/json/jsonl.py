@@ -5,8 +5,7 @@
     {"process":0,"type":"ok","f":"write","key":"x","time":380}
 
 `process`, `type` and `f` are required. `key`, `value`, `time`, `session`, `node` and `error` are optional, and any
-other
-field is preserved in `extra`. Events are ordered by `index` if each has a distinct one, and otherwise by line.
+other field is preserved in `extra`. Events are ordered by `index` if each has a distinct one, and otherwise by line.
 """
 
 from __future__ import annotations
@@ -64,7 +63,7 @@ def recognize(head: bytes) -> bool:
 
 def read(source: Source, draft: PartialHistory) -> None:
     """Add the events to `draft`, and the header if the first line is one."""
-    read_lines(source, draft, _line, add_json_lines, natively=NativeLines("json"))
+    read_lines(source, draft, _line, add_json_lines, native_lines=NativeLines("json"))
 
 
 def write(history: Paged) -> Iterator[bytes]:
@@ -79,7 +78,7 @@ def write(history: Paged) -> Iterator[bytes]:
 
 
 def _lines(columns: Columns) -> Iterator[bytes]:
-    def rest(index: int) -> str:
+    def format_trailing_fields(index: int) -> str:
         error = columns.errors.get(index)
         fields = _with_extra({} if error is None else {"error": error}, columns.extras.get(index, NOTHING))
         return f",{to_json(fields)[1:-1]}"
@@ -93,7 +92,7 @@ def _lines(columns: Columns) -> Iterator[bytes]:
         (columns.time, time_field(',"time":')),
         (columns.session, optional_field(',"session":', columns.sessions, to_json)),
         (columns.node, optional_field(',"node":', columns.nodes, to_json)),
-        trailing_fields(columns, "}\n", rest),
+        trailing_fields(columns, "}\n", format_trailing_fields),
     )
 
 
@@ -152,8 +151,8 @@ def decode_object(line: bytes) -> dict[str, Any]:
 def _with_extra(fields: dict[str, Any], extra: Map) -> dict[str, Any]:
     if not extra:
         return fields
-    if taken := sorted((FIELDS | {"upheld"}) & extra.keys()):
-        raise UsageError(f"an extra field cannot be called {taken[0]!r}: the name is reserved")
+    if reserved := sorted((FIELDS | {"upheld"}) & extra.keys()):
+        raise UsageError(f"an extra field cannot be called {reserved[0]!r}: the name is reserved")
     return {**fields, **extra}
 
 
@@ -186,20 +185,20 @@ def add_header(fields: dict[str, Any], draft: PartialHistory) -> None:
             f"unsupported format version {abbreviate(version)}; this release reads version {VERSION}", field="upheld"
         )
     depth_max = draft.limits.depth_max
-    known: dict[str, Any] = {name: fields[name] for name in _HEADER_TYPES if fields.get(name) is not None}
-    for name, value in known.items():
+    standard: dict[str, Any] = {name: fields[name] for name in _HEADER_TYPES if fields.get(name) is not None}
+    for name, value in standard.items():
         if type(value) is not _HEADER_TYPES[name]:
             raise MalformedHistory(f"{abbreviate(value)} is not of type {_HEADER_TYPES[name].__name__}", field=name)
     for name, choices in _CHOICES.items():
-        if known.get(name, choices[0]) not in choices:
+        if standard.get(name, choices[0]) not in choices:
             raise MalformedHistory(
-                f"unknown value {abbreviate(known[name])}", field=name, hint=f"Use {' or '.join(choices)}"
+                f"unknown value {abbreviate(standard[name])}", field=name, hint=f"Use {' or '.join(choices)}"
             )
     if "initial" in fields:
-        known["initial"] = frozen_field(fields, "initial", depth_max)
-    rest = {
+        standard["initial"] = frozen_field(fields, "initial", depth_max)
+    extra = {
         name: frozen_field(fields, name, depth_max)
         for name in fields
         if name not in {*_HEADER_TYPES, "initial", "upheld"}
     }
-    draft.header = Header(**known, extra=Map(rest))
+    draft.header = Header(**standard, extra=Map(extra))

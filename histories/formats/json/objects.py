@@ -82,7 +82,7 @@ class _ObjectStream:
         while self._skip() and self._text[self._at] != "]":
             line = self._line
             try:
-                value = self._next()
+                value = self._parse_value()
             except MalformedHistory as problem:
                 self._draft.skip_or_raise(problem)
                 return
@@ -96,11 +96,11 @@ class _ObjectStream:
         while True:
             match = _BETWEEN.match(self._text, self._at)
             assert match is not None, "the pattern matches the empty string"
-            self._go_to(match.end())
-            if self._at < len(self._text) or not self._read_on():
+            self._advance_to(match.end())
+            if self._at < len(self._text) or not self._read_more():
                 return self._at < len(self._text)
 
-    def _next(self) -> Any:
+    def _parse_value(self) -> Any:
         """Parse the value at the current position."""
         while True:
             try:
@@ -109,9 +109,9 @@ class _ObjectStream:
                 raise MalformedHistory("a value is nested far too deeply", line=self._line) from error
             except json.JSONDecodeError as error:
                 is_truncated = error.msg.startswith("Unterminated") or not self._text[error.pos :].strip()
-                if (is_truncated or len(self._text) - error.pos < _WORD_MAX) and self._read_on():
+                if (is_truncated or len(self._text) - error.pos < _WORD_MAX) and self._read_more():
                     continue
-                self._go_to(error.pos)
+                self._advance_to(error.pos)
                 raise (
                     _truncation_error(self._line)
                     if is_truncated
@@ -119,23 +119,23 @@ class _ObjectStream:
                 ) from error
             except ValueError as error:
                 raise MalformedHistory("a number has far too many digits", line=self._line) from error
-            self._go_to(end)
+            self._advance_to(end)
             return value
 
-    def _go_to(self, place: int) -> None:
-        self._line += self._text.count("\n", self._at, place)
-        self._at = place
+    def _advance_to(self, offset: int) -> None:
+        self._line += self._text.count("\n", self._at, offset)
+        self._at = offset
 
-    def _read_on(self) -> bool:
+    def _read_more(self) -> bool:
         """Read until the buffer has at least doubled, and return whether there was more input."""
         self._text, self._at = self._text[self._at :], 0
-        more, size = [self._text], 0
+        chunks, size = [self._text], 0
         for piece in self._pieces:
-            more.append(decode_lines(piece.split(b"\n"), self._source.number))
+            chunks.append(decode_lines(piece.split(b"\n"), self._source.number))
             size += len(piece)
             if size >= len(self._text):
                 break
-        self._text = "".join(more)
+        self._text = "".join(chunks)
         return size > 0
 
 

@@ -64,14 +64,14 @@ def kind_of(name: Any) -> Kind:
     Raises:
         MalformedHistory: There is no such kind.
     """
-    found = _KINDS.get(name) or _KINDS.get(name.strip().lower()) if isinstance(name, str) else None
-    if found is None:
+    kind = _KINDS.get(name) or _KINDS.get(name.strip().lower()) if isinstance(name, str) else None
+    if kind is None:
         raise MalformedHistory(
             "missing" if name is MISSING else f"unknown type {abbreviate(name)}",
             field="type",
             hint="Use one of invoke, ok, fail, info",
         )
-    return found
+    return kind
 
 
 def decode(line: bytes) -> str:
@@ -92,8 +92,8 @@ def _not_utf8(line: bytes, at: int) -> str:
     if b"\0" in line:
         return f"{problem}; the file looks binary"
     begin = max(at - 10, 0)
-    near = line[begin : at + 10].decode(CODE_PAGE, errors="replace")
-    return f"{problem}; it may be {CODE_PAGE}, a legacy Windows code page, in which it reads {near!r}"
+    excerpt = line[begin : at + 10].decode(CODE_PAGE, errors="replace")
+    return f"{problem}; it may be {CODE_PAGE}, a legacy Windows code page, in which it reads {excerpt!r}"
 
 
 def decode_lines(lines: Sequence[bytes], first: int) -> str:

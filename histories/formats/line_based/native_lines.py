@@ -16,7 +16,7 @@ code_lines: Final[Callable[..., Any] | None] = getattr(native.core, "code_lines"
 _DEPTH: Final = 4
 """The maximum depth of a plain value, including a record tag."""
 _PLAIN_LINES_MIN: Final = 4
-_LEFT_BYTES_MAX: Final = 1 << 15
+_UNPARSED_BYTES_MAX: Final = 1 << 15
 
 
 class NativeLines(msgspec.Struct, frozen=True):
@@ -39,11 +39,11 @@ class NativeLines(msgspec.Struct, frozen=True):
 
         If few lines are plain, the yielded stretches grow exponentially.
         """
-        has_room = len(draft) + len(text) <= draft.limits.events_max and draft.limits.depth_max >= _DEPTH
-        if code_lines is None or draft.lenient or not has_room:
+        is_within_limits = len(draft) + len(text) <= draft.limits.events_max and draft.limits.depth_max >= _DEPTH
+        if code_lines is None or draft.lenient or not is_within_limits:
             yield first, text
             return
-        at, left = 0, b""
+        at, unparsed = 0, b""
         while at < len(text):
             lines = 0
             if self.is_ready():
@@ -59,7 +59,7 @@ class NativeLines(msgspec.Struct, frozen=True):
                 if lines:
                     draft.add_coded(arrays, zip(rows, PLAIN_VALUES.decode(b"[%b]" % errors), strict=True))
                     self.count(lines, len(draft) - before)
-            least = min(2 * len(left), _LEFT_BYTES_MAX) if lines < _PLAIN_LINES_MIN else 0
-            if left := text[at : text.find(b"\n", at + least) + 1 or None]:
-                yield first, left
-                at, first = at + len(left), first + left.count(b"\n")
+            size_min = min(2 * len(unparsed), _UNPARSED_BYTES_MAX) if lines < _PLAIN_LINES_MIN else 0
+            if unparsed := text[at : text.find(b"\n", at + size_min) + 1 or None]:
+                yield first, unparsed
+                at, first = at + len(unparsed), first + unparsed.count(b"\n")

@@ -25,9 +25,9 @@ def read_lines(
     source: Source,
     draft: PartialHistory,
     parse: Parse,
-    at_once: BulkParser = lambda *_: False,
+    parse_bulk: BulkParser = lambda *_: False,
     *,
-    natively: NativeLines | None = None,
+    native_lines: NativeLines | None = None,
     closed: bool = True,
 ) -> None:
     """Read a format with one event per line. Blank lines are ignored.
@@ -36,8 +36,8 @@ def read_lines(
         source: The lines.
         draft: Receives the events.
         parse: Adds the event on one line, given the line and its number.
-        at_once: The Python fast path. Given lines and the first one's number, it adds all of them or returns False.
-        natively: The Rust fast path, which is tried first.
+        parse_bulk: The Python fast path. Given lines and the first one's number, it adds all of them or returns False.
+        native_lines: The Rust fast path, which is tried first.
         closed: Whether an event's syntax shows that it is complete. If not, a last line without a newline is checked
             for truncation (see `truncation`).
 
@@ -45,7 +45,7 @@ def read_lines(
         MalformedHistory: A line is malformed and reading is not lenient.
     """
 
-    def one_by_one(lines: Sequence[bytes], first: int, draft: PartialHistory) -> None:
+    def parse_each(lines: Sequence[bytes], first: int, draft: PartialHistory) -> None:
         for number, line in enumerate(lines, first):
             if line and not line.isspace():
                 _read_line(line, number, draft, parse)
@@ -53,24 +53,24 @@ def read_lines(
     for first, block in source.blocks():
         end = block.rfind(b"\n") + 1
         text, last = block[:end], block[end:].rstrip(b"\r")
-        for number, left in natively.read(text, first, draft) if natively else [(first, text)]:
-            read_parts(lines_of(left) if left else (), number, draft, at_once, one_by_one)
+        for number, unparsed in native_lines.read(text, first, draft) if native_lines else [(first, text)]:
+            read_bisecting(lines_of(unparsed) if unparsed else (), number, draft, parse_bulk, parse_each)
         if last.strip():
             _read_last(last, source.number, draft, parse, closed=closed)
 
 
-def read_parts(
-    lines: Sequence[bytes], first: int, draft: PartialHistory, at_once: BulkParser, one_by_one: LineParser
+def read_bisecting(
+    lines: Sequence[bytes], first: int, draft: PartialHistory, parse_bulk: BulkParser, parse_each: LineParser
 ) -> None:
     """Parse `lines` in bulk, bisecting so that only the neighborhood of an unusual line takes the slow path."""
-    if not lines or at_once(lines, first, draft):
+    if not lines or parse_bulk(lines, first, draft):
         return
     if len(lines) <= _SLOW_PATH_LINES_MAX:
-        one_by_one(lines, first, draft)
+        parse_each(lines, first, draft)
         return
     half = len(lines) // 2
-    read_parts(lines[:half], first, draft, at_once, one_by_one)
-    read_parts(lines[half:], first + half, draft, at_once, one_by_one)
+    read_bisecting(lines[:half], first, draft, parse_bulk, parse_each)
+    read_bisecting(lines[half:], first + half, draft, parse_bulk, parse_each)
 
 
 def _read_line(line: bytes, number: int, draft: PartialHistory, parse: Parse) -> None:
@@ -83,29 +83,29 @@ def _read_line(line: bytes, number: int, draft: PartialHistory, parse: Parse) ->
 def _read_last(line: bytes, number: int, draft: PartialHistory, parse: Parse, *, closed: bool) -> None:
     """Parse a last line that has no newline and may be truncated."""
     try:
-        cut = None if closed else _find_truncation(line, number, draft, parse)
-        if cut is None:
+        truncated = None if closed else _find_truncation(line, number, draft, parse)
+        if truncated is None:
             parse(line, number, draft)
             return
-        if draft.lenient and cut.completion:
-            parse(line.rstrip().removesuffix(cut.word.encode()) + cut.completion.encode(), number, draft)
-            draft.notes.append(cut.note())
+        if draft.lenient and truncated.completion:
+            parse(line.rstrip().removesuffix(truncated.word.encode()) + truncated.completion.encode(), number, draft)
+            draft.notes.append(truncated.note())
             return
     except MalformedHistory as problem:
         is_truncated = not (_CLOSED.search(line) and _is_balanced(line))
         draft.skip_or_raise(_truncation_error(problem, number) if is_truncated else problem.located(line=number))
         return
-    message = f"the last line has no newline and may be truncated: {cut.word} may be the start of a longer word"
+    message = f"the last line has no newline and may be truncated: {truncated.word} may be the start of a longer word"
     draft.skip_or_raise(MalformedHistory(message, line=number, hint=TRUNCATION_HINT))
 
 
 def _find_truncation(line: bytes, number: int, draft: PartialHistory, parse: Parse) -> TruncatedWord | None:
     """Return the last word of `line` if it may be truncated."""
-    alone = PartialHistory(draft.limits)
-    parse(line, number, alone)
-    if not len(alone):
+    scratch = PartialHistory(draft.limits)
+    parse(line, number, scratch)
+    if not len(scratch):
         return None
-    event = alone.finish().event(0)
+    event = scratch.finish().event(0)
     return find_truncated_word(line.decode(errors="replace"), event, draft)
 
 

@@ -1,10 +1,8 @@
 """Detection of a truncated last line. If a file does not end in a newline, a final 12 may be the start of 123.
 
 If clients only store and return values, every returned value appeared earlier in the history. So if no earlier value
-starts
-with 12 and is longer, the line is accepted: either it is complete, or it reports a value that was never written and is
-wrong in
-any case. A computed result, such as a count, can be anything, so it is never accepted.
+starts with 12 and is longer, the line is accepted: either it is complete, or it reports a value that was never written
+and is wrong in any case. A computed result, such as a count, can be anything, so it is never accepted.
 
 A lenient reader completes 12 to 123 if that is the only value starting with 12, since no other completion could be
 correct.
@@ -73,7 +71,7 @@ def find_truncated_word(line: str, event: Event, draft: PartialHistory) -> Trunc
         )
     if event.kind is not Kind.OK or isinstance(event.value, Missing) or _as_text(event.value) != word:
         return None
-    if _repeats(event, draft.batches_so_far()):
+    if _repeats_argument(event, draft.batches_so_far()):
         return None
     initial = () if isinstance(draft.header.initial, Missing) else (draft.header.initial,)
     earlier = map(_as_text, chain(chain.from_iterable(part.values for part in draft.batches_so_far()), initial))
@@ -85,7 +83,7 @@ def _client_actions(columns: Columns) -> Iterator[str]:
     return (columns.actions[code] for code in set(columns.action[columns.is_client()].tolist()))
 
 
-def _repeats(event: Event, before: Iterable[Columns]) -> bool:
+def _repeats_argument(event: Event, before: Iterable[Columns]) -> bool:
     """Return whether a completion repeats the value of its invocation."""
     last = None
     for part in before:
@@ -138,8 +136,8 @@ def find_truncated_value(word: str, earlier: Iterable[str], actions: Iterable[st
             break
     if not matches - {word}:
         return None
-    whole = matches.pop() if len(matches) == 1 else ""
-    return TruncatedWord(word, whole if _LAST_WORD.fullmatch(whole) else "")
+    completion = matches.pop() if len(matches) == 1 else ""
+    return TruncatedWord(word, completion if _LAST_WORD.fullmatch(completion) else "")
 
 
 def _as_text(value: Value) -> str:

@@ -21,7 +21,7 @@ def format_lines(*columns: tuple[Codes, Formatter]) -> Iterator[bytes]:
     """Yield batches of lines. Each line concatenates the formatted codes of one row."""
     texts = [(codes, _TextCache(formatter)) for codes, formatter in columns]
     for begin in range(0, len(columns[0][0]), BATCH_LINES):
-        parts = [map(known.__getitem__, codes[begin : begin + BATCH_LINES].tolist()) for codes, known in texts]
+        parts = [map(cache.__getitem__, codes[begin : begin + BATCH_LINES].tolist()) for codes, cache in texts]
         yield "".join(chain.from_iterable(zip(*parts, strict=True))).encode()
 
 
@@ -51,5 +51,5 @@ def time_field(prefix: str) -> Formatter:
 
 def trailing_fields(columns: Columns, end: str, formatter: Callable[[int], str]) -> tuple[Codes, Formatter]:
     """Return the last column of a line: `formatter(index)` if the event has an error or extra fields, then `end`."""
-    unusual = columns.errors.keys() | columns.extras.keys()
-    return columns.index, lambda index: formatter(index) + end if index in unusual else end
+    with_extras = columns.errors.keys() | columns.extras.keys()
+    return columns.index, lambda index: formatter(index) + end if index in with_extras else end

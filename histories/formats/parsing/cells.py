@@ -1,10 +1,8 @@
 """Parsing and formatting of table cells. Text that spells a JSON value is that value; any other text is a string.
 
 Two cells have the same value only if their text is equal or differs in a way that spreadsheets and data frames
-introduce:
-`true` and `TRUE`, `1.5` and `1,5`, `1` and `1.0`. So `007` and `1e5` remain strings, and a whole float is written
-`1.0e0`.
-A cell may hold JSON: `"7"` with the quotes is a string.
+introduce: `true` and `TRUE`, `1.5` and `1,5`, `1` and `1.0`. So `007` and `1e5` remain strings, and a whole float is
+written `1.0e0`. A cell may hold JSON: `"7"` with the quotes is a string.
 """
 
 from __future__ import annotations

@@ -4,8 +4,7 @@
     1/3/2026 10:00:00 AM             1 Mar 2026 10:00:00     01/Mar/2026:10:00:00 +0000
 
 With slashes, either the day or the month may come first. A number above 12 or the `--dates` option settles it. If all
-dates
-are on the same day, it does not matter.
+dates are on the same day, it does not matter.
 """
 
 from __future__ import annotations
@@ -44,44 +43,44 @@ def infer_date_order(texts: Iterable[str], requested: DateOrder | None) -> DateO
         MalformedHistory: Both orders are possible, and the user did not choose one.
     """
     matches = filter(None, map(_AMBIGUOUS_DATE.match, {text[:_DATE_LENGTH_MAX] for text in texts}))
-    found = {(int(match[1]), int(match[3])): match[0].strip() for match in matches}
-    if requested or not found:
+    ambiguous = {(int(match[1]), int(match[3])): match[0].strip() for match in matches}
+    if requested or not ambiguous:
         return requested
-    if len(found) == 1 or max(found)[0] > 12:
-        return "month" if all(other > 12 for _, other in found) else "day"
-    if any(other > 12 for _, other in found):
+    if len(ambiguous) == 1 or max(ambiguous)[0] > 12:
+        return "month" if all(other > 12 for _, other in ambiguous) else "day"
+    if any(other > 12 for _, other in ambiguous):
         return "month"
     raise MalformedHistory(
-        f"{min(found.values())} is ambiguous: the day or the month may come first",
+        f"{min(ambiguous.values())} is ambiguous: the day or the month may come first",
         hint="Pass --dates day or --dates month",
     )
 
 
-def parse_date(text: str, first: DateOrder | None, known: dict[str, int]) -> int | None:
+def parse_date(text: str, first: DateOrder | None, cache: dict[str, int]) -> int | None:
     """Return a date as nanoseconds since 1970, or None if it is invalid. The default time zone is UTC.
 
     Args:
         text: The date and time.
         first: Whether the day or the month comes first, if that is ambiguous.
-        known: A cache of parsed seconds, since many dates share one.
+        cache: A cache of parsed seconds, since many dates share one.
     """
     text = text.strip()
-    before, _, part = text.partition(".")
-    if before in known and part.isascii() and part.removesuffix("Z").isdigit():
-        return known[before] * 10**9 + _fraction(part.removesuffix("Z"))
+    before, _, fraction = text.partition(".")
+    if before in cache and fraction.isascii() and fraction.removesuffix("Z").isdigit():
+        return cache[before] * 10**9 + _fraction(fraction.removesuffix("Z"))
     match = _DATE_TIME.fullmatch(text)
     if match is None:
         return None
-    date, time, part, half, hours, minutes = match.groups()
-    name = text[: match.end("time")] + (f"{half}{hours}{minutes}" if half or hours else "")
-    if name not in known:
+    date, time, fraction, am_pm, hours, minutes = match.groups()
+    cache_key = text[: match.end("time")] + (f"{am_pm}{hours}{minutes}" if am_pm or hours else "")
+    if cache_key not in cache:
         offset = timedelta(hours=int(hours or 0), minutes=int((hours or "+")[0] + (minutes or "0")))
         try:
-            moment = datetime(*_day(date, first), *_hour(time, half), tzinfo=timezone(offset))
+            moment = datetime(*_day(date, first), *_hour(time, am_pm), tzinfo=timezone(offset))
         except (ValueError, KeyError, OverflowError):
             return None
-        known[name] = (moment - EPOCH) // timedelta(seconds=1)
-    return known[name] * 10**9 + _fraction(part or "")
+        cache[cache_key] = (moment - EPOCH) // timedelta(seconds=1)
+    return cache[cache_key] * 10**9 + _fraction(fraction or "")
 
 
 def _fraction(digits: str) -> int:
@@ -94,7 +93,7 @@ def _day(date: str, first: DateOrder | None) -> tuple[int, int, int]:
     match = _DATE.fullmatch(date)
     if match is None:
         raise ValueError
-    one, mark, other, last = match.groups()
+    one, separator, other, last = match.groups()
     if len(one) == 4:
         return int(one), int(other), int(last)
     year = int(last) + 2000 * (len(last) == 2)
@@ -102,18 +101,18 @@ def _day(date: str, first: DateOrder | None) -> tuple[int, int, int]:
         return year, _MONTHS[one[:3].lower()], int(other)
     if other.isalpha():
         return year, _MONTHS[other[:3].lower()], int(one)
-    if mark == ".":
+    if separator == ".":
         return year, int(other), int(one)
     if first is None:
         raise ValueError
     return (year, int(other), int(one)) if first == "day" else (year, int(one), int(other))
 
 
-def _hour(time: str, half: str | None) -> tuple[int, int, int]:
+def _hour(time: str, am_pm: str | None) -> tuple[int, int, int]:
     """Return the hour (0 to 23), minute and second."""
     hour, minute, second = (*map(int, time.split(":")), 0)[:3]
-    if half is None:
+    if am_pm is None:
         return hour, minute, second
     if not 1 <= hour <= 12:
         raise ValueError
-    return hour % 12 + 12 * (half in "pP"), minute, second
+    return hour % 12 + 12 * (am_pm in "pP"), minute, second

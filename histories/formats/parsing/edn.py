@@ -83,18 +83,18 @@ class EdnReader:
     Args:
         depth_max: The maximum nesting depth of a form.
         enclosed: Whether to unwrap a single vector or list around all forms.
-        alone: Whether to ignore the text after that enclosing collection.
+        ignore_rest: Whether to ignore the text after that enclosing collection.
 
     Attributes:
         tags: The tags seen so far.
     """
 
-    def __init__(self, *, depth_max: int, enclosed: bool = False, alone: bool = False) -> None:
+    def __init__(self, *, depth_max: int, enclosed: bool = False, ignore_rest: bool = False) -> None:
         self._depth_max, self._enclosed, self._enclosure = depth_max, enclosed, ""
-        self._alone, self._is_over = alone, False
+        self._ignore_rest, self._is_finished = ignore_rest, False
         self._stack: list[_Frame] = [("", [])]
         self._string: list[str] = []
-        self._known: dict[str, Value] = {"nil": None, "true": True, "false": False}
+        self._cache: dict[str, Value] = {"nil": None, "true": True, "false": False}
         self.tags: set[str] = set()
 
     @property
@@ -105,7 +105,7 @@ class EdnReader:
     @property
     def is_between(self) -> bool:
         """Whether the parser is between two top-level forms."""
-        return not (self._enclosed or self.is_inside or self._is_over)
+        return not (self._enclosed or self.is_inside or self._is_finished)
 
     @property
     def is_open(self) -> bool:
@@ -118,34 +118,34 @@ class EdnReader:
         Raises:
             MalformedHistory: The text is not valid EDN.
         """
-        known, items, waits = self._known, self._stack[-1][1], self._waits
-        for lexeme in () if self._is_over else self._tokens(text):
-            value = known.get(lexeme, _NONE)
+        cache, items, has_open_tag = self._cache, self._stack[-1][1], self._has_open_tag
+        for lexeme in () if self._is_finished else self._tokens(text):
+            value = cache.get(lexeme, _NONE)
             if value is _NONE:
                 if lexeme.isdigit() and lexeme.isascii() and len(lexeme) < 20:
                     value = int(lexeme)  # most unknown words are times and indices
                 else:
-                    value = self._word(lexeme)
-                    items, waits = self._stack[-1][1], self._waits
-                    if self._is_over:
+                    value = self._parse_lexeme(lexeme)
+                    items, has_open_tag = self._stack[-1][1], self._has_open_tag
+                    if self._is_finished:
                         break
                     if value is _NONE:
                         continue
             items.append(value)
-            while waits and items:
+            while has_open_tag and items:
                 self._end_tag()
-                items, waits = self._stack[-1][1], self._waits
+                items, has_open_tag = self._stack[-1][1], self._has_open_tag
         forms = self._stack[0][1]
         self._stack[0] = ("", [])
         return forms
 
     @property
-    def _waits(self) -> bool:
+    def _has_open_tag(self) -> bool:
         """Whether a tag or `#_` is waiting for its value."""
         opening = self._stack[-1][0]
         return opening[:1] == "#" and opening != "#{"
 
-    def _word(self, lexeme: str) -> Any:
+    def _parse_lexeme(self, lexeme: str) -> Any:
         """Return the value of `lexeme`, or `_NONE` for an opening token or a comment."""
         if lexeme[0] == ";":
             return _NONE
@@ -179,7 +179,7 @@ class EdnReader:
     def _close(self, lexeme: str) -> Any:
         """Return the collection that this bracket closes, or `_NONE` if it is the enclosing collection."""
         if len(self._stack) == 1 and lexeme == self._enclosure:
-            self._enclosure, self._is_over = "", self._alone
+            self._enclosure, self._is_finished = "", self._ignore_rest
             return _NONE
         opening, items = self._stack.pop() if len(self._stack) > 1 else ("", [])
         if _CLOSES.get(opening) != lexeme:
@@ -206,8 +206,8 @@ class EdnReader:
         if _NUMBER.match(lexeme) and (number := _number(lexeme)) is not None:
             return number
         word = _character(lexeme[1:]) if lexeme[0] == "\\" else lexeme.removeprefix(":")
-        if len(self._known) < _CACHE_SIZE_MAX:
-            self._known[lexeme] = word
+        if len(self._cache) < _CACHE_SIZE_MAX:
+            self._cache[lexeme] = word
         return word
 
 

@@ -89,7 +89,7 @@ class Headings:
 
     Attributes:
         names: All column names, as written in the table.
-        places: The column index for each role.
+        indices: The column index for each role.
         units: For each time role, the unit given in the column's name.
         has_operation_rows: Whether each row is an operation with a start and an end, as opposed to an event.
     """
@@ -98,23 +98,25 @@ class Headings:
         self.names = names
         self._words = [_words(name) for name in names]
         self._by_name = _first_places("".join(words) for words in self._words)
-        self._timed = _first_places("".join(_without_unit(words)) for words in self._words)
-        self._parts = _first_places(_normalize(name.rpartition(".")[2]) if "." in name else "" for name in names)
+        self._by_name_without_unit = _first_places("".join(_without_unit(words)) for words in self._words)
+        self._by_last_component = _first_places(
+            _normalize(name.rpartition(".")[2]) if "." in name else "" for name in names
+        )
         self.units: dict[str, str] = {}
-        self.places = {role: self._named(name) for role, name in by_role(requested).items()}
-        given = dict(self.places)
+        self.indices = {role: self._index_of(name) for role, name in by_role(requested).items()}
+        given = dict(self.indices)
         has_type, *has_times = (
             role in given or self._find(role, given.values()) is not None
             for role in ("type", "start", "end", "duration")
         )
         self.has_operation_rows = sum(has_times) > 1 or (any(has_times) and not has_type)
-        wanted = _OPERATION_ROLES if self.has_operation_rows else _EVENT_ROLES
-        self.places = {role: place for role, place in given.items() if role in wanted}
-        for role in wanted:
-            if role not in self.places and (found := self._find(role, self.places.values())) is not None:
-                self.places[role] = found
-        for role in TIME_ROLES & self.places.keys():
-            if unit := _unit(self._words[self.places[role]]):
+        roles = _OPERATION_ROLES if self.has_operation_rows else _EVENT_ROLES
+        self.indices = {role: place for role, place in given.items() if role in roles}
+        for role in roles:
+            if role not in self.indices and (index := self._find(role, self.indices.values())) is not None:
+                self.indices[role] = index
+        for role in TIME_ROLES & self.indices.keys():
+            if unit := _unit(self._words[self.indices[role]]):
                 self.units[role] = unit
 
     @property
@@ -123,18 +125,18 @@ class Headings:
         needed: tuple[str, ...] = (
             ("action", "start", "end") if self.has_operation_rows else ("process", "type", "action")
         )
-        if "duration" in self.places and "end" not in self.places:
+        if "duration" in self.indices and "end" not in self.indices:
             needed = ("action", "start")
-        elif "duration" in self.places:
+        elif "duration" in self.indices:
             needed = ("action", "end")
-        if lacking := [role for role in needed if role not in self.places]:
+        if lacking := [role for role in needed if role not in self.indices]:
             return lacking[0]
-        return "process" if "process" not in self.places and self.unused else None
+        return "process" if "process" not in self.indices and self.unused else None
 
     @property
     def unused(self) -> list[str]:
         """The names of the columns without a role."""
-        used = {*self.places.values()}
+        used = {*self.indices.values()}
         return [
             name
             for place, name in enumerate(self.names)
@@ -144,35 +146,35 @@ class Headings:
     def missing_column_error(self) -> MalformedHistory:
         """Return the error for the missing column, with suggested names."""
         missing = self.missing or "action"
-        usual = ", ".join(_NAMES_BY_ROLE[missing][:4])
+        common = ", ".join(_NAMES_BY_ROLE[missing][:4])
         return MalformedHistory(
             f"no column found for {_ROLE_DESCRIPTIONS[missing]}",
-            hint=f"Name it one of {usual}, or pass --columns {missing}=NAME; "
+            hint=f"Name it one of {common}, or pass --columns {missing}=NAME; "
             f"the columns are {', '.join(name.strip() for name in self.names if name.strip())}",
         )
 
     def _find(self, role: str, taken: Collection[int]) -> int | None:
         """Return the first column not in `taken` that has a common name for the role."""
-        lookups = [self._by_name, self._parts]
+        lookups = [self._by_name, self._by_last_component]
         if role in TIME_ROLES:
-            lookups.insert(1, self._timed)
+            lookups.insert(1, self._by_name_without_unit)
         for lookup in lookups:
-            for usual in _NAMES_BY_ROLE[role]:
-                place = lookup.get(usual.replace(" ", ""))
+            for common in _NAMES_BY_ROLE[role]:
+                place = lookup.get(common.replace(" ", ""))
                 if place is not None and place not in taken:
                     return place
         return None
 
-    def _named(self, name: str) -> int:
-        same = [place for place, each in enumerate(self.names) if each.strip() == name]
-        if not same and _normalize(name) in self._by_name:
-            same = [self._by_name[_normalize(name)]]
-        if not same and name.isdecimal() and 0 < int(name) <= len(self.names):
-            same = [int(name) - 1]
-        if not same:
-            known = ", ".join(each.strip() for each in self.names if each.strip())
-            raise MalformedHistory(f"there is no column {name!r}", hint=f"The columns are {known}")
-        return same[0]
+    def _index_of(self, name: str) -> int:
+        matches = [place for place, each in enumerate(self.names) if each.strip() == name]
+        if not matches and _normalize(name) in self._by_name:
+            matches = [self._by_name[_normalize(name)]]
+        if not matches and name.isdecimal() and 0 < int(name) <= len(self.names):
+            matches = [int(name) - 1]
+        if not matches:
+            available = ", ".join(each.strip() for each in self.names if each.strip())
+            raise MalformedHistory(f"there is no column {name!r}", hint=f"The columns are {available}")
+        return matches[0]
 
 
 def by_role(requested: Mapping[str, str]) -> dict[str, str]:
@@ -181,32 +183,32 @@ def by_role(requested: Mapping[str, str]) -> dict[str, str]:
     Raises:
         UsageError: A role is unknown.
     """
-    found = {}
-    for called, name in requested.items():
-        usual = [
+    result = {}
+    for given_role, name in requested.items():
+        matching_roles = [
             role
             for role, names in _NAMES_BY_ROLE.items()
-            if _normalize(called) in {each.replace(" ", "") for each in names}
+            if _normalize(given_role) in {each.replace(" ", "") for each in names}
         ]
-        if _normalize(called) not in _NAMES_BY_ROLE and not usual:
-            raise UsageError(f"unknown column role {called!r}; use one of {', '.join(_NAMES_BY_ROLE)}")
-        found[_normalize(called) if _normalize(called) in _NAMES_BY_ROLE else usual[0]] = name
-    return found
+        if _normalize(given_role) not in _NAMES_BY_ROLE and not matching_roles:
+            raise UsageError(f"unknown column role {given_role!r}; use one of {', '.join(_NAMES_BY_ROLE)}")
+        result[_normalize(given_role) if _normalize(given_role) in _NAMES_BY_ROLE else matching_roles[0]] = name
+    return result
 
 
 def name_of(role: str, names: Iterable[str]) -> str | None:
     """Return the best of `names` for a role, or None if none is a common name for it."""
     normalized = {_normalize(name): name for name in names}
     return next(
-        (normalized[usual] for each in _NAMES_BY_ROLE[role] if (usual := each.replace(" ", "")) in normalized), None
+        (normalized[common] for each in _NAMES_BY_ROLE[role] if (common := each.replace(" ", "")) in normalized), None
     )
 
 
 def _first_places(normalized: Iterable[str]) -> dict[str, int]:
-    found: dict[str, int] = {}
+    indices: dict[str, int] = {}
     for place, name in enumerate(normalized):
-        found.setdefault(name, place)
-    return found
+        indices.setdefault(name, place)
+    return indices
 
 
 def _normalize(name: str) -> str:
@@ -215,8 +217,8 @@ def _normalize(name: str) -> str:
 
 def _words(name: str) -> list[str]:
     """Split a name into lowercase words: `startTime (ms)` becomes start, time, ms."""
-    apart = re.sub(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])", " ", name)
-    return re.findall(r"[^\W_]+", apart.lower())
+    spaced = re.sub(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])", " ", name)
+    return re.findall(r"[^\W_]+", spaced.lower())
 
 
 def _without_unit(words: Sequence[str]) -> Sequence[str]:

@@ -77,7 +77,7 @@ def _split_codes(table: Table | NativeTable) -> npt.NDArray[np.int32]:
 
     if isinstance(table, NativeTable):
         size = len(table.texts)
-        for code, value in [*table.given.items()]:
+        for code, value in [*table.python_values.items()]:
             codes.frombytes(table.texts.split(len(codes) // 2, code))
             add(code, value)
         codes.frombytes(table.texts.split(len(codes) // 2, size))

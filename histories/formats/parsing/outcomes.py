@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from ...event import Kind
 
-_BEGINS: Final = frozenset(
+_INVOKE: Final = frozenset(
     {"invoke", "invoked", "invocation", "call", "called", "start", "started", "begin", "request", "send"}
 )
 _OK: Final = frozenset(
@@ -34,7 +34,7 @@ def parse_kind(status: Any) -> Kind | None:
     word = _normalize(status)
     return (
         Kind.INVOKE
-        if word in _BEGINS
+        if word in _INVOKE
         else Kind.OK
         if word in _OK
         else parse_outcome(status)

@@ -56,8 +56,8 @@ class TimestampParser:
         self._seconds: dict[str, int] = {}
         self.unit = unit
         self._digits = 0
-        self._mark = next((match[1] for cell in cells if (match := _THOUSANDS.fullmatch(str(cell).strip()))), "")
-        cells = [self._without_mark(cell) for cell in cells] if self._mark else cells
+        self._separator = next((match[1] for cell in cells if (match := _THOUSANDS.fullmatch(str(cell).strip()))), "")
+        cells = [self._strip_separator(cell) for cell in cells] if self._separator else cells
         numbers = [number for cell in cells if (number := _number(cell)) is not None]
         self.is_absolute = self._is_date = 2 * len(numbers) < len(cells)
         if self._is_date:
@@ -65,12 +65,12 @@ class TimestampParser:
             self._first = infer_date_order((cell for cell in all_cells if isinstance(cell, str)), first)
             return
         _reject_ambiguous_separators(cells)
-        found = self.unit = unit or _guess_unit(numbers)
-        self._digits = _DIGITS[found]
+        resolved_unit = self.unit = unit or _guess_unit(numbers)
+        self._digits = _DIGITS[resolved_unit]
         self._scale: int = 10**self._digits
         self.is_absolute = _is_since_1970(numbers, 10 ** (9 - self._digits))
         since = " since 1970" if self.is_absolute else ""
-        self.note = f"times are read as {_UNIT_NAMES[found]}{since}" + (
+        self.note = f"times are read as {_UNIT_NAMES[resolved_unit]}{since}" + (
             "" if unit or since else "; for another unit, name the column like start_ms"
         )
 
@@ -80,7 +80,7 @@ class TimestampParser:
         Raises:
             MalformedHistory: The cell is not a timestamp, or its format differs from most others.
         """
-        time = self._date(cell) if self._is_date else self._scaled(cell)
+        time = self._parse_date(cell) if self._is_date else self._parse_number(cell)
         if abs(time) > _TIME_MAX:
             raise _invalid_time(cell)
         return time
@@ -95,19 +95,19 @@ class TimestampParser:
         times = [int(cell) * self._scale if cell else None for cell in cells]
         return times if max(filter(None, times), default=0) <= _TIME_MAX else None
 
-    def _scaled(self, cell: Any) -> int:
+    def _parse_number(self, cell: Any) -> int:
         if (type(cell) is int or type(cell) is float) and abs(cell) < _TIME_MAX:
             return round(cell * self._scale)
-        text = self._without_mark(str(cell)).strip()
+        text = self._strip_separator(str(cell)).strip()
         if not _NUMBER.fullmatch(text):
             raise _invalid_time(cell)
-        whole, _, part = text.replace(",", ".").partition(".")
-        return int(whole + part[: self._digits].ljust(self._digits, "0"))
+        whole, _, fraction = text.replace(",", ".").partition(".")
+        return int(whole + fraction[: self._digits].ljust(self._digits, "0"))
 
-    def _without_mark(self, cell: Any) -> Any:
-        return cell.replace(self._mark, "") if self._mark and isinstance(cell, str) else cell
+    def _strip_separator(self, cell: Any) -> Any:
+        return cell.replace(self._separator, "") if self._separator and isinstance(cell, str) else cell
 
-    def _date(self, cell: Any) -> int:
+    def _parse_date(self, cell: Any) -> int:
         if isinstance(cell, datetime):
             zoned = cell if cell.tzinfo else cell.replace(tzinfo=UTC)
             return (zoned - EPOCH) // _MICROSECOND * 1000 + int(getattr(cell, "nanosecond", 0))
@@ -165,5 +165,5 @@ def _is_since_1970(numbers: Sequence[float], per_second: int) -> bool:
     """Return whether `numbers` are plausible Unix times of a single run, at `per_second` ticks per second."""
     if not numbers:
         return False
-    least, most = min(numbers) / per_second, max(numbers) / per_second
-    return _SINCE_1970[0] <= least and most < _SINCE_1970[1] and most - least < _LONGEST_RUN_S
+    earliest, latest = min(numbers) / per_second, max(numbers) / per_second
+    return _SINCE_1970[0] <= earliest and latest < _SINCE_1970[1] and latest - earliest < _LONGEST_RUN_S

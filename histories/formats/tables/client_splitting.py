@@ -17,83 +17,84 @@ NEVER: Final = 2**63 - 1
 def split_overlapping_clients(intervals: PageBuffer, draft: PartialHistory) -> tuple[PageBuffer, PageBuffer]:
     """Split each client with overlapping operations into several processes, and compute each operation's end time.
 
+    An operation without a recorded end is ended at its client's next start, since the client had given up by then.
+
     Args:
         intervals: Pages with the process, start and end of each operation, sorted by these times.
         draft: Receives a note, and provides spill buffers.
 
     Returns:
-        The pages, and each page's end times with the pages in reverse order. An operation without an end is ended at
-            its client's next start, since the client had given up by then.
+        The pages with the new processes, and a buffer with each page's end times, last page first.
     """
     while True:
-        ended = draft.spill_buffer()
-        busy, clients = _compute_ends(intervals, ended)
-        if not busy:
-            return intervals, ended
-        intervals = _split_clients(intervals, busy, clients, draft)
+        end_times = draft.spill_buffer()
+        overlapping, clients = _compute_ends(intervals, end_times)
+        if not overlapping:
+            return intervals, end_times
+        intervals = _split_clients(intervals, overlapping, clients, draft)
 
 
-def _compute_ends(intervals: PageBuffer, ended: PageBuffer) -> tuple[Collection[Process], Collection[Process]]:
-    """Write each page's end times to `ended`. Return the clients with overlapping operations, and all clients."""
+def _compute_ends(intervals: PageBuffer, end_times: PageBuffer) -> tuple[Collection[Process], Collection[Process]]:
+    """Write each page's end times to `end_times`. Return the clients with overlapping operations, and all clients."""
     next_starts: dict[Process, int] = {}
-    busy: set[Process] = set()
+    overlapping: set[Process] = set()
     for page in reversed(intervals):
         ends = page["end"].copy()
         operations = zip(page["process"].tolist(), page["start"].tolist(), ends.tolist(), strict=True)
-        for back, (process, start, end) in enumerate(reversed([*operations]), 1):
+        for from_end, (process, start, end) in enumerate(reversed([*operations]), 1):
             next_start = next_starts.get(process, NEVER)
             if end == NEVER:
-                ends[-back] = next_start
+                ends[-from_end] = next_start
             elif next_start < end:
-                busy.add(process)
+                overlapping.add(process)
             next_starts[process] = start
-        ended.put(ends)
-    return busy, next_starts.keys()
+        end_times.put(ends)
+    return overlapping, next_starts.keys()
 
 
 def _split_clients(
-    intervals: PageBuffer, busy: Collection[Process], clients: Collection[Process], draft: PartialHistory
+    intervals: PageBuffer, overlapping: Collection[Process], clients: Collection[Process], draft: PartialHistory
 ) -> PageBuffer:
-    """Assign each operation of a `busy` client to the first of that client's slots that is free."""
+    """Assign each operation of an `overlapping` client to the first of that client's slots that is free."""
     result = draft.spill_buffer()
-    taken = {str(name) for name in clients}
-    slots = {client: _Slots() for client in busy}
+    used_names = {str(name) for name in clients}
+    slots = {client: _Slots() for client in overlapping}
     first: tuple[int, Process] | None = None
     for page in intervals:
         process = page["process"].copy()
         operations = zip(
             page["row"].tolist(), process.tolist(), page["start"].tolist(), page["end"].tolist(), strict=True
         )
-        for place, (row, client, start, end) in enumerate(operations):
-            if client not in busy:
+        for index, (row, client, start, end) in enumerate(operations):
+            if client not in overlapping:
                 continue
             if first is None or row < first[0]:
                 first = row, client
-            if slot := slots[client].free_at(start, end):
+            if slot := slots[client].reserve(start, end):
                 name = f"{client}/{slot + 1}"
-                process[place] = name + "'" if name in taken else name
+                process[index] = name + "'" if name in used_names else name
         result.put({**page, "process": process})
-    assert first is not None, "a busy client has an operation"
-    others = f"and {len(busy) - 1} others " if len(busy) > 1 else ""
+    assert first is not None, "an overlapping client has an operation"
+    others = f"and {len(overlapping) - 1} other{'s' * (len(overlapping) > 2)} " if len(overlapping) > 1 else ""
     draft.notes.append(f"client {first[1]} {others}ran overlapping operations: each such client is split into several")
     return result
 
 
 class _Slots:
-    """The sequential slots into which one client is split."""
+    """The slots of one client. A slot runs one operation at a time, and becomes a process in the history."""
 
     def __init__(self) -> None:
         self._free: list[int] = []
-        self._working: list[tuple[int, int]] = []
+        self._reserved: list[tuple[int, int]] = []
         self._size = 0
 
-    def free_at(self, start: int, end: int) -> int:
+    def reserve(self, start: int, end: int) -> int:
         """Return the lowest slot that is free at `start`, and reserve it until `end`."""
-        while self._working and self._working[0][0] <= start:
-            heappush(self._free, heappop(self._working)[1])
+        while self._reserved and self._reserved[0][0] <= start:
+            heappush(self._free, heappop(self._reserved)[1])
         if not self._free:
             heappush(self._free, self._size)
             self._size += 1
         number = heappop(self._free)
-        heappush(self._working, (end, number))
+        heappush(self._reserved, (end, number))
         return number

@@ -27,13 +27,13 @@ class ColumnParser:
 
     Attributes:
         size: The number of rows.
-        broken: The rows that have an invalid cell.
+        invalid_rows: The rows that have an invalid cell.
     """
 
     def __init__(self, rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> None:
         self._rows, self._table, self._draft = rows, table, draft
         self.size = len(rows.lines)
-        self.broken: set[int] = set()
+        self.invalid_rows: set[int] = set()
 
     def cells(self, role: str) -> Cells | None:
         """Return the raw column with the given role, or None."""
@@ -63,48 +63,48 @@ class ColumnParser:
 
         if role not in TIME_ROLES and {*map(type, cells)} <= _CACHEABLE_TYPES:  # most cells are repeats
             try:
-                known = {cell: parse(cell) for cell in dict.fromkeys(cells)}
-                return [known[cell] for cell in cells]
+                cache = {cell: parse(cell) for cell in dict.fromkeys(cells)}
+                return [cache[cell] for cell in cells]
             except MalformedHistory:
                 pass  # the loop below reports the row
-        found: Cells = []
+        parsed: Cells = []
         for row, cell in enumerate(cells):
             try:
-                found.append(parse(cell))
+                parsed.append(parse(cell))
             except MalformedHistory as problem:
                 self.reject(row, problem, role)
-                found.append(None if absent is ... else absent)
-        return found
+                parsed.append(None if absent is ... else absent)
+        return parsed
 
     def times(self, *roles: str) -> list[list[int | None]]:
         """Return the parsed time columns, with None for empty cells. A duration can replace the start or the end."""
-        clocks = self._table.clocks
-        self._draft.notes += clocks.notes
-        clocks.notes = []
-        found: dict[str, list[int | None]] = {}
-        for role, clock in clocks.by_role.items():
-            found[role] = clock.parse_column(self._rows.columns[role]) or self.read(role, clock, None)
+        time_columns = self._table.time_columns
+        self._draft.notes += time_columns.notes
+        time_columns.notes = []
+        by_role: dict[str, list[int | None]] = {}
+        for role, parser in time_columns.by_role.items():
+            by_role[role] = parser.parse_column(self._rows.columns[role]) or self.read(role, parser, None)
             self._rows.columns[role] = []  # free the strings, which are large and all distinct
-        if clocks.are_absolute:
-            self._draft.lower_time_origin(time for column in found.values() for time in column if time is not None)
-        if len(found) == 1 and (durations := self._durations(next(iter(clocks.by_role.values())))):
-            (known, column), *_ = found.items()
-            sign = 1 if known == "start" else -1
+        if time_columns.are_absolute:
+            self._draft.lower_time_origin(time for column in by_role.values() for time in column if time is not None)
+        if len(by_role) == 1 and (durations := self._durations(next(iter(time_columns.by_role.values())))):
+            (given_role, column), *_ = by_role.items()
+            sign = 1 if given_role == "start" else -1
             other = [
                 None if time is None or each is None else time + sign * each
                 for time, each in zip(column, durations, strict=True)
             ]
-            found = {"start": column, "end": other} if known == "start" else {"start": other, "end": column}
-        return [found.get(role) or [None] * self.size for role in roles]
+            by_role = {"start": column, "end": other} if given_role == "start" else {"start": other, "end": column}
+        return [by_role.get(role) or [None] * self.size for role in roles]
 
-    def _durations(self, clock: TimestampParser) -> list[int | None] | None:
+    def _durations(self, parser: TimestampParser) -> list[int | None] | None:
         """Return the durations, in the unit given by their column's name or else in the unit of the times."""
         headings = self._table.headings
         if self.cells("duration") is None:
             return None
-        unit = headings.units.get("duration", clock.unit)
+        unit = headings.units.get("duration", parser.unit)
         if unit is None:
-            name = headings.names[headings.places["duration"]].strip()
+            name = headings.names[headings.indices["duration"]].strip()
             raise MalformedHistory(
                 "the unit of the duration is unknown", field=name, hint=f"Name the column {name}_ms, or _s, _us or _ns"
             )
@@ -113,9 +113,9 @@ class ColumnParser:
     def reject(self, row: int, problem: MalformedHistory, role: str) -> None:
         """Mark `row` as invalid and report `problem`. A time without a column is attributed to the duration column."""
         headings = self._table.headings
-        place = headings.places.get(role, headings.places.get("duration"))
+        place = headings.indices.get(role, headings.indices.get("duration"))
         name = None if place is None else headings.names[place].strip()
-        self.broken.add(row)
+        self.invalid_rows.add(row)
         self._draft.skip_or_raise(
             MalformedHistory(problem.problem, line=self._rows.lines[row], field=name, hint=problem.hint)
         )

@@ -44,7 +44,7 @@ class ColumnTable:
         self.headings, self.is_text = headings, is_text
         self._parts, self._dates = parts, dates
 
-    def parts(self) -> Iterator[RowBatch]:
+    def batches(self) -> Iterator[RowBatch]:
         """Yield all rows in order, in batches."""
         for rows in self._parts():
             for role in TIME_ROLES & rows.columns.keys():
@@ -52,13 +52,13 @@ class ColumnTable:
             yield rows
 
     @cached_property
-    def clocks(self) -> TimeColumns:
+    def time_columns(self) -> TimeColumns:
         """The timestamp parsers of the time columns."""
         roles = ("start", "end") if self.headings.has_operation_rows else ("time",)
         return TimeColumns(self.headings, roles, self._columns, self._dates)
 
     def _columns(self) -> Iterator[Mapping[str, Cells]]:
-        return (rows.columns for rows in self.parts())
+        return (rows.columns for rows in self.batches())
 
 
 def _without_nulls(times: Cells) -> Cells:

@@ -5,8 +5,8 @@
     B;get;x;;7;2026-03-01 10:00:00.300;2026-03-01 10:00:00.400
 
 A row is an operation with a start and an end time, or an event with a `type` (invoke, ok, fail, info). Lines above the
-header
-row, such as a title, are ignored. Without a header row, columns are given by number: `--columns process=1,action=2`.
+header row, such as a title, are ignored. Without a header row, columns are given by number: `--columns
+process=1,action=2`.
 """
 
 from __future__ import annotations
@@ -20,14 +20,14 @@ from typing import Any, Final
 
 from ...errors import MalformedHistory
 from ...io.sources import HEAD_BYTES, Source
-from ..codec import PartialHistory
+from ..codec import PartialHistory, ignored_note
 from ..json.jsonl import add_header, decode_object
 from ..line_based.fields import decode_lines
 from ..line_based.truncation import STORAGE_ACTIONS, TRUNCATION_HINT, find_truncated_cell
 from ..parsing.headings import TIME_ROLES, Headings
 from ..parsing.outcomes import parse_kind
 from .csv_writer import HEADER, write
-from .text_rows import PART_ROWS, TextRows
+from .text_rows import BATCH_ROWS, TextRows
 
 __all__ = ("NAME", "read", "recognize", "write")
 
@@ -51,7 +51,7 @@ def looks_like_a_table(head: bytes) -> bool:
 
     At least one other row must be as wide.
     """
-    delimiter, first = _widest(head)
+    delimiter, first = _widest_row(head)
     return (
         len(first) > 2
         and (all(map(_NAME.fullmatch, first)) or any(cell.strip().lower() in STORAGE_ACTIONS for cell in first))
@@ -65,25 +65,25 @@ def read(source: Source, draft: PartialHistory) -> None:
     Raises:
         MalformedHistory: A column is missing, or a row is malformed and reading is not lenient.
     """
-    found = _find_header_row(source.head(), draft.columns)
-    if found is None:
-        delimiter, names = _widest(source.head())
+    header_row = _find_header_row(source.head(), draft.columns)
+    if header_row is None:
+        delimiter, names = _widest_row(source.head())
         raise _no_header_error() if any(map(_is_data, names)) else Headings(names, draft.columns).missing_column_error()
-    delimiter, headings = found
-    is_named = not (any(name.isdigit() for name in draft.columns.values()) and _is_a_row(headings))
-    if not is_named:
+    delimiter, headings = header_row
+    has_header_row = not (any(name.isdigit() for name in draft.columns.values()) and _is_a_row(headings))
+    if not has_header_row:
         headings = Headings([str(number) for number in range(1, len(headings.names) + 1)], draft.columns)
-    table = _Table(headings, draft, is_below=not is_named)
+    table = _Table(headings, draft, is_past_header=not has_header_row)
     rows = csv.reader(_text(source), delimiter=delimiter, strict=True)
-    for line, row in _numbered(rows, draft):
+    for line, row in _number_rows(rows, draft):
         table.add(line, row)
     table.end(is_truncated=not source.complete)
-    table.taken.end(table.columns, table.lines)
+    table.earlier_rows.end(table.columns, table.lines)
 
 
 def _is_a_row(headings: Headings) -> bool:
     """Return whether the supposed header row is really data: it holds a time or an event type."""
-    cells = {role: headings.names[place] for role, place in headings.places.items()}
+    cells = {role: headings.names[place] for role, place in headings.indices.items()}
     return any(_is_data(cells[role]) for role in TIME_ROLES & cells.keys()) or parse_kind(cells.get("type")) is not None
 
 
@@ -105,31 +105,31 @@ class _Table:
     Attributes:
         columns: The most recent rows, as columns by role.
         lines: Their line numbers.
-        taken: The rows before those.
+        earlier_rows: The rows before those.
     """
 
-    def __init__(self, headings: Headings, draft: PartialHistory, *, is_below: bool) -> None:
-        self.columns: dict[str, list[str]] = {role: [] for role in headings.places}
+    def __init__(self, headings: Headings, draft: PartialHistory, *, is_past_header: bool) -> None:
+        self.columns: dict[str, list[str]] = {role: [] for role in headings.indices}
         self.lines: list[int] = []
-        self._places, self._draft = headings.places, draft
-        self.taken = TextRows(headings, draft)
+        self._places, self._draft = headings.indices, draft
+        self.earlier_rows = TextRows(headings, draft)
         self._names, self._width = list(headings.names), len(headings.names)
         self._rows: list[Sequence[str]] = []
-        self._is_below, self._is_short = is_below, False
-        self._others, self._is_other = 0, False
+        self._is_past_header, self._is_short = is_past_header, False
+        self._ignored, self._is_last_ignored = 0, False
 
     def add(self, line: int, row: list[str]) -> None:
         """Add a row. The header row may be repeated in concatenated files."""
         if row == self._names:
-            self._is_below = True
+            self._is_past_header = True
             return
-        if not self._is_below and row and row[0].startswith(HEADER):
+        if not self._is_past_header and row and row[0].startswith(HEADER):
             add_header(decode_object(row[0].encode()), self._draft)
-        if not self._is_below or not any(cell and not cell.isspace() for cell in row):
+        if not self._is_past_header or not any(cell and not cell.isspace() for cell in row):
             return
-        self._is_other = self._is_decoration(row)
-        self._others += self._is_other
-        if self._is_other:
+        self._is_last_ignored = self._is_decoration(row)
+        self._ignored += self._is_last_ignored
+        if self._is_last_ignored:
             return
         self._is_short = len(row) < self._width
         if len(row) != self._width:
@@ -145,9 +145,9 @@ class _Table:
             row = [*row[: self._width], *repeat("", self._width - len(row))]
         self._rows.append(row)
         self.lines.append(line)
-        if len(self._rows) == PART_ROWS:
+        if len(self._rows) == BATCH_ROWS:
             self._transpose()
-            self.taken.take_all_but_last(self.columns, self.lines)
+            self.earlier_rows.take_all_but_last(self.columns, self.lines)
 
     def _is_decoration(self, row: Sequence[str]) -> bool:
         """Return whether `row` is a horizontal rule, as in database output and Markdown, or text below the table."""
@@ -158,19 +158,23 @@ class _Table:
     def end(self, *, is_truncated: bool) -> None:
         """Process the last rows. A last line without a newline may have a truncated last value."""
         self._transpose()
-        if is_truncated and self._is_other:
+        if is_truncated and self._is_last_ignored:
             self._draft.skip_or_raise(
                 MalformedHistory("the last line is truncated or is not a row", hint=TRUNCATION_HINT)
             )
             return
-        if self._others:
-            self._draft.notes.append(f"ignored {self._others} lines that are not rows")
+        if self._ignored:
+            self._draft.notes.append(ignored_note(self._ignored, "line that is not a row", "lines that are not rows"))
         last = next((role for role, place in self._places.items() if place == self._width - 1), None)
-        cut = find_truncated_cell(last, self.columns, self.taken.before) if is_truncated and self.lines else None
-        if cut is not None and cut.completion and last and self._draft.lenient and not self._is_short:
-            self.columns[last][-1] = cut.completion
-            self._draft.notes.append(cut.note())
-        elif cut is not None or (is_truncated and self.lines and self._is_short):
+        truncated = (
+            find_truncated_cell(last, self.columns, self.earlier_rows.earlier_batches)
+            if is_truncated and self.lines
+            else None
+        )
+        if truncated is not None and truncated.completion and last and self._draft.lenient and not self._is_short:
+            self.columns[last][-1] = truncated.completion
+            self._draft.notes.append(truncated.note())
+        elif truncated is not None or (is_truncated and self.lines and self._is_short):
             for column in self.columns.values():
                 column.pop()
             self._draft.skip_or_raise(
@@ -184,7 +188,7 @@ class _Table:
         self._rows.clear()
 
 
-def _numbered(rows: Any, draft: PartialHistory) -> Iterator[tuple[int, list[str]]]:
+def _number_rows(rows: Any, draft: PartialHistory) -> Iterator[tuple[int, list[str]]]:
     """Yield each row with its first line number."""
     while True:
         try:
@@ -235,11 +239,13 @@ def _headings(names: Sequence[str], requested: Mapping[str, str]) -> Headings | 
         return None
 
 
-def _widest(head: bytes) -> tuple[str, list[str]]:
+def _widest_row(head: bytes) -> tuple[str, list[str]]:
     """Return the delimiter that gives an early row the most cells, and the first row with that many."""
-    found = [
+    candidates = [
         (delimiter, _cells(line, delimiter))
         for line in _first_lines(head)[:_PREAMBLE_LINES_MAX]
         for delimiter in _DELIMITERS
     ]
-    return max(found, key=lambda each: sum(not cell.isspace() and cell != "" for cell in each[1]), default=(",", []))
+    return max(
+        candidates, key=lambda each: sum(not cell.isspace() and cell != "" for cell in each[1]), default=(",", [])
+    )

@@ -48,7 +48,7 @@ def add_frame(frame: Any, draft: PartialHistory) -> None:
         return
     columns = _columns(frame)
     headings = Headings(list(columns), draft.columns)
-    by_role = {role: _cells(columns[headings.names[place]]) for role, place in headings.places.items()}
+    by_role = {role: _cells(columns[headings.names[place]]) for role, place in headings.indices.items()}
     sizes = {len(cells) for cells in by_role.values()}
     if len(sizes) > 1:
         raise UsageError(f"the columns differ in length: {' and '.join(map(str, sorted(sizes)))} rows")

@@ -15,7 +15,7 @@ import msgspec
 
 from ...errors import MalformedHistory
 from ...io.sources import Source
-from ..codec import PartialHistory
+from ..codec import PartialHistory, ignored_lines_note
 from ..line_based.fields import decode_lines
 from ..line_based.truncation import TRUNCATION_HINT, find_truncated_cell
 from ..parsing.cells import format_cell
@@ -49,18 +49,18 @@ def read(source: Source, draft: PartialHistory) -> None:
         MalformedHistory: A field is missing, or a value is invalid and reading is not lenient.
     """
     records = RecordTable(draft, is_text=True)
-    requested, others = {*draft.columns.values()}, 0
-    for first, more in source.batches():
-        for number, line in enumerate(decode_lines(more, first).split("\n"), first):
+    requested, ignored = {*draft.columns.values()}, 0
+    for first, lines in source.batches():
+        for number, line in enumerate(decode_lines(lines, first).split("\n"), first):
             pairs = _pairs(line)
             if requested & pairs.keys() or may_be_row(pairs):
                 records.add(number, pairs)
             else:
-                others += bool(line.strip())
+                ignored += bool(line.strip())
     if not source.complete and records.lines[-1:] == [source.number]:
         _check_last_line(records, draft)
-    if others:
-        draft.notes.append(f"ignored {others} log lines that are not events")
+    if ignored:
+        draft.notes.append(ignored_lines_note(ignored))
     records.end()
 
 
@@ -68,12 +68,14 @@ def _check_last_line(records: RecordTable, draft: PartialHistory) -> None:
     """Complete, skip or reject a last line without a newline if its last value may be truncated."""
     headings = records.headings
     name = [*records.rows[-1]][-1]
-    role = next((role for role, place in headings.places.items() if headings.names[place] == name), None)
-    cut = find_truncated_cell(role, records.columns(headings, records.rows), lambda: records.before(headings))
-    if cut is not None and cut.completion and draft.lenient:
-        records.rows[-1][name] = cut.completion
-        draft.notes.append(cut.note())
-    elif cut is not None:
+    role = next((role for role, place in headings.indices.items() if headings.names[place] == name), None)
+    truncated = find_truncated_cell(
+        role, records.columns(headings, records.rows), lambda: records.earlier_batches(headings)
+    )
+    if truncated is not None and truncated.completion and draft.lenient:
+        records.rows[-1][name] = truncated.completion
+        draft.notes.append(truncated.note())
+    elif truncated is not None:
         records.rows.pop()
         draft.skip_or_raise(
             MalformedHistory("the last line is truncated", line=records.lines.pop(), hint=TRUNCATION_HINT)

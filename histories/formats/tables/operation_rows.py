@@ -22,9 +22,8 @@ _SAME_CLOCK_HINT: Final = "Both times must use the same clock and unit"
 def add_operations(table: ColumnTable, draft: PartialHistory) -> None:
     """Add each row's invocation and completion at their times.
 
-    A row with an invalid cell is skipped only if it is a read. Other clients may have observed any other operation, so
-    it is
-    kept as an indeterminate operation that starts with the earliest one.
+    A row with an invalid cell is skipped only if it is a read. Any other operation may have been observed by other
+    clients, so it is salvaged: it is added as an indeterminate operation that starts at the table's earliest time.
     """
 
     @cache
@@ -33,17 +32,17 @@ def add_operations(table: ColumnTable, draft: PartialHistory) -> None:
         return _failure_like_values(table, PartialHistory(draft.limits, lenient=True))
 
     operations = OperationSink(draft)
-    lost: list[dict[str, Any]] = []
+    salvaged: list[dict[str, Any]] = []
     earliest: int | None = None
     size = 0
-    for rows in table.parts():
+    for rows in table.batches():
         part = _OperationBatch(rows, table, draft, size)
         fields = part.read(written)
         earliest = min((start for start in (earliest, *fields["start"]) if start is not None), default=None)
-        lost.append(_select_rows(fields, part.lost))
+        salvaged.append(_select_rows(fields, part.salvaged))
         operations.add(**_select_rows(fields, part.valid))
         size += len(rows.lines)
-    for fields in lost:
+    for fields in salvaged:
         operations.add(**{**fields, "start": [earliest or 0] * len(fields["start"])})
     operations.finish()
 
@@ -55,31 +54,33 @@ def _select_rows(fields: dict[str, Any], rows: Sequence[int]) -> dict[str, Any]:
 
 
 def _failure_like_values(table: ColumnTable, draft: PartialHistory) -> Collection[Value]:
-    found = set[Value]()
-    for rows in table.parts():
+    values = set[Value]()
+    for rows in table.batches():
         reader = RowReader(rows, table, draft)
-        found.update(each for each in reader.arguments(reader.action()) if is_failure_word(each))
-    return found
+        values.update(each for each in reader.arguments(reader.action()) if is_failure_word(each))
+    return values
 
 
 class _OperationBatch:
     """A batch of operation rows.
 
     Attributes:
-        lost: The invalid rows whose operation may have taken effect, regardless of their status.
+        salvaged: The invalid rows whose operation may have taken effect, regardless of their status.
     """
 
     def __init__(self, rows: RowBatch, table: ColumnTable, draft: PartialHistory, before: int) -> None:
-        self._rows, self._draft, self._before = rows, draft, before
+        self._rows, self._draft, self._first_row = rows, draft, before
         self._reader = RowReader(rows, table, draft)
         self._columns = self._reader.columns
-        self.lost: list[int] = []
+        self.salvaged: list[int] = []
 
     @property
     def valid(self) -> Sequence[int]:
         """The valid rows."""
-        gone = self._columns.broken | {*self.lost}
-        return [row for row in range(self._columns.size) if row not in gone] if gone else range(self._columns.size)
+        excluded = self._columns.invalid_rows | {*self.salvaged}
+        return (
+            [row for row in range(self._columns.size) if row not in excluded] if excluded else range(self._columns.size)
+        )
 
     def read(self, written: Callable[[], Collection[Value]]) -> dict[str, Any]:
         """Parse all rows, and return the arguments for `OperationSink.add`."""
@@ -100,13 +101,15 @@ class _OperationBatch:
                 result[row], argument[row] = (None if argument[row] is MISSING else argument[row]), MISSING
         self._validate_times(start, end)
         process = self._processes()
-        self.lost = [row for row in sorted(columns.broken) if action[row] is not None and not is_read(action[row])]
-        for row in self.lost:
+        self.salvaged = [
+            row for row in sorted(columns.invalid_rows) if action[row] is not None and not is_read(action[row])
+        ]
+        for row in self.salvaged:
             process[row], outcome[row], result[row] = f"line {self._rows.lines[row]}", Kind.INFO, MISSING
             end[row] = None
-        columns.broken -= {*self.lost}
+        columns.invalid_rows -= {*self.salvaged}
         fields = {
-            "rows": range(self._before, self._before + columns.size),
+            "rows": range(self._first_row, self._first_row + columns.size),
             "lines": self._rows.lines,
             "process": process,
             "argument": argument,
@@ -117,14 +120,14 @@ class _OperationBatch:
             "error": error,
             **reader.common(action),
         }
-        self.lost = [row for row in self.lost if row not in columns.broken]
+        self.salvaged = [row for row in self.salvaged if row not in columns.invalid_rows]
         return fields
 
     def _validate_times(self, start: Cells, end: Cells) -> None:
-        for row, (begun, ended) in enumerate(zip(start, end, strict=True)):
-            if begun is None:
+        for row, (start_time, end_time) in enumerate(zip(start, end, strict=True)):
+            if start_time is None:
                 self._columns.reject(row, MalformedHistory("the start time is missing"), "start")
-            elif ended is not None and ended < begun:
+            elif end_time is not None and end_time < start_time:
                 self._columns.reject(
                     row, MalformedHistory("the operation ends before it starts", hint=_SAME_CLOCK_HINT), "end"
                 )
@@ -132,9 +135,9 @@ class _OperationBatch:
     def _processes(self) -> Cells:
         if "process" in self._rows.columns:
             return self._reader.processes()
-        if not self._before:
+        if not self._first_row:
             self._draft.notes.append("no process column: each operation is treated as its own client")
-        return [*range(self._before, self._before + self._columns.size)]
+        return [*range(self._first_row, self._first_row + self._columns.size)]
 
 
 def _outcome(status: Any, error: Value, end: int | None) -> Kind:

@@ -25,7 +25,7 @@ from ..codec import PartialHistory
 from .client_splitting import NEVER, split_overlapping_clients
 
 _BATCH_EVENTS: Final = 10_000
-_FIRST: Final = -(2**63)
+_KEY_MIN: Final = -(2**63)
 _BEGIN, _END, _INFERRED_END = range(3)
 """The role of an event: a start, a recorded end, or an inferred end of an operation that has none."""
 
@@ -33,9 +33,9 @@ _BEGIN, _END, _INFERRED_END = range(3)
 class OperationSink:
     """Collects any number of operations, and adds their events to a history in time order.
 
-    An operation that ends exactly when another starts is concurrent with it; the history is then ordered by time. A
-    client with
-    overlapping operations is split into several.
+    If one client's operation ends at the exact time when another client's starts, the two count as concurrent. Line
+    order cannot express that, so the header's `order` is then set to `time`. A client whose own operations overlap is
+    split into several processes.
     """
 
     def __init__(self, draft: PartialHistory) -> None:
@@ -63,18 +63,18 @@ class OperationSink:
     def finish(self) -> None:
         """Sort the events and add them to the history."""
         fields, intervals = self._draft.spill_buffer(), self._draft.spill_buffer()
-        firsts = []
+        first_starts = []
         for page in self._sorter:
-            firsts.append(int(page["start"][0]))
+            first_starts.append(int(page["start"][0]))
             intervals.put({name: page.pop(name) for name in ("process", "start", "end", "row")})
             fields.put(page)
-        intervals, ended = split_overlapping_clients(intervals, self._draft)
-        bounds = [*((first, _FIRST, _FIRST) for first in firsts[1:]), None][: len(firsts)]
-        touches, note_position = False, len(self._draft.notes)
-        for events in merge_pages(_events(fields, intervals, ended, bounds), ("time", "turn", "row")):
-            touches = touches or _others_begin_at_an_end(events)
+        intervals, end_times = split_overlapping_clients(intervals, self._draft)
+        bounds = [*((first, _KEY_MIN, _KEY_MIN) for first in first_starts[1:]), None][: len(first_starts)]
+        has_ties, note_position = False, len(self._draft.notes)
+        for events in merge_pages(_events(fields, intervals, end_times, bounds), ("time", "tiebreak", "row")):
+            has_ties = has_ties or _has_end_start_tie(events)
             self._add(events)
-        if touches:
+        if has_ties:
             self._draft.header = msgspec.structs.replace(self._draft.header, order="time")
             self._draft.notes.insert(
                 note_position, "some operations end exactly when others start; they are treated as concurrent"
@@ -88,49 +88,51 @@ class OperationSink:
 
 
 def _events(
-    fields: PageBuffer, intervals: PageBuffer, ended: PageBuffer, bounds: Sequence[Key | None]
+    fields: PageBuffer, intervals: PageBuffer, end_times: PageBuffer, bounds: Sequence[Key | None]
 ) -> Iterator[tuple[Batch, Key | None]]:
-    """Yield the events of each page of operations, with a lower bound on the keys of later pages.
+    """Yield the events of each page of operations, with a lower bound on the sort keys of later pages.
 
-    Among events at the same time, completions come first, then invocations in order of their end times. An operation of
-    zero
-    duration still completes after its invocation.
+    The `tiebreak` column orders events with the same time: completions come first, then invocations in order of their
+    end times. An operation of zero duration still completes after its invocation.
     """
-    for page, interval, end, bound in zip(fields, intervals, reversed(ended), bounds, strict=True):
+    for page, interval, end, bound in zip(fields, intervals, reversed(end_times), bounds, strict=True):
         size, start, has_end = len(end), interval["start"], end != NEVER
         shared = {name: page[name] for name in ("lines", "action", "key", "session", "node")}
         shared["process"] = interval["process"]
-        begins = {
+        invocations = {
             **shared,
             "kind": constant_column(Kind.INVOKE, size),
             "value": page["argument"],
             "error": constant_column(None, size),
             "time": start,
-            "turn": end,
+            "tiebreak": end,
             "row": 2 * interval["row"],
-            "what": np.full(size, _BEGIN),
+            "role": np.full(size, _BEGIN),
         }
-        ends = {
+        completions = {
             **shared,
             "kind": page["outcome"],
             "value": page["result"],
             "error": page["error"],
             "time": end,
-            "turn": np.where(end == start, end, _FIRST),
+            "tiebreak": np.where(end == start, end, _KEY_MIN),
             "row": 2 * interval["row"] + 1,
-            "what": np.where(interval["end"] == NEVER, _INFERRED_END, _END),
+            "role": np.where(interval["end"] == NEVER, _INFERRED_END, _END),
         }
-        yield concatenate([begins, take(ends, has_end)]), bound
+        yield concatenate([invocations, take(completions, has_end)]), bound
 
 
-def _others_begin_at_an_end(events: Batch) -> bool:
-    """Return whether one process's operation ends exactly when another's starts. No timestamp spans two batches."""
-    is_begin, is_end = events["what"] == _BEGIN, events["what"] == _END
-    touching = np.intersect1d(events["time"][is_begin], events["time"][is_end])
-    if not len(touching):
+def _has_end_start_tie(events: Batch) -> bool:
+    """Return whether one process's operation ends exactly when another's starts.
+
+    Each batch can be tested on its own, because events with the same time are in the same batch.
+    """
+    is_begin, is_end = events["role"] == _BEGIN, events["role"] == _END
+    tied_times = np.intersect1d(events["time"][is_begin], events["time"][is_end])
+    if not len(tied_times):
         return False
-    found = take(events, np.isin(events["time"], touching) & (is_begin | is_end))
+    tied = take(events, np.isin(events["time"], tied_times) & (is_begin | is_end))
     processes_at: dict[int, set[Any]] = {}
-    for time, process in zip(found["time"].tolist(), found["process"].tolist(), strict=True):
+    for time, process in zip(tied["time"].tolist(), tied["process"].tolist(), strict=True):
         processes_at.setdefault(time, set()).add(process)
     return any(len(processes) > 1 for processes in processes_at.values())

@@ -10,7 +10,7 @@ from ..codec import PartialHistory
 from ..parsing.headings import Headings
 from .column_table import Cells, ColumnTable, RowBatch
 from .rows import add_table
-from .text_rows import HELD_BACK_ROWS, PART_ROWS
+from .text_rows import BATCH_ROWS, HELD_BACK_ROWS
 
 
 class RecordTable:
@@ -32,7 +32,7 @@ class RecordTable:
         self._names.update(dict.fromkeys(fields))
         self.rows.append(fields)
         self.lines.append(line)
-        if len(self.rows) >= PART_ROWS + HELD_BACK_ROWS:
+        if len(self.rows) >= BATCH_ROWS + HELD_BACK_ROWS:
             self._buffer.put((self.rows[:-HELD_BACK_ROWS], self.lines[:-HELD_BACK_ROWS]))
             del self.rows[:-HELD_BACK_ROWS], self.lines[:-HELD_BACK_ROWS]
 
@@ -44,10 +44,10 @@ class RecordTable:
     def columns(self, headings: Headings, rows: Sequence[Mapping[str, Any]]) -> dict[str, Cells]:
         """Return `rows` as columns by role."""
         absent = "" if self._is_text else MISSING
-        names = {role: headings.names[place] for role, place in headings.places.items()}
+        names = {role: headings.names[place] for role, place in headings.indices.items()}
         return {role: [row.get(name, absent) for row in rows] for role, name in names.items()}
 
-    def before(self, headings: Headings) -> Iterator[dict[str, Cells]]:
+    def earlier_batches(self, headings: Headings) -> Iterator[dict[str, Cells]]:
         """Yield the rows before `self.rows`, as batches of columns."""
         return (self.columns(headings, rows) for rows, _ in self._buffer)
 

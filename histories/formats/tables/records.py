@@ -39,11 +39,11 @@ def is_row(fields: Mapping[str, Any]) -> bool:
 def may_be_row(fields: Mapping[str, Any]) -> bool:
     """Return whether `fields` looks like an operation or event, possibly an incomplete one such as a row without an end."""
     headings = _headings(tuple(fields))
-    if "action" not in headings.places:
+    if "action" not in headings.indices:
         return False
     if headings.has_operation_rows:
-        return bool({"start", "duration"} & headings.places.keys())
-    return "type" in headings.places and parse_kind(fields[headings.names[headings.places["type"]]]) is not None
+        return bool({"start", "duration"} & headings.indices.keys())
+    return "type" in headings.indices and parse_kind(fields[headings.names[headings.indices["type"]]]) is not None
 
 
 @lru_cache(maxsize=1000)
@@ -66,9 +66,9 @@ def read(source: Source, draft: PartialHistory) -> None:
 
 def _flatten(fields: Mapping[str, Any], prefix: str = "") -> list[tuple[str, Any]]:
     """Return all fields, with nested ones also listed under their dotted paths."""
-    found = []
+    flat = []
     for name, value in fields.items():
-        found.append((prefix + name, value))
+        flat.append((prefix + name, value))
         if isinstance(value, Mapping):
-            found += _flatten(value, f"{prefix}{name}.")
-    return found
+            flat += _flatten(value, f"{prefix}{name}.")
+    return flat

@@ -27,7 +27,7 @@ def add_table(table: ColumnTable, draft: PartialHistory) -> None:
     if table.headings.has_operation_rows:
         add_operations(table, draft)
     else:
-        for rows in table.parts():
+        for rows in table.batches():
             _add_events(rows, table, draft)
     if unused := table.headings.unused:
         more = f" and {len(unused) - _NAMED_MAX} more" if len(unused) > _NAMED_MAX else ""
@@ -53,7 +53,7 @@ def _add_events(rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> No
         "error": error,
         **reader.common(action),
     }
-    valid = [row for row in range(columns.size) if row not in columns.broken]
+    valid = [row for row in range(columns.size) if row not in columns.invalid_rows]
     if len(valid) < columns.size:
         fields = {name: [column[row] for row in valid] for name, column in fields.items()}
     draft.add_rows([rows.lines[row] for row in valid], **fields)

@@ -11,7 +11,7 @@ from ..parsing.headings import Headings
 from .column_table import ColumnTable, RowBatch
 from .rows import add_table
 
-PART_ROWS: Final = 10_000
+BATCH_ROWS: Final = 10_000
 """The number of rows per batch."""
 HELD_BACK_ROWS: Final = 2
 """The number of final rows held back: the last may be truncated, and the one before it helps to detect that."""
@@ -20,17 +20,16 @@ HELD_BACK_ROWS: Final = 2
 class TextRows:
     """Collects the rows of a text table.
 
-    Event rows are added immediately if their meaning does not depend on other rows. Operation rows wait, because they
-    must be
-    sorted. So do rows with times that are not declared as nanoseconds, because the unit is inferred from the whole
-    column.
+    Event rows are added immediately if their meaning does not depend on other rows. Two kinds of rows are buffered
+    until the end: operation rows, which must be sorted, and rows whose times are not declared as nanoseconds, whose
+    unit is inferred from the whole column.
     """
 
     def __init__(self, headings: Headings, draft: PartialHistory) -> None:
         self._headings, self._draft = headings, draft
         self._buffer = draft.spill_buffer()
-        in_ns = "time" not in headings.places or headings.units.get("time") == "ns"
-        self._may_wait = headings.has_operation_rows or headings.missing is not None or not in_ns
+        in_ns = "time" not in headings.indices or headings.units.get("time") == "ns"
+        self._must_buffer = headings.has_operation_rows or headings.missing is not None or not in_ns
 
     def take_all_but_last(self, columns: dict[str, list[str]], lines: list[int]) -> None:
         """Take all but the last two rows, removing them from `columns` and `lines`."""
@@ -42,12 +41,12 @@ class TextRows:
 
     def _take(self, columns: dict[str, list[str]], lines: Sequence[int]) -> None:
         rows = RowBatch(columns=columns, lines=lines)
-        if self._may_wait:
+        if self._must_buffer:
             self._buffer.put(rows)
         else:
             self._add(lambda: iter([rows]))
 
-    def before(self) -> Iterator[Mapping[str, Iterable[str]]]:
+    def earlier_batches(self) -> Iterator[Mapping[str, Iterable[str]]]:
         """Yield the action and value columns of the rows taken so far, in batches."""
         yield from (rows.columns for rows in self._buffer)
         for part in self._draft.batches_so_far():
@@ -56,7 +55,7 @@ class TextRows:
     def end(self, columns: dict[str, list[str]], lines: Sequence[int]) -> None:
         """Take the last rows, and add all buffered rows to the history."""
         self._take(columns, lines)
-        if self._may_wait:
+        if self._must_buffer:
             self._add(lambda: iter(self._buffer))
         self._draft.notes[:] = dict.fromkeys(self._draft.notes)  # each batch adds the same notes
 

@@ -33,28 +33,27 @@ class TimeColumns:
         parts: Parts,
         dates: DateOrder | None,
     ) -> None:
-        present = [role for role in roles if role in headings.places]
+        present = [role for role in roles if role in headings.indices]
         default_unit = next((headings.units[role] for role in present if role in headings.units), None)
         units = {role: headings.units.get(role, default_unit) for role in present}
         samples = {role: _Sample() for role in present}
         for part in parts():
             for role, sample in samples.items():
                 sample.take(part[role])
-        clocks: dict[str | None, TimestampParser] = {}
+        parsers: dict[str | None, TimestampParser] = {}
         self.notes: list[str] = []
         for unit in dict.fromkeys(units.values()):
             same_unit = [role for role in present if units[role] == unit]
             cells = [cell for role in same_unit for cell in samples[role].cells]
-            clocks[unit] = TimestampParser(cells, unit, dates, _all(parts, same_unit))
-            self.notes += [clocks[unit].note] if cells else []
-        self.by_role = {role: clocks[unit] for role, unit in units.items()}
-        is_exact = (
-            present == ["time"] and default_unit == "ns"
-        )  # keep such times unchanged, as the other event formats do
-        self.are_absolute = any(clock.is_absolute for clock in clocks.values()) and not is_exact
+            parsers[unit] = TimestampParser(cells, unit, dates, _all_cells(parts, same_unit))
+            self.notes += [parsers[unit].note] if cells else []
+        self.by_role = {role: parsers[unit] for role, unit in units.items()}
+        # Event times that are declared as nanoseconds stay unchanged, as in the other event formats.
+        is_exact = present == ["time"] and default_unit == "ns"
+        self.are_absolute = any(parser.is_absolute for parser in parsers.values()) and not is_exact
 
 
-def _all(parts: Parts, roles: Sequence[str]) -> Iterator[Any]:
+def _all_cells(parts: Parts, roles: Sequence[str]) -> Iterator[Any]:
     return (cell for part in parts() for role in roles for cell in part[role])
 
 

@@ -134,6 +134,6 @@ def test_a_read_is_the_sum_of_what_counts_and_of_any_part_of_what_may(history: H
 def test_ranges_hold_the_sums_and_nothing_else(deltas: list[int]) -> None:
     ranges = Ranges(((0, 0),))
     for delta in deltas:
-        ranges = ranges.or_plus(delta)
+        ranges = ranges.union_shifted(delta)
     assert {number for number in range(-40, 41) if number in ranges} == sums(deltas)
-    assert (ranges.least, ranges.greatest) == (min(sums(deltas)), max(sums(deltas)))
+    assert (ranges.minimum, ranges.maximum) == (min(sums(deltas)), max(sums(deltas)))
