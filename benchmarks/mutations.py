@@ -33,8 +33,11 @@ NAMED: Final = {
     ),
     "queue.rs": (
         "staying at the front forever counts as never being observed",
-        "Window { first: 2 * shown + 1, last: 2 * shown + 1 }",
-        "if gone == contents.moments.never() { Window { first: 2 * gone, last: 2 * gone } } else { original }",
+        "Window { first: 2 * observed_by + 1, last: 2 * observed_by + 1 }",
+        (
+            "if earliest_removal == contents.moments.never() "
+            "{ Window { first: 2 * earliest_removal, last: 2 * earliest_removal } } else { original }"
+        ),
     ),
     "containers/empty_takes.rs": ("empty results are not checked", "free.next(window.first)", "window.first"),
 }

@@ -233,7 +233,9 @@ def load(origin: str) -> Module:
     if system is None and not claims:
         raise UsageError(f"{display_path(origin)}: exports neither SYSTEM nor CLAIMS")
     if system is not None and not isinstance(system, System):
-        raise UsageError(f"{display_path(origin)}: SYSTEM has type {type(system).__name__}; it must be an upheld.System")
+        raise UsageError(
+            f"{display_path(origin)}: SYSTEM has type {type(system).__name__}; it must be an upheld.System"
+        )
     invalid = [claim for claim in claims if not isinstance(claim, Claim)]
     if invalid:
         raise UsageError(f"{origin}: {invalid[0]!r} in CLAIMS is not an upheld.Claim")

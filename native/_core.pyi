@@ -7,12 +7,12 @@ import numpy as np
 import numpy.typing as npt
 
 _Column: TypeAlias = npt.NDArray[np.int64]
-_Narrow: TypeAlias = npt.NDArray[np.int32]
+_Column32: TypeAlias = npt.NDArray[np.int32]
 _Columns: TypeAlias = tuple[_Column, _Column, _Column, int]
-_Answer: TypeAlias = tuple[npt.NDArray[np.uint32] | None, int, int | None, bool, list[int]]
+_SearchResult: TypeAlias = tuple[npt.NDArray[np.uint32] | None, int, int | None, bool, list[int]]
 _Table: TypeAlias = npt.NDArray[np.int64]
 _Clocks: TypeAlias = npt.NDArray[np.int32]
-_Lanes: TypeAlias = tuple[_Column, _Column, int]
+_ChainColumns: TypeAlias = tuple[_Column, _Column, int]
 
 def search_cells(
     subhistories: Sequence[_Columns],
@@ -20,13 +20,13 @@ def search_cells(
     signatures: Sequence[tuple[int, int, int, int, bool]],
     cell: tuple[int, int],
     texts: Sequence[str | None],
-) -> list[_Answer]: ...
+) -> list[_SearchResult]: ...
 def search_sums(
     subhistories: Sequence[_Columns],
     pure: Sequence[bool],
     signatures: Sequence[tuple[Sequence[tuple[int, int, int | None, int | None]], bool, bool]],
-    count: int,
-) -> list[_Answer]: ...
+    sum_count: int,
+) -> list[_SearchResult]: ...
 def repair_orders(
     kind: str,
     subhistories: Sequence[_Columns],
@@ -35,31 +35,36 @@ def repair_orders(
     settings: tuple[int, int, int],
 ) -> list[tuple[npt.NDArray[np.uint32], int, int | None, list[int]]]: ...
 def sweep_cache(
-    timetable: npt.NDArray[np.uint32], room: int, steps_max: int
+    schedule: npt.NDArray[np.uint32], capacity: int, steps_max: int
 ) -> tuple[npt.NDArray[np.uint32], int, int | None]: ...
 def sweep_sums(
     subhistories: Sequence[_Columns],
     signatures: Sequence[tuple[Sequence[tuple[int, int, int | None, int | None]], bool, bool]],
-    count: int,
+    sum_count: int,
 ) -> list[tuple[npt.NDArray[np.uint32], int, int | None]]: ...
 def search_model(
     subhistories: Sequence[_Columns],
     pure: Sequence[bool],
     starts: Sequence[int],
     step: Callable[[int, int], Sequence[int]],
-) -> list[_Answer]: ...
+) -> list[_SearchResult]: ...
 def decide_directly(
     algorithm: str,
-    objects: tuple[_Narrow, int],
+    objects: tuple[_Column32, int],
     kind: npt.NDArray[np.uint8],
-    columns: tuple[_Narrow, _Narrow, _Narrow],
+    columns: tuple[_Column32, _Column32, _Column32],
     spans: tuple[_Column, _Column, npt.NDArray[np.bool_]],
-    lists: tuple[_Narrow, _Column, int, int],
+    lists: tuple[_Column32, _Column, int, int],
 ) -> list[tuple[npt.NDArray[np.uint32] | None, int | None] | None]: ...
-def element_codes(values: tuple[object, ...], added: _Column, results: _Column) -> tuple[_Narrow, _Column] | None: ...
+def element_codes(values: tuple[object, ...], added: _Column, results: _Column) -> tuple[_Column32, _Column] | None: ...
 def element_places(values: tuple[object, ...], added: _Column, results: _Column) -> tuple[_Column, _Column] | None: ...
 def code_lines(
-    text: bytes, start: tuple[int, int], notation: str, answers: bool, observes: bool, tables: Sequence[Texts]
+    text: bytes,
+    start: tuple[int, int],
+    notation: str,
+    has_result_field: bool,
+    failed_cas_is_ok: bool,
+    tables: Sequence[Texts],
 ) -> tuple[int, int, list[bytes], list[int], bytes]: ...
 def pair_in_turn(
     process: npt.NDArray[np.int32], kind: npt.NDArray[np.int8], clients: npt.NDArray[np.bool_]
@@ -77,13 +82,13 @@ class Texts:
 class Precedence:
     def __new__(cls, rows: int, edges: Sequence[tuple[_Column, _Column]]) -> Self: ...
     def order(self) -> _Column: ...
-    def clocks(self, lanes: _Lanes, clocks: _Clocks) -> None: ...
+    def clocks(self, chain_columns: _ChainColumns, clocks: _Clocks) -> None: ...
 
 def causal_conflicts(
-    reads: _Table, writes: _Table, keys: int, lanes: _Lanes, clocks: _Clocks
+    reads: _Table, writes: _Table, keys: int, chain_columns: _ChainColumns, clocks: _Clocks
 ) -> tuple[_Column, _Column]: ...
 def causal_views(
-    lanes: _Lanes,
+    chain_columns: _ChainColumns,
     previous: _Column,
     clocks: _Clocks | None,
     reads: tuple[_Table, _Column],
@@ -91,4 +96,4 @@ def causal_views(
     keys: int,
     readers: tuple[_Column, _Column, _Column],
 ) -> list[tuple[_Column, list[int] | None]]: ...
-def split_texts(values: tuple[object, ...], parts: _Column, texts: _Column) -> tuple[_Narrow, _Column] | None: ...
+def split_texts(values: tuple[object, ...], parts: _Column, texts: _Column) -> tuple[_Column32, _Column] | None: ...

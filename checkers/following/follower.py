@@ -63,7 +63,7 @@ class Follower:
             raise UsageError("only linearizability in line order can be followed; check the file once it is complete")
         self._window, self._spool = window, Spool(reading, name)
         self._tails: Tails | None = None
-        self._lines = self._unseen = 0
+        self._lines = self._unchecked_lines = 0
         self._notes: tuple[str, ...] = ()
         self.last: Verdict = Undecided(
             "nothing was proven: there are no operations", is_vacuous=True, checker="linearizability"
@@ -85,8 +85,8 @@ class Follower:
     def add_lines(self, lines: bytes) -> bool:
         """Add complete lines of a history file and return `is_refuted`, like `add`."""
         self._spool.write(lines)
-        self._unseen += lines.count(b"\n") or bool(lines)
-        if self._unseen >= max(self._window, 0 if self._tails else self._lines // 2):
+        self._unchecked_lines += lines.count(b"\n") or bool(lines)
+        if self._unchecked_lines >= max(self._window, 0 if self._tails else self._lines // 2):
             self.verdict()
         return self.is_refuted
 
@@ -107,13 +107,13 @@ class Follower:
             UsageError: The model does not exist, or lacks an action of the history.
             MalformedHistory: The events are not a valid history.
         """
-        if self._unseen and not self.is_refuted:
-            self._lines, self._unseen = self._lines + self._unseen, 0
-            if not self._tails_hold():
+        if self._unchecked_lines and not self.is_refuted:
+            self._lines, self._unchecked_lines = self._lines + self._unchecked_lines, 0
+            if not self._check_tails():
                 self._check_whole_history()
         return self.last
 
-    def _tails_hold(self, events: History | None = None) -> bool:
+    def _check_tails(self, events: History | None = None) -> bool:
         """Add `events` (by default the new ones) to the tails, and return whether they are still linearizable."""
         tails, self._tails = self._tails, None
         if tails is None:
@@ -121,41 +121,44 @@ class Follower:
         with suppress(UpheldError):  # checking the whole history reports the error with its position
             for event in self._spool.latest() if events is None else events:
                 tails.add(event)
-            if tails.hold(self._window // 8, self._question.steps_max or STEPS_PER_EVENT * self._window):
-                self._tails, self.last = tails, self._upheld(tails)
+            if tails.check_and_commit(self._window // 8, self._question.steps_max or STEPS_PER_EVENT * self._window):
+                self._tails, self.last = tails, self._build_verdict(tails)
         return self._tails is not None
 
-    def _upheld(self, tails: Tails) -> Verdict:
-        if not any(proving := tails.proving):
+    def _build_verdict(self, tails: Tails) -> Verdict:
+        if not any(informative := tails.informative_counts):
             return replace(self.last, operations=tails.operations)
         return Upheld(
             checker="linearizability",
             model=model_name(tails.model),
             method="online checking",
             operations=tails.operations,
-            evidence={"shards": len(proving)},
-            notes=(*self._notes, *unread_notes(proving)),
+            evidence={"shards": len(informative)},
+            notes=(*self._notes, *unread_notes(informative)),
         )
 
     def _check_whole_history(self) -> None:
         history = self._spool.whole()
         if not history.clients:
             return
-        found = assess(history, self._question)
-        self.last, self._notes = found.verdict, (*history.notes, *found.about.notes)
-        is_final = found.about.model is not None and history.header.order == "lines"
-        self.is_refuted = is_final and isinstance(found.verdict, Refuted)
-        if is_final and self._lines >= self._window and _is_plain(history, found):
-            model: Any = found.about.model
+        assessment = assess(history, self._question)
+        self.last, self._notes = assessment.verdict, (*history.notes, *assessment.about.notes)
+        is_final = assessment.about.model is not None and history.header.order == "lines"
+        self.is_refuted = is_final and isinstance(assessment.verdict, Refuted)
+        if is_final and self._lines >= self._window and _is_plain(history, assessment):
+            model: Any = assessment.about.model
             has_initial = get_with_initial(model) is not None and not isinstance(history.header.initial, Missing)
             self._tails = Tails(model.starting(history.header.initial) if has_initial else model)
-            self._tails_hold(history)
+            self._check_tails(history)
 
 
-def _is_plain(history: History, found: Assessment) -> bool:
+def _is_plain(history: History, assessment: Assessment) -> bool:
     """Return whether the history is linearizable so far, and needed no normalization."""
-    is_linearizable = isinstance(found.verdict, Upheld) or is_vacuous(found.verdict)
-    is_as_recorded = found.about.history.columns is history.columns or found.about.history == history
+    is_linearizable = isinstance(assessment.verdict, Upheld) or is_vacuous(assessment.verdict)
+    is_as_recorded = assessment.about.history.columns is history.columns or assessment.about.history == history
     return (
-        is_linearizable and is_as_recorded and found.question.condition is None and history.header.nil_read == "absent"
+        is_linearizable
+        and is_as_recorded
+        and assessment.question.condition is None
+        and history.header.nil_read == "absent"
     )

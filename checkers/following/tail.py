@@ -33,7 +33,7 @@ class TailOperation:
     result: Value | Missing = MISSING
 
 
-class Resumed:
+class ResumedModel:
     """A model whose initial state is the state after the committed operations."""
 
     def __init__(self, model: Model[Any], state: Any) -> None:
@@ -71,16 +71,16 @@ class Tail:
 
     Attributes:
         operations: The uncommitted operations, in invocation order.
-        is_proving: Whether any result so far could have been wrong.
+        is_informative: Whether any result so far could have been wrong.
     """
 
     def __init__(self, model: Model[Any]) -> None:
         self.operations: list[TailOperation] = []
-        self.is_proving = False
+        self.is_informative = False
         self._model, self._state = model, model.initial()
         self._is_container = isinstance(model, Queue) and is_shipped(model) and not model.initial()
 
-    def holds(self, keep: int, steps_max: int | None) -> bool:
+    def check_and_commit(self, keep: int, steps_max: int | None) -> bool:
         """Return whether a linearization is found. If so, commit all but about `keep` operations."""
         self.operations = [each for each in self.operations if not _is_irrelevant(each)]
         if not self.operations:
@@ -96,15 +96,15 @@ class Tail:
 
     def _order(self, history: History, steps_max: int | None) -> Sequence[int] | None:
         """Return the invocation indices in linearization order, or None if no linearization is found."""
-        model = self._model if self._is_container else Resumed(self._model, self._state)
+        model = self._model if self._is_container else ResumedModel(self._model, self._state)
         run = Run(history, model, Options(), steps_max).execute(STRATEGIES)
         if run.is_refuted_without_search:
             return None
         if run.monitor is not None and (order := next(run.monitor.named_orders)[1]) is not None:
-            self.is_proving |= any(run.monitor.observed)
+            self.is_informative |= any(run.monitor.observed)
             return [*order.tolist()]
         (result,) = run.results
-        self.is_proving = self.is_proving or any(count_informative_results(run.case))
+        self.is_informative = self.is_informative or any(count_informative_results(run.case))
         return None if result.order is None else [*run.case.subhistories[0].invocation[[*result.order]].tolist()]
 
     def _commit(self, order: dict[TailOperation, OpSignature]) -> None:
@@ -114,11 +114,13 @@ class Tail:
         for signature in order.values():
             states = [*{identity(new): new for old in states for new in outcomes(self._model, old, signature)}.values()]
         if self._is_container:
-            self.operations = [*self._adding(states[0], order), *rest]
+            self.operations = [*self._rebuild_adds(states[0], order), *rest]
         else:
             self._state, self.operations = states[0], rest
 
-    def _adding(self, elements: Sequence[Value], order: dict[TailOperation, OpSignature]) -> Iterator[TailOperation]:
+    def _rebuild_adds(
+        self, elements: Sequence[Value], order: dict[TailOperation, OpSignature]
+    ) -> Iterator[TailOperation]:
         """Yield operations that produce these elements and complete before all other operations are invoked.
 
         In a plain queue they keep their overlaps, because their relative order shows only when they are dequeued.
@@ -138,9 +140,9 @@ class Tail:
             return
         action = next(each for each in ("enqueue", "push", "push_back") if each in self._model.actions)
         key = next(iter(order)).invocation.key if elements else None
-        for place, element in enumerate(elements, -len(elements)):
+        for position, element in enumerate(elements, -len(elements)):
             event = Event(process=0, kind=Kind.INVOKE, action=action, key=key, value=element)
-            yield TailOperation(event, 2 * place, 2 * place + 1, Kind.OK)
+            yield TailOperation(event, 2 * position, 2 * position + 1, Kind.OK)
 
 
 def _is_irrelevant(operation: TailOperation) -> bool:

@@ -62,11 +62,13 @@ class Tails:
         self.operations -= event.kind is Kind.FAIL
         self._changed[tail] = self._changed.get(tail, 0) + 1
 
-    def hold(self, keep: int, steps_max: int | None) -> bool:
+    def check_and_commit(self, keep: int, steps_max: int | None) -> bool:
         """Return whether all changed tails are linearizable, and trim them to about `keep` operations in total."""
         changed, self._changed = self._changed, {}
         total = sum(changed.values())
-        return all(tail.holds(keep * count // total + UNCOMMITTED_MIN, steps_max) for tail, count in changed.items())
+        return all(
+            tail.check_and_commit(keep * count // total + UNCOMMITTED_MIN, steps_max) for tail, count in changed.items()
+        )
 
     @property
     def operations_in_memory(self) -> int:
@@ -74,6 +76,6 @@ class Tails:
         return sum(len(tail.operations) for tail in self._tails.values())
 
     @property
-    def proving(self) -> list[int]:
+    def informative_counts(self) -> list[int]:
         """For each object, 1 if some result could have been wrong, else 0."""
-        return [int(tail.is_proving) for tail in self._tails.values()]
+        return [int(tail.is_informative) for tail in self._tails.values()]

@@ -32,34 +32,38 @@ EXACT_FLOAT_MAX: Final = 2**53
 
 
 class OutOfBounds(NamedTuple):
-    """A read of a sum that is outside its bounds. Operations are invocation indices; sums are relative to the initial sum.
+    """A read of a sum that is outside its bounds.
+
+    Operations are invocation indices, and sums are relative to the initial sum.
 
     Attributes:
         ended: The read's completion time.
-        place: The index of the sum.
-        read, shown: The read, and the value that it observed.
+        sum_index: The index of the sum.
+        read: The read.
+        observed: The value that it observed.
         is_update: Whether the read is an update whose result reveals the sum.
-        is_exact: Whether `shown` is the exact sum, and not just a bound on it.
-        earlier, known, was_exact: The same for a read that completed before this one was invoked. `earlier` is None for
-            the initial state.
+        is_exact: Whether `observed` is the exact sum, and not just a bound on it.
+        earlier: A read that completed before this one was invoked, or None for the initial state.
+        earlier_value: The value that `earlier` observed.
+        was_exact: Whether `earlier_value` is the exact sum.
         sign: 1 if the value is too high, -1 if it is too low.
-        helping: How far the updates that may lie between the two reads can move the sum toward the observed value.
-        hindering: How far some updates that certainly lie between them move it the other way.
-        updates: The updates counted in `helping` and `hindering`.
+        change_toward: How far the updates that may lie between the reads can move the sum toward `observed`.
+        change_away: How far some updates that certainly lie between them move it the other way.
+        updates: The updates counted in `change_toward` and `change_away`.
     """
 
     ended: int
-    place: int
+    sum_index: int
     read: int
-    shown: int
+    observed: int
     is_update: bool
     is_exact: bool
     earlier: int | None
-    known: int
+    earlier_value: int
     was_exact: bool
     sign: int
-    helping: int
-    hindering: int
+    change_toward: int
+    change_away: int
     updates: Integers
 
     def anomaly(self, history: History, model: Any) -> Anomaly:
@@ -67,28 +71,28 @@ class OutOfBounds(NamedTuple):
         wanted = [*self.updates, self.read, *([] if self.earlier is None else [self.earlier])]
         pairing = history.pairing.take(np.isin(history.columns.index[history.pairing.invocation], wanted))
         by_invocation = {each.invocation: each for each in operations(history.columns, pairing)}
-        (name, first), read = model.sums[self.place], by_invocation[self.read]
+        (name, initial), read = model.sums[self.sum_index], by_invocation[self.read]
         since = "initially" if self.earlier is None else f"for process {by_invocation[self.earlier].process}"
         limit, opposite = ("most", "least")[:: self.sign]
-        bound = first + self.known + self.sign * (self.helping - self.hindering)
-        found = f"the result of its {read.action} shows that it found" if self.is_update else "it found"
-        found += "" if self.is_exact else f" at {opposite}"
+        bound = initial + self.earlier_value + self.sign * (self.change_toward - self.change_away)
+        observation = f"the result of its {read.action} shows that it found" if self.is_update else "it found"
+        observation += "" if self.is_exact else f" at {opposite}"
         was = "was" if self.was_exact else f"was at {limit}"
         opening = (
-            f"{name[0].upper()}{name[1:]} {was} {first + self.known} {since}, so after that process {read.process} "
-            f"must find at {limit} {bound}; {found} {first + self.shown}."
+            f"{name[0].upper()}{name[1:]} {was} {initial + self.earlier_value} {since}, so after that process {read.process} "
+            f"must find at {limit} {bound}; {observation} {initial + self.observed}."
         )
-        helps, hinders = ("added", "subtracted")[:: self.sign]
+        verb_toward, verb_away = ("added", "subtracted")[:: self.sign]
         certainly = (
-            f"{self.hindering} {'was' if self.hindering == 1 else 'were'} certainly {hinders}, and "
-            if self.hindering
+            f"{self.change_away} {'was' if self.change_away == 1 else 'were'} certainly {verb_away}, and "
+            if self.change_away
             else ""
         )
-        perhaps = f"at most {self.helping}" if self.helping else "nothing"
+        possibly = f"at most {self.change_toward}" if self.change_toward else "nothing"
         explanation = (
             opening,
             *format_operations([*by_invocation.values()], model),
-            f"In between, {certainly}{perhaps} can have been {helps}",
+            f"In between, {certainly}{possibly} can have been {verb_toward}",
         )
         return Anomaly(
             "not-linearizable",
@@ -112,48 +116,48 @@ def find_violation(case: Prepared) -> OutOfBounds | None:
     signatures, count = sums
     added, lows, highs = np.zeros((count, len(signatures))), *np.full((2, count, len(signatures)), np.nan)
     for code, (shifts, is_pending, _) in enumerate(signatures):
-        for place, amount, least, most in shifts if IMPOSSIBLE_SHIFT not in shifts else ():
-            if 4 * (abs(amount) * size + abs(least or 0) + abs(most or 0)) >= EXACT_FLOAT_MAX:
+        for sum_index, amount, lower, upper in shifts if IMPOSSIBLE_SHIFT not in shifts else ():
+            if 4 * (abs(amount) * size + abs(lower or 0) + abs(upper or 0)) >= EXACT_FLOAT_MAX:
                 return None
             if amount:
-                added[place, code] = amount
-            if least is not None and not is_pending:
-                lows[place, code] = least
-            if most is not None and not is_pending:
-                highs[place, code] = most
-    is_unsure = np.array([is_pending for _, is_pending, _ in signatures], dtype=np.bool_)
-    found = (
+                added[sum_index, code] = amount
+            if lower is not None and not is_pending:
+                lows[sum_index, code] = lower
+            if upper is not None and not is_pending:
+                highs[sum_index, code] = upper
+    may_be_skipped = np.array([is_pending for _, is_pending, _ in signatures], dtype=np.bool_)
+    violations = (
         violation
         for subhistory in long
-        for violation in _Sums(subhistory, is_unsure[subhistory.signature]).violations(added, lows, highs)
+        for violation in _Sums(subhistory, may_be_skipped[subhistory.signature]).violations(added, lows, highs)
     )
-    return min(found, key=lambda each: (each.ended, len(each.updates)), default=None)
+    return min(violations, key=lambda each: (each.ended, len(each.updates)), default=None)
 
 
 class _Sums:
     """The timing of the operations on one object. An operation that may have had no effect counts as never completing.
 
     Attributes:
-        over: For each operation, how many operations completed before its invocation.
-        begun: For each operation, how many operations were invoked before its completion.
+        completed_before: For each operation, how many operations completed before its invocation.
+        invoked_before: For each operation, how many operations were invoked before its completion.
     """
 
-    def __init__(self, subhistory: Subhistory, is_unsure: Any) -> None:
-        self.subhistory, self.ended = subhistory, np.where(is_unsure, NEVER, subhistory.ended)
+    def __init__(self, subhistory: Subhistory, may_be_skipped: Any) -> None:
+        self.subhistory, self.ended = subhistory, np.where(may_be_skipped, NEVER, subhistory.ended)
         self.by_end = np.argsort(self.ended, kind="stable")
-        self.over = np.searchsorted(self.ended[self.by_end], subhistory.began)
-        self.begun = np.searchsorted(subhistory.began, subhistory.ended)
+        self.completed_before = np.searchsorted(self.ended[self.by_end], subhistory.began)
+        self.invoked_before = np.searchsorted(subhistory.began, subhistory.ended)
 
     def violations(self, added: Any, lows: Any, highs: Any) -> Iterator[OutOfBounds]:
         """Yield, for each sum, the first read that is too high and the first that is too low."""
-        for place in range(len(added)):
-            changes, low, high = (each[place, self.subhistory.signature] for each in (added, lows, highs))
-            for sign, shown, most in ((1, low, high), (-1, high, low)):
-                signed = sign * changes, sign * shown, sign * most
-                if (pair := self._too_high(*signed)) is not None:
-                    yield self._build_violation(place, sign, *signed, *pair)
+        for sum_index in range(len(added)):
+            changes, low, high = (each[sum_index, self.subhistory.signature] for each in (added, lows, highs))
+            for sign, lower, upper in ((1, low, high), (-1, high, low)):
+                signed = sign * changes, sign * lower, sign * upper
+                if (pair := self._find_too_high(*signed)) is not None:
+                    yield self._build_violation(sum_index, sign, *signed, *pair)
 
-    def _too_high(self, changes: Any, shown: Any, most: Any) -> tuple[int, int | None] | None:
+    def _find_too_high(self, changes: Any, lower: Any, upper: Any) -> tuple[int, int | None] | None:
         """Return the first read that is too high, and the latest earlier read that proves it (None for the initial state).
 
         Between two reads, an increase may apply if it was invoked before the second completed and did not complete
@@ -161,56 +165,56 @@ class _Sums:
         the first completed. If a read also updates the sum, its update follows its observation.
         """
         gains, losses = np.maximum(changes, 0), np.where(self.ended == NEVER, 0, np.maximum(-changes, 0))
-        high = shown + gains - _prefix_sums(gains)[self.begun]
-        lost = _prefix_sums(losses[self.by_end])[self.over]
-        base = most - _prefix_sums(gains[self.by_end])[self.over]
-        bases = base, base + _prefix_sums(losses)[self.begun] - losses
-        least = [np.fmin.accumulate(np.append(0, each[self.by_end]))[self.over] for each in bases]
-        violations = np.flatnonzero((high > least[0]) | (high + lost > least[1]))
+        high = lower + gains - _prefix_sums(gains)[self.invoked_before]
+        lost = _prefix_sums(losses[self.by_end])[self.completed_before]
+        base = upper - _prefix_sums(gains[self.by_end])[self.completed_before]
+        bases = base, base + _prefix_sums(losses)[self.invoked_before] - losses
+        lowest_base = [np.fmin.accumulate(np.append(0, read[self.by_end]))[self.completed_before] for read in bases]
+        violations = np.flatnonzero((high > lowest_base[0]) | (high + lost > lowest_base[1]))
         if not len(violations):
             return None
-        each = int(violations[np.argmin(self.ended[violations])])
-        before = self.by_end[: self.over[each]]
-        proving = before[(high[each] > bases[0][before]) | (high[each] + lost[each] > bases[1][before])]
-        return each, int(proving[-1]) if len(proving) else None
+        read = int(violations[np.argmin(self.ended[violations])])
+        before = self.by_end[: self.completed_before[read]]
+        proving = before[(high[read] > bases[0][before]) | (high[read] + lost[read] > bases[1][before])]
+        return read, int(proving[-1]) if len(proving) else None
 
     def _build_violation(
-        self, place: int, sign: int, changes: Any, shown: Any, most: Any, each: int, earlier: int | None
+        self, sum_index: int, sign: int, changes: Any, lower: Any, upper: Any, read: int, earlier: int | None
     ) -> OutOfBounds:
         """Build the violation from all possible increases and as few decreases as needed, recomputing their totals.
 
         Raises:
             Contradiction: The recomputed totals put the read within its bounds.
         """
-        subhistory, known = self.subhistory, 0 if earlier is None else most[earlier]
+        subhistory, earlier_value = self.subhistory, 0 if earlier is None else upper[earlier]
         began, ended = (-1, -1) if earlier is None else (subhistory.began[earlier], subhistory.ended[earlier])
         is_other, is_later = (
-            subhistory.began != subhistory.began[each],
+            subhistory.began != subhistory.began[read],
             (subhistory.began > ended) | (subhistory.began == began),
         )
         gains = np.flatnonzero(
-            (changes > 0) & is_other & (subhistory.began < subhistory.ended[each]) & (self.ended > began)
+            (changes > 0) & is_other & (subhistory.began < subhistory.ended[read]) & (self.ended > began)
         )
-        losses = np.flatnonzero((changes < 0) & is_later & (self.ended < subhistory.began[each]))
+        losses = np.flatnonzero((changes < 0) & is_later & (self.ended < subhistory.began[read]))
         losses, gained = losses[np.argsort(changes[losses], kind="stable")], changes[gains].sum()
         lost = _prefix_sums(-changes[losses])
-        enough = np.searchsorted(lost, known + gained - shown[each], side="right")
-        if enough == len(lost):
+        losses_needed = np.searchsorted(lost, earlier_value + gained - lower[read], side="right")
+        if losses_needed == len(lost):
             raise Contradiction("a sum was reported outside its bounds, but the updates around that read add up to it")
         return OutOfBounds(
-            ended=int(subhistory.ended[each]),
-            place=place,
-            read=int(subhistory.invocation[each]),
-            shown=sign * int(shown[each]),
-            is_update=bool(changes[each] or most[each] != shown[each]),
-            is_exact=bool(most[each] == shown[each]),
+            ended=int(subhistory.ended[read]),
+            sum_index=sum_index,
+            read=int(subhistory.invocation[read]),
+            observed=sign * int(lower[read]),
+            is_update=bool(changes[read] or upper[read] != lower[read]),
+            is_exact=bool(upper[read] == lower[read]),
             earlier=None if earlier is None else int(subhistory.invocation[earlier]),
-            known=sign * int(known),
-            was_exact=earlier is None or bool(shown[earlier] == known),
+            earlier_value=sign * int(earlier_value),
+            was_exact=earlier is None or bool(lower[earlier] == earlier_value),
             sign=sign,
-            helping=int(gained),
-            hindering=int(lost[enough]),
-            updates=subhistory.invocation[np.concatenate((gains, losses[:enough]))],
+            change_toward=int(gained),
+            change_away=int(lost[losses_needed]),
+            updates=subhistory.invocation[np.concatenate((gains, losses[:losses_needed]))],
         )
 
 

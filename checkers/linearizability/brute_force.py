@@ -43,40 +43,46 @@ def search_classes(
     With `largest=1` this is the search of Wing and Gong with memoization and no other pruning. `starts` overrides the
     initial state.
     """
-    window, seen, deepest, steps = OpenOperations(subhistory), set[Any](), 0, 0
+    window, visited, deepest, steps = OpenOperations(subhistory), set[Any](), 0, 0
 
     def choices(level: int, done: frozenset[int], state: Any) -> Iterator[Reached | None]:
-        begun = chain(window.at(level), *(some for _, some in window.pending_at(level)))
-        waiting = [each for each in begun if each not in done]
-        for some in chain.from_iterable(combinations(waiting, size + 1) for size in range(largest or len(waiting))):
+        invoked = chain(window.at(level), *(members for _, members in window.pending_at(level)))
+        candidates = [each for each in invoked if each not in done]
+        for members in chain.from_iterable(
+            combinations(candidates, size + 1) for size in range(largest or len(candidates))
+        ):
             yield None  # counts as a step, even if the class is impossible
-            yield from ((done.union(some), after, some) for after in _after(subhistory, signatures, state, some))
+            yield from (
+                (done.union(members), after, members) for after in _next_states(subhistory, signatures, state, members)
+            )
 
     start: list[Reached | None] = [(frozenset(), state, ()) for state in starts or (signatures.model.initial(),)]
     path: list[tuple[int, ConcurrencyClass, Iterator[Reached | None]]] = [(0, (), iter(start))]
-    while path and (steps < steps_max or not window.due):
-        level, _, left = path[-1]
+    while path and (steps < steps_max or not window.by_completion):
+        level, _, successors = path[-1]
         steps += 1
-        match next(left, MISSING):
-            case done, state, some:
-                while level < len(window.due) and window.due[level] in done:
-                    done, level = done - {window.due[level]}, level + 1
-                if level == len(window.due):
-                    return ClassSearchResult([*filter(None, (*(each for _, each, _ in path), some))], None, steps)
-                if (key := (level, done, identity(state))) not in seen:
-                    seen.add(key)
+        match next(successors, MISSING):
+            case done, state, members:
+                while level < len(window.by_completion) and window.by_completion[level] in done:
+                    done, level = done - {window.by_completion[level]}, level + 1
+                if level == len(window.by_completion):
+                    return ClassSearchResult([*filter(None, (*(each for _, each, _ in path), members))], None, steps)
+                if (key := (level, done, identity(state))) not in visited:
+                    visited.add(key)
                     deepest = max(deepest, level)
-                    path.append((level, some, choices(level, done, state)))
+                    path.append((level, members, choices(level, done, state)))
             case None:
                 pass
             case _:
                 path.pop()
-    return ClassSearchResult([], window.due[deepest], steps)
+    return ClassSearchResult([], window.by_completion[deepest], steps)
 
 
-def _after(subhistory: Subhistory, signatures: SignatureTable, state: Any, some: ConcurrencyClass) -> Iterator[Any]:
+def _next_states(
+    subhistory: Subhistory, signatures: SignatureTable, state: Any, indices: ConcurrencyClass
+) -> Iterator[Any]:
     model: Any = signatures.model
-    members = [signatures[subhistory.signature[each]] for each in some]
+    members = [signatures[subhistory.signature[each]] for each in indices]
     if len(members) == 1:
         yield from outcomes(model, state, members[0])
         return

@@ -73,9 +73,9 @@ class Linearizable:
         checked = without_unknown_reads(history)
         decide = partial(check_history, model=model, options=options, notes=(*history.remarks, *notes))
         verdict = confirm_session_order(checked, decide(checked), decide)
-        return replace(verdict, notes=(*verdict.notes, *self._other_reading(history, model, verdict, options)))
+        return replace(verdict, notes=(*verdict.notes, *self._null_read_notes(history, model, verdict, options)))
 
-    def _other_reading(
+    def _null_read_notes(
         self, history: History, model: Model[Any], verdict: Verdict, options: Options
     ) -> tuple[str, ...]:
         """Return a note if the opposite interpretation of null reads would change the verdict."""
@@ -88,24 +88,26 @@ class Linearizable:
         as_absent = type(history)(history.columns, header=structs.replace(history.header, nil_read="absent"))
         quick = options._replace(steps_max=quick_step_limit(history, self.steps_max), explains=False)
         decide = partial(check_history, model=model, options=quick, notes=())
-        reread = as_absent if unknown else history.without(nil_reads)
-        other = confirm_session_order(reread, decide(reread), decide)
+        reinterpreted = as_absent if unknown else history.without(nil_reads)
+        other = confirm_session_order(reinterpreted, decide(reinterpreted), decide)
         if type(other) is type(verdict) or (isinstance(other, Undecided) and not other.is_vacuous):
             return ()
-        then = f"the verdict is {'undecided (vacuous)' if is_vacuous(other) else word(other)}"
+        consequence = f"the verdict is {'undecided, because no other result proves anything' if is_vacuous(other) else word(other)}"
         if unknown:
-            return (f'a null read is treated as "unknown"; if it means "absent", {then}',)
-        return (f'a null read is treated as "absent"; with --nil-read unknown {then}',)
+            return (f'a null read is treated as "unknown"; if it means "absent", {consequence}',)
+        return (f'a null read is treated as "absent"; with --nil-read unknown {consequence}',)
 
     def _model_for(self, history: History) -> tuple[Model[Any], tuple[str, ...]]:
-        named, initial = history.header.model, history.header.initial
-        if self.model is None and named is None:
+        header_model, initial = history.header.model, history.header.initial
+        if self.model is None and header_model is None:
             guess = guess_model(history)
             return guess.model, (guess.note,)
-        model = model_named(named or "") if self.model is None else self.model
+        model = model_named(header_model or "") if self.model is None else self.model
         notes = []
-        if named is not None and named != model_name(model):
-            notes.append(f"the header names the model {named}, but the history was checked against {model_name(model)}")
+        if header_model is not None and header_model != model_name(model):
+            notes.append(
+                f"the header names the model {header_model}, but the history was checked against {model_name(model)}"
+            )
         if not isinstance(initial, Missing) and get_with_initial(model) is None:
             notes.append(f"the header's initial value {to_json(initial)} is ignored; the model defines its own")
         return model, tuple(notes)

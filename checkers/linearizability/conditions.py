@@ -24,7 +24,7 @@ from .prepare import call_of
 from .set_linearizability import check_set_linearizability
 
 
-class _CutOff(History):
+class _CrashBoundedHistory(History):
     """A history in which an `info` event is a client crash, after which its operation can no longer take effect."""
 
     @cached_property
@@ -42,18 +42,18 @@ def _with_crash_events(history: History) -> History:
     if not crashes:
         return history
     pending = {each.invocation: each.completion for each in history.operations if each.is_pending}
-    events, waiting, moved = list[Event](), dict[Process, Event](), set[int | None]()
+    events, open_invocations, moved = list[Event](), dict[Process, Event](), set[int | None]()
     for event in history.in_order():
         if event.index in moved:
             continue
         events.append(event)
-        waiting.pop(event.process, None)
+        open_invocations.pop(event.process, None)
         if event.index in pending:
-            waiting[event.process] = event
+            open_invocations[event.process] = event
         elif event.index in crashes:
-            events += [structs.replace(each, kind=Kind.INFO, time=event.time) for each in waiting.values()]
-            moved.update(pending[each.index] for each in waiting.values())
-            waiting.clear()
+            events += [structs.replace(each, kind=Kind.INFO, time=event.time) for each in open_invocations.values()]
+            moved.update(pending[each.index] for each in open_invocations.values())
+            open_invocations.clear()
     return History.of_events(events, header=history.header, notes=history.notes) if moved else history
 
 
@@ -70,7 +70,9 @@ def strict(checker: Linearizable, history: History) -> Verdict:
         return verdict
     if not history.keeps_own_order:
         return undecided_on(history, "not applicable: the clock skew is too large to determine what preceded a crash")
-    cut = _CutOff(history.columns, header=history.header, notes=history.notes, path=history.path, lines=history.lines)
+    cut = _CrashBoundedHistory(
+        history.columns, header=history.header, notes=history.notes, path=history.path, lines=history.lines
+    )
     verdict = checker.check(cut)
     return replace(
         verdict,
@@ -104,10 +106,10 @@ def local(checker: Linearizable, history: History) -> Verdict:
         if isinstance(verdict, Refuted):
             return verdict
         verdicts.append(verdict)
-    return _together(verdicts, history)
+    return _combine_verdicts(verdicts, history)
 
 
-def _together(verdicts: Sequence[Verdict], history: History) -> Verdict:
+def _combine_verdicts(verdicts: Sequence[Verdict], history: History) -> Verdict:
     """Combine the verdicts for all producers, none of which is refuted."""
     upheld = [each for each in verdicts if isinstance(each, Upheld)]
     undecided = [each for each in verdicts if not isinstance(each, Upheld) and not is_vacuous(each)]

@@ -52,20 +52,20 @@ def refute_by_elements(progress: Progress) -> None:
 
 def _find_two_holders(subhistory: Subhistory, signatures: SignatureTable, lock: OwnedMutex) -> list[int]:
     """Return the operations of the first two simultaneous holders, without their rejected calls; empty if there are none."""
-    places = [each for each, code in enumerate(subhistory.signature.tolist()) if not signatures.pure[code]]
-    updates = [signatures[code] for code in subhistory.signature[places].tolist()]
+    indices = [each for each, code in enumerate(subhistory.signature.tolist()) if not signatures.pure[code]]
+    updates = [signatures[code] for code in subhistory.signature[indices].tolist()]
     holders = [identity(lock.who(signature.call)) for signature in updates]
     changes = [
         -1 if signature.call.action == "release" else int(signature.result is not MISSING) for signature in updates
     ]
-    times, holding = Counter[object](), set[object]()
+    hold_counts, holding = Counter[object](), set[object]()
     for at in np.argsort(
-        np.where(np.less(changes, 0), subhistory.began[places], subhistory.ended[places]), kind="stable"
+        np.where(np.less(changes, 0), subhistory.began[indices], subhistory.ended[indices]), kind="stable"
     ).tolist():
-        times[holders[at]] += changes[at]
-        (holding.add if times[holders[at]] > 0 else holding.discard)(holders[at])
+        hold_counts[holders[at]] += changes[at]
+        (holding.add if hold_counts[holders[at]] > 0 else holding.discard)(holders[at])
         if len(holding) > 1:
-            return [each for each, holder in zip(places, holders, strict=True) if holder in holding]
+            return [each for each, holder in zip(indices, holders, strict=True) if holder in holding]
     return []
 
 
@@ -80,13 +80,15 @@ def _find_overdrawn(subhistory: Subhistory, signatures: SignatureTable) -> list[
             changes.append((int(subhistory.began[each]), each, identity(call.argument), 1))
         elif result is not MISSING:
             changes.append((int(subhistory.ended[each]), each, identity(result), -1))
-    there = Counter[object]()
+    balance = Counter[object]()
     for _, _, element, change in sorted(changes):
-        there[element] += change
-        if there[element] < 0:
-            is_lost = [
+        balance[element] += change
+        if balance[element] < 0:
+            is_pending_take = [
                 signatures[code].result is MISSING and not put_by(signatures.model, signatures[code].call)
                 for code in subhistory.signature
             ]
-            return sorted({*(each for _, each, other, _ in changes if other == element), *compress(count(), is_lost)})
+            return sorted(
+                {*(each for _, each, other, _ in changes if other == element), *compress(count(), is_pending_take)}
+            )
     return []

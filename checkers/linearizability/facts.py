@@ -1,4 +1,8 @@
-"""Facts: what each operation reads and writes, as integers. Order repair and the cache's beam search use only these."""
+"""Facts: what each operation reads and writes, as integers. Order repair and the cache's beam search use only these.
+
+An object is either a deque or a set of *cells*, each of which holds one value, like a register or one key of a map. A
+*touch* is an operation's access to one cell. A *join* records that an append turns one value into another.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +36,7 @@ FINDS, MISSES, LEAVES, APPENDS = range(4)
 ANY, OTHER = -1, -2
 """Value codes for a wildcard, and for a value that no operation mentions."""
 
-ADDS, TAKES, SEES, EMPTY, FULL, LOST, NOTHING, VANISHES = range(8)
+ADDS, TAKES, SEES, EMPTY, FULL, PENDING_TAKE, PENDING_PEEK, VANISHES = range(8)
 """Kinds of facts about a deque: add, take, peek, found empty, found full, pending take, pending peek, and the removal
 of an element by a pending take (which order repair adds)."""
 
@@ -82,7 +86,7 @@ class Facts(NamedTuple):
         starts = np.append(0, is_retained.cumsum())[self.starts]
         return self._replace(table=self.table[is_retained], starts=starts, is_exact=False, capacity=0)
 
-    def apply_to(self, signatures: Integers) -> bool:
+    def supports(self, signatures: Integers) -> bool:
         """Return whether order repair can handle these operations. It cannot if a deque gets the same element twice."""
         if self.kind != "row":
             return True
@@ -100,10 +104,10 @@ def facts_of(model: Model[Any], signatures: Sequence[OpSignature], outside: Outs
 
 
 def _build_table(
-    count: int, whose: Integers, cell: Any, kinds: Iterable[tuple[int, Any, Any]]
+    count: int, owners: Integers, cell: Any, kinds: Iterable[tuple[int, Any, Any]]
 ) -> tuple[Integers, Integers]:
     """Build the fact table and its `starts`. Each entry of `kinds` is a kind, a mask of the touches, and their values."""
-    parts = [np.column_stack((whose, np.full_like(whose, kind), cell, value))[has] for kind, has, value in kinds]
+    parts = [np.column_stack((owners, np.full_like(owners, kind), cell, value))[mask] for kind, mask, value in kinds]
     table = np.concatenate(parts)
     table = table[np.argsort(table[:, 0], kind="stable")]
     return np.ascontiguousarray(table[:, 1:]), np.searchsorted(table[:, 0], np.arange(count + 1))
@@ -112,27 +116,30 @@ def _build_table(
 def _cell_facts(model: Any, signatures: Sequence[OpSignature], outside: Outside) -> Facts | None:
     touches, values = model.touches, Table()
     by_signature = [[*touches(each.call, each.result)] for each in signatures]
-    whose, flat = np.repeat(np.arange(len(signatures)), [*map(len, by_signature)]), [*chain.from_iterable(by_signature)]
+    owners, flat = (
+        np.repeat(np.arange(len(signatures)), [*map(len, by_signature)]),
+        [*chain.from_iterable(by_signature)],
+    )
     names, finds, leaves, appending, misses = ([*map(attrgetter(name), flat)] for name in Touch.__struct_fields__)
-    start, found, left, missed = values.code(cells_start(model)), *map(values.codes, (finds, leaves, misses))
+    start, read, written, missed = values.code(cells_start(model)), *map(values.codes, (finds, leaves, misses))
     appends, capacity = np.array(appending, dtype=np.bool_), cells_capacity(model)
-    if capacity and start in left:  # a cell that holds the initial value looks the same as an evicted one
+    if capacity and start in written:  # a cell that holds the initial value looks the same as an evicted one
         return None
     is_exact, joins = is_described_exactly(model, signatures) and outside == "nothing", list[Join]()
     if appends.any():
         is_exact &= {*map(type, values.values)} <= {str, type(None)}
-        joins += _joins(values, {*left[appends].tolist()}, {*found.tolist(), *missed.tolist()} - {ABSENT})
+        joins += _joins(values, {*written[appends].tolist()}, {*read.tolist(), *missed.tolist()} - {ABSENT})
     if outside == "anything":  # reading a value that an external client may have written counts as writing it
-        is_foreign = (found != ABSENT) & ~np.isin(found, _made_inside(left[~appends].tolist(), joins))
-        left, found = np.where(is_foreign & (left == ABSENT), found, left), np.where(is_foreign, ABSENT, found)
+        is_foreign = (read != ABSENT) & ~np.isin(read, _producible_values(written[~appends].tolist(), joins))
+        written, read = np.where(is_foreign & (written == ABSENT), read, written), np.where(is_foreign, ABSENT, read)
         missed[:] = ABSENT
     kinds = (
-        (FINDS, found != ABSENT, found),
+        (FINDS, read != ABSENT, read),
         (MISSES, missed != ABSENT, missed),
-        (LEAVES, (left != ABSENT) & (left != found) & ~appends, left),
-        (APPENDS, appends, left),
+        (LEAVES, (written != ABSENT) & (written != read) & ~appends, written),
+        (APPENDS, appends, written),
     )
-    table, starts = _build_table(len(signatures), whose, Table().codes(names), kinds)
+    table, starts = _build_table(len(signatures), owners, Table().codes(names), kinds)
     joined, optional = (
         np.array(joins, dtype=np.int64).reshape(-1, 3),
         np.array([signature.optional for signature in signatures], dtype=np.bool_),
@@ -140,32 +147,32 @@ def _cell_facts(model: Any, signatures: Sequence[OpSignature], outside: Outside)
     return Facts("cells", table, starts, optional, is_exact, joined, start if outside == "nothing" else ANY, capacity)
 
 
-def _joins(values: Table, appended: set[int], seen: set[int]) -> Iterator[Join]:
+def _joins(values: Table, appended: set[int], observed: set[int]) -> Iterator[Join]:
     """Yield every way in which an append can produce an observed string or a prefix of one."""
     parts = {values.values[code]: code for code in appended}
-    sizes, waiting = sorted({*map(len, parts)}), sorted(seen)
-    for whole in waiting:
+    sizes, worklist = sorted({*map(len, parts)}), sorted(observed)
+    for whole in worklist:
         text = values.values[whole]
         for size in sizes if isinstance(text, str) else ():
             cut = len(text) - size
             if cut >= 0 and text[cut:] in parts:
                 for before in map(values.code, (text[:cut],) if cut else ("", None)):
                     yield before, parts[text[cut:]], whole
-                    if before not in seen:
-                        seen.add(before)
-                        waiting.append(before)
+                    if before not in observed:
+                        observed.add(before)
+                        worklist.append(before)
 
 
-def _made_inside(written: Sequence[int], joins: Sequence[Join]) -> list[int]:
+def _producible_values(written: Sequence[int], joins: Sequence[Join]) -> list[int]:
     """Return the values that recorded writes and appends can produce without an external write."""
-    longer: dict[int, list[int]] = {}
+    extensions: dict[int, list[int]] = {}
     for before, _, whole in joins:
-        longer.setdefault(before, []).append(whole)
-    made = {*written, *(whole for before, _, whole in joins if before != whole)}
-    foreign = [*(longer.keys() - made)]
+        extensions.setdefault(before, []).append(whole)
+    produced = {*written, *(whole for before, _, whole in joins if before != whole)}
+    foreign = [*(extensions.keys() - produced)]
     for value in foreign:
-        foreign += longer.pop(value, ())
-    return [*made.difference(foreign)]
+        foreign += extensions.pop(value, ())
+    return [*produced.difference(foreign)]
 
 
 def _deque_facts(model: Model[Any], shape: DequeShape, signatures: Sequence[OpSignature]) -> Facts:
@@ -176,7 +183,7 @@ def _deque_facts(model: Model[Any], shape: DequeShape, signatures: Sequence[OpSi
         if action in adding:
             kind, element = (FULL, None) if element is False else (ADDS, signature.call.argument)
         elif element is MISSING:
-            kind = NOTHING if action == "peek" else LOST
+            kind = PENDING_PEEK if action == "peek" else PENDING_TAKE
         elif action == "peek":
             kind = EMPTY if element is None else SEES
         else:

@@ -30,39 +30,41 @@ def format_operations(
 ) -> list[str]:
     """Return one line per operation, in invocation order. `remarks` maps invocation indices to comments."""
     operations = sorted(operations, key=lambda each: each.began)
-    left = max(len(operations) - LINES_MAX, 0)
+    omitted = max(len(operations) - LINES_MAX, 0)
     kinds = (
         Counter(_format_operation(each, model).removeprefix(f"process {each.process}: ") for each in operations)
-        if left
+        if omitted
         else {}
     )
     if 0 < len(kinds) <= KINDS_MAX:
         return [f"  {'once' if count == 1 else f'{count} times'}: {kind}" for kind, count in sorted(kinds.items())]
-    lines = [f"  {left} operations, and then"] if left else []
-    for at, each in enumerate(shown := operations[left:]):
-        aside = "; ".join(filter(None, (_overlaps(each, shown[:at]), remarks.get(each.invocation))))
+    lines = [f"  {omitted} operations, and then"] if omitted else []
+    for at, each in enumerate(shown := operations[omitted:]):
+        annotation = "; ".join(filter(None, (_overlaps(each, shown[:at]), remarks.get(each.invocation))))
         lines.append(
-            f"  {_format_operation(each, model)}  ({aside})" if aside else f"  {_format_operation(each, model)}"
+            f"  {_format_operation(each, model)}  ({annotation})"
+            if annotation
+            else f"  {_format_operation(each, model)}"
         )
     return lines
 
 
 def _format_operation(operation: Operation, model: Model[Any]) -> str:
     """Format an operation, with its acknowledgment made explicit."""
-    known = acknowledgements(model)
-    if operation.outcome is not Kind.OK or operation.action not in known:
+    acks = acknowledgements(model)
+    if operation.outcome is not Kind.OK or operation.action not in acks:
         return str(operation)
-    result = known[operation.action] if echoes_argument(operation) else operation.result
+    result = acks[operation.action] if echoes_argument(operation) else operation.result
     return f"{replace(operation, result=MISSING)} -> {'ok' if result is None else to_json(result)}"
 
 
 def _overlaps(operation: Operation, earlier: Sequence[Operation]) -> str:
     """Name the processes whose operations were open at this invocation. Pending ones always are, so they are skipped."""
     others = [str(each.process) for each in earlier if each.ended is not None and not each.precedes(operation)]
-    return f"overlaps {'process' if len(others) == 1 else 'processes'} {several(others)}" if others else ""
+    return f"overlaps {'process' if len(others) == 1 else 'processes'} {join_names(others)}" if others else ""
 
 
-def several(names: Sequence[str]) -> str:
+def join_names(names: Sequence[str]) -> str:
     """Join names as `1`, `1 and 2`, or `1, 2, 3 and 5 more`."""
     more = len(names) - NAMES_MAX
     *first, last = [*names[:NAMES_MAX], f"{more} more"] if more > 1 else names

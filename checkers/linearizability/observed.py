@@ -43,20 +43,20 @@ def _informative_signatures(signatures: SignatureTable) -> npt.NDArray[np.bool_]
     A pure operation always reveals the state. An update may return the same result in every state, as a write does.
     This is tested once per action, on sample states that the history's operations lead to.
     """
-    known, states = acknowledgements(signatures.model), tuple(_states(signatures))
+    acks, states = acknowledgements(signatures.model), tuple(_sample_states(signatures))
     by_action: dict[tuple[str, bool], bool] = {}
 
     def reveals_state(signature: OpSignature, *, pure: bool) -> bool:
         if isinstance(signature.result, Missing) or signature.optional:
             return False
-        if pure or known.get(signature.call.action) is not None:
+        if pure or acks.get(signature.call.action) is not None:
             return True
-        question = (signature.call.action, signature.result is None)
-        if question not in by_action:
-            by_action[question] = not _is_constant(
-                signatures, signature, states, is_acknowledged=signature.call.action in known
+        cache_key = (signature.call.action, signature.result is None)
+        if cache_key not in by_action:
+            by_action[cache_key] = not _is_constant(
+                signatures, signature, states, is_acknowledged=signature.call.action in acks
             )
-        return by_action[question]
+        return by_action[cache_key]
 
     return np.array(
         [reveals_state(signature, pure=pure) for signature, pure in zip(signatures, signatures.pure, strict=True)],
@@ -85,7 +85,7 @@ def _results(signatures: SignatureTable, state: Any, signature: OpSignature) -> 
     return [result for _, result in model.step(state, signature.call)]
 
 
-def _states(signatures: SignatureTable) -> Iterator[Any]:
+def _sample_states(signatures: SignatureTable) -> Iterator[Any]:
     """Yield the initial state, and the states reached by applying the first signatures in turn."""
     state = signatures.model.initial()
     yield state

@@ -347,7 +347,7 @@ def _build_verdict(run: Run, monitor: MonitorRun | None, notes: tuple[str, ...])
         is_decided = all(each.decided for each in results)
         hint = "" if is_decided or run.backend.core is not None else beam.missing_core_hint(run.case.signatures)
         return builder.decided() if is_decided else builder.undecided(run.steps_max, hint)
-    whole = Whole(builder.whole, None if monitor is None or monitor.refuted is None else monitor.of_refuted)
+    whole = Whole(builder.whole, None if monitor is None or monitor.refuted is None else monitor.refuted_mask)
     for each in explanations(run.history, run.case, results, run.backend, assumed.starts, whole):
         if each.anomaly.history is not None and _is_refuted_alone(each.anomaly.history, run):
             return builder.refuted(each.anomaly, each.event, each.left_out)

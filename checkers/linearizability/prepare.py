@@ -131,14 +131,14 @@ def is_described_exactly(model: Model[Any], signatures: Iterable[OpSignature]) -
 
     Those descriptions assume that every acknowledgment has its usual type.
     """
-    known = acknowledgements(model)
+    acks = acknowledgements(model)
     result_types = {
         (signature.call.action, type(signature.result)) for signature in signatures if signature.result is not MISSING
     }
-    usual = get_accepts(model) is not None or all(
-        kind is type(known[action]) for action, kind in result_types if action in known
+    has_usual_types = get_accepts(model) is not None or all(
+        kind is type(acks[action]) for action, kind in result_types if action in acks
     )
-    return usual and hints_are_exact(model)
+    return has_usual_types and hints_are_exact(model)
 
 
 @dataclass(frozen=True, slots=True)
@@ -201,23 +201,23 @@ def _signatures_of(history: History, model: Model[Any], kind: Integers) -> tuple
     Raises:
         MalformedHistory: Some operation does not fit the model. `_validate_operation` finds out which.
     """
-    columns, pairing, known = history.columns, history.pairing, acknowledgements(model)
+    columns, pairing, acks = history.columns, history.pairing, acknowledgements(model)
     is_ok, action = kind == CODES[Kind.OK], columns.action[pairing.invocation]
     returned = np.where(is_ok, columns.value[pairing.completion], ABSENT)
     value_codes = np.concatenate(
         ([ABSENT], columns.key[pairing.invocation], columns.value[pairing.invocation], returned)
     )
     used, codes = renumber_codes(value_codes)  # a part of a history shares the value table of the whole
-    values = [MISSING, *map(columns.values.__getitem__, used[1:].tolist()), None, *known.values()]
+    values = [MISSING, *map(columns.values.__getitem__, used[1:].tolist()), None, *acks.values()]
     key, argument, result = np.split(codes[1:], 3)
     key[key == 0] = argument[argument == 0] = index_of(None, values)
-    is_silent = is_ok & ((result == 0) | (result == argument))
+    is_implicit_ack = is_ok & ((result == 0) | (result == argument))
     for code, name in enumerate(columns.actions):
-        if name in known:
-            result[is_silent & (action == code)] = index_of(known[name], values)
-    is_cut_off, by_process = (kind == CODES[Kind.INFO]) & (pairing.ended != ABSENT), is_by_process(model)
+        if name in acks:
+            result[is_implicit_ack & (action == code)] = index_of(acks[name], values)
+    is_interrupted, by_process = (kind == CODES[Kind.INFO]) & (pairing.ended != ABSENT), is_by_process(model)
     process = columns.process[pairing.invocation] if by_process else np.zeros_like(kind)
-    first, which = _distinct((action, key, argument, result, is_cut_off, process))
+    first, signature_codes = _distinct((action, key, argument, result, is_interrupted, process))
 
     def of(table: Sequence[Any], codes: Any) -> Iterator[Any]:
         return map(table.__getitem__, codes[first].tolist())
@@ -229,7 +229,9 @@ def _signatures_of(history: History, model: Model[Any], kind: Integers) -> tuple
     if (validate := get_validate(model)) is not None:
         for call in calls:
             validate(call)
-    return SignatureTable(model, map(OpSignature, calls, of(values, result), is_cut_off[first].tolist())), which
+    return SignatureTable(
+        model, map(OpSignature, calls, of(values, result), is_interrupted[first].tolist())
+    ), signature_codes
 
 
 def _distinct(columns: Sequence[npt.NDArray[Any]]) -> tuple[Integers, Integers]:
@@ -240,9 +242,9 @@ def _distinct(columns: Sequence[npt.NDArray[Any]]) -> tuple[Integers, Integers]:
         if (int(rows.max()) + 1) * size > NEVER:
             _, rows = np.unique(rows, return_inverse=True)
         rows = rows * size + column
-    _, first, which = np.unique(rows, return_index=True, return_inverse=True)
-    in_order, which = renumber_codes(which)
-    return first[in_order], which
+    _, first, row_codes = np.unique(rows, return_index=True, return_inverse=True)
+    in_order, row_codes = renumber_codes(row_codes)
+    return first[in_order], row_codes
 
 
 def _split(
@@ -250,17 +252,17 @@ def _split(
 ) -> Iterator[Subhistory]:
     """Yield the selected operations grouped by object, in order of each object's first operation."""
     object_by_signature = [shard_of(signatures.model, each.call) for each in signatures]
-    first, which = renumber_codes(Table().codes(object_by_signature)[signature[selected]])
-    rows = selected[stable_argsort(which)]
+    first, object_codes = renumber_codes(Table().codes(object_by_signature)[signature[selected]])
+    rows = selected[stable_argsort(object_codes)]
     ends = np.where(pairing.ended == ABSENT, NEVER, pairing.ended)
-    bounds = np.cumsum(np.bincount(which, minlength=len(first)))[:-1]
-    for own in np.split(rows, bounds) if len(rows) else ():
+    bounds = np.cumsum(np.bincount(object_codes, minlength=len(first)))[:-1]
+    for object_rows in np.split(rows, bounds) if len(rows) else ():
         yield Subhistory(
-            object_by_signature[signature[own[0]]],
-            signature=signature[own],
-            began=pairing.began[own],
-            ended=ends[own],
-            invocation=index[pairing.invocation[own]],
+            object_by_signature[signature[object_rows[0]]],
+            signature=signature[object_rows],
+            began=pairing.began[object_rows],
+            ended=ends[object_rows],
+            invocation=index[pairing.invocation[object_rows]],
         )
 
 
@@ -281,8 +283,8 @@ def _validate_operation(history: History, model: Model[Any], operation: Operatio
 
 def signature_of(history: History, model: Model[Any], operation: Operation) -> OpSignature:
     """Return the signature of an operation."""
-    is_cut_off = operation.is_pending and operation.ended is not None
-    return OpSignature(call_of(model, operation), result_of(history, model, operation), is_cut_off)
+    is_interrupted = operation.is_pending and operation.ended is not None
+    return OpSignature(call_of(model, operation), result_of(history, model, operation), is_interrupted)
 
 
 def call_of(model: Model[Any], operation: Operation) -> Call:
@@ -295,9 +297,9 @@ def result_of(history: History, model: Model[Any], operation: Operation) -> Valu
     """Return an operation's result, with an implicit acknowledgment filled in, or MISSING if it is not ok."""
     if operation.outcome is not Kind.OK:
         return MISSING
-    known = acknowledgements(model)
-    if operation.action in known and echoes_argument(operation):
-        return known[operation.action]
+    acks = acknowledgements(model)
+    if operation.action in acks and echoes_argument(operation):
+        return acks[operation.action]
     if isinstance(operation.result, Missing) and operation.completion is not None:
         raise MalformedHistory(
             f"an ok {operation.action} of process {operation.process} must have a result",

@@ -14,7 +14,7 @@ from ...specs.consistency.lattice import Contradiction
 from ..reads_from.relation import Outside
 from .facts import Facts, facts_of
 from .prepare import SignatureTable
-from .replay import follows
+from .replay import is_valid_replay
 from .result import NOT_RUN, Segment, StrategyResult
 from .search.backend import Backend
 from .subhistory import Integers, Subhistory
@@ -109,7 +109,7 @@ class Progress:
             Contradiction: The order violates real time or the facts.
         """
         is_order = encoded.is_order(order, optional=facts.optional[encoded.signature])
-        if not is_order or (facts.is_exact and not follows(facts, encoded.signature[order])):
+        if not is_order or (facts.is_exact and not is_valid_replay(facts, encoded.signature[order])):
             raise Contradiction("order repair or beam search found an order that fails when it is replayed")
         if facts.is_exact:
             self.accept_order(order, is_repaired=is_repaired)
@@ -171,5 +171,7 @@ def encode_facts(
     columns = np.split(dense, np.cumsum([len(each.subhistory) for each in objects[:-1]], dtype=int))
     pairs = zip(objects, columns, strict=True)
     return facts, [
-        (each, dataclasses.replace(each.subhistory, signature=own)) for each, own in pairs if facts.apply_to(own)
+        (each, dataclasses.replace(each.subhistory, signature=column))
+        for each, column in pairs
+        if facts.supports(column)
     ]

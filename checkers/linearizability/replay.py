@@ -8,11 +8,11 @@ from itertools import islice
 
 import numpy as np
 
-from .facts import ADDS, APPENDS, EMPTY, FINDS, FULL, LEAVES, LOST, MISSES, OTHER, SEES, TAKES, Facts
+from .facts import ADDS, APPENDS, EMPTY, FINDS, FULL, LEAVES, MISSES, OTHER, PENDING_TAKE, SEES, TAKES, Facts
 from .subhistory import Integers
 
 
-def follows(facts: Facts, signatures: Integers) -> bool:
+def is_valid_replay(facts: Facts, signatures: Integers) -> bool:
     """Return whether operations with these signatures are possible in sequence."""
     sizes = np.diff(facts.starts)[signatures]
     rows = np.arange(sizes.sum()) + np.repeat(facts.starts[signatures] - np.cumsum(sizes) + sizes, sizes)
@@ -23,36 +23,38 @@ def follows(facts: Facts, signatures: Integers) -> bool:
 
 
 def _replay_cells(facts: Facts, rows: Iterable[tuple[int, ...]]) -> bool:
-    held, start = dict[int, int](), facts.start
-    wholes = {(before, part): whole for before, part, whole in facts.joins.tolist()}
+    contents, start = dict[int, int](), facts.start
+    append_results = {(before, part): whole for before, part, whole in facts.joins.tolist()}
     for kind, cell, value in rows:
         if kind == LEAVES:
-            held[cell] = value
+            contents[cell] = value
         elif kind == APPENDS:
-            held[cell] = wholes.get((held.get(cell, start), value), OTHER)
-        elif (held.get(cell, start) == value) == (kind == MISSES):
+            contents[cell] = append_results.get((contents.get(cell, start), value), OTHER)
+        elif (contents.get(cell, start) == value) == (kind == MISSES):
             return False
     return True
 
 
 def _replay_cache(facts: Facts, rows: Iterable[tuple[int, ...]]) -> bool:
-    held = OrderedDict[int, int]()
+    contents = OrderedDict[int, int]()
     for kind, cell, value in rows:
         if kind == LEAVES:
-            held[cell] = value
-        elif (held.get(cell, facts.start) == value) != (kind == FINDS):
+            contents[cell] = value
+        elif (contents.get(cell, facts.start) == value) != (kind == FINDS):
             return False
-        if cell in held:
-            held.move_to_end(cell)
-        if len(held) > facts.capacity:
-            held.popitem(last=False)
+        if cell in contents:
+            contents.move_to_end(cell)
+        if len(contents) > facts.capacity:
+            contents.popitem(last=False)
     return True
 
 
 def _replay_deque(facts: Facts, kinds: list[int], ends: list[int], elements: list[int]) -> bool:
     """Replay a deque. A pending take removes the nearest element that is not observed later, which is the best choice."""
     deque = OrderedDict[int, None]()
-    shown = {each: at for at, (kind, each) in enumerate(zip(kinds, elements, strict=True)) if kind in {TAKES, SEES}}
+    last_observed = {
+        each: at for at, (kind, each) in enumerate(zip(kinds, elements, strict=True)) if kind in {TAKES, SEES}
+    }
     for at, (kind, end, element) in enumerate(zip(kinds, ends, elements, strict=True)):
         if kind in {ADDS, FULL}:
             if (0 < facts.capacity == len(deque)) != (kind == FULL):
@@ -61,14 +63,18 @@ def _replay_deque(facts: Facts, kinds: list[int], ends: list[int], elements: lis
                 deque[element] = None
                 deque.move_to_end(element, last=bool(end))
         elif kind in {TAKES, SEES}:
-            near = deque if len(deque) <= facts.reach else islice(reversed(deque) if end else deque, facts.reach)
-            if element not in near:
+            reachable = deque if len(deque) <= facts.reach else islice(reversed(deque) if end else deque, facts.reach)
+            if element not in reachable:
                 return False
             if kind == TAKES:
                 del deque[element]
-        elif kind == LOST:
-            gone = (each for each in islice(reversed(deque) if end else deque, facts.reach) if shown.get(each, 0) <= at)
-            if (taken := next(gone, None)) is None:
+        elif kind == PENDING_TAKE:
+            removable = (
+                each
+                for each in islice(reversed(deque) if end else deque, facts.reach)
+                if last_observed.get(each, 0) <= at
+            )
+            if (taken := next(removable, None)) is None:
                 return False
             del deque[taken]
         elif kind == EMPTY and deque:

@@ -73,9 +73,11 @@ def _segments(
         )
 
     for near, far in pairwise(ANCHOR_RANGES):
-        if some := dict(islice(anchors, far - near)):
-            anchor = min(some, key=overlaps)
-            yield Segment(_since(subhistory, anchor, signatures), some[anchor], int(subhistory.invocation[anchor]))
+        if candidates := dict(islice(anchors, far - near)):
+            anchor = min(candidates, key=overlaps)
+            yield Segment(
+                _suffix_from(subhistory, anchor, signatures), candidates[anchor], int(subhistory.invocation[anchor])
+            )
 
 
 def _anchors(
@@ -94,7 +96,7 @@ def _anchors(
             yield int(anchor), starts
 
 
-def _since(subhistory: Subhistory, anchor: int, signatures: SignatureTable) -> Subhistory:
+def _suffix_from(subhistory: Subhistory, anchor: int, signatures: SignatureTable) -> Subhistory:
     """Return the operations that may have taken effect after the anchor. Those that overlap it become optional."""
     rest = subhistory.only(subhistory.ended > subhistory.began[anchor])
     overlap = (rest.began < subhistory.ended[anchor]) & (rest.ended != NEVER) & (rest.began != subhistory.began[anchor])

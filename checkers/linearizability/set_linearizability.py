@@ -29,25 +29,25 @@ def check_set_linearizability(checker: Linearizable, history: History) -> Verdic
     """Check set-linearizability. The witness lists the concurrency classes of each object in order."""
     if checker.model is None or not hasattr(checker.model, "together"):
         return undecided_on(history, "not applicable: the model does not define `together`")
-    alone = checker.check(history)
-    if isinstance(alone, Upheld) or is_vacuous(alone) or not history.header.has_real_time:
-        return alone
+    plain_verdict = checker.check(history)
+    if isinstance(plain_verdict, Upheld) or is_vacuous(plain_verdict) or not history.header.has_real_time:
+        return plain_verdict
     if checker.outside != "nothing" or not history.keeps_own_order:
         return undecided_on(
             history, "not applicable: set-linearizability needs a complete history with little clock skew"
         )
     case, witness = prepare(history, with_initial_state(checker.model, history)), []
-    begun = {each.invocation: each for each in history.operations}
-    about: dict[str, Any] = {
+    by_invocation = {each.invocation: each for each in history.operations}
+    common: dict[str, Any] = {
         "model": model_name(case.model),
         "method": "search",
-        "operations": len(begun) - case.failed,
+        "operations": len(by_invocation) - case.failed,
     }
     for subhistory in case.subhistories:
         order, stuck, steps = search_classes(subhistory, case.signatures, step_limit(subhistory, checker.steps_max))
-        operations = [begun[index] for index in subhistory.invocation.tolist()]
+        operations = [by_invocation[index] for index in subhistory.invocation.tolist()]
         if stuck is None:
-            witness.append(tuple(tuple(operations[each] for each in some) for some in order))
+            witness.append(tuple(tuple(operations[each] for each in members) for members in order))
         elif steps >= step_limit(subhistory, checker.steps_max):
             return undecided_on(history, f"the steps ran out at {operations[stuck]}; raise the limit with --steps")
         else:
@@ -57,8 +57,8 @@ def check_set_linearizability(checker: Linearizable, history: History) -> Verdic
                 f"This operation is not possible, either alone or together with concurrent ones: {operations[stuck]}"
             )
             explanation = (opening, *format_operations(shrunk.operations, case.model))
-            return Refuted(Anomaly("not-linearizable", explanation, shrunk.operations, shrunk), **about)
-    return Upheld(**about, witness=tuple(witness), notes=history.remarks)
+            return Refuted(Anomaly("not-linearizable", explanation, shrunk.operations, shrunk), **common)
+    return Upheld(**common, witness=tuple(witness), notes=history.remarks)
 
 
 def _fewest_elements(history: History, model: Any, last: Operation) -> History:
@@ -76,14 +76,14 @@ def _fewest_elements(history: History, model: Any, last: Operation) -> History:
             groups.setdefault((each.invocation,) if element is None else to_json(element), []).append(each)
     groups.pop(None if isinstance(last.result, Missing) else to_json(last.result), None)
 
-    def only(some: Sequence[Any]) -> History:
-        return history.without(chain.from_iterable(groups[name] for name in groups.keys() - some))
+    def only(retained: Sequence[Any]) -> History:
+        return history.without(chain.from_iterable(groups[name] for name in groups.keys() - retained))
 
-    def is_stuck_there(some: Sequence[Any]) -> bool:
+    def is_stuck_there(retained: Sequence[Any]) -> bool:
         nonlocal remaining
         if remaining <= 0:
             return False
-        case = prepare(only(some), model)
+        case = prepare(only(retained), model)
         _, stuck, steps = search_classes(case.subhistories[0], case.signatures, remaining)
         remaining -= steps + len(history)
         return remaining > 0 and stuck is not None and case.subhistories[0].invocation[stuck] == last.invocation

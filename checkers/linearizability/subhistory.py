@@ -26,7 +26,8 @@ class Subhistory:
     Attributes:
         name: The object, such as a key.
         signature: The signature code of each operation.
-        began, ended: Distinct positions in real-time order. `ended` is NEVER for a pending operation.
+        began: The position of each invocation in real-time order. All invocations and completions differ in position.
+        ended: The position of each completion, or NEVER for a pending operation.
         invocation: The index of each operation's invocation event.
     """
 
@@ -55,8 +56,10 @@ class Subhistory:
 
         Intervals only shrink, so a linearization of the result is also one of this subhistory.
         """
-        due = np.minimum.accumulate(self.ended[order][::-1])[::-1]
-        began, ended = np.split(np.argsort(np.argsort(np.concatenate((self.began[order], due)), kind="stable")), 2)
+        deadlines = np.minimum.accumulate(self.ended[order][::-1])[::-1]
+        began, ended = np.split(
+            np.argsort(np.argsort(np.concatenate((self.began[order], deadlines)), kind="stable")), 2
+        )
         return Subhistory(self.name, self.signature[order], began, ended, self.invocation[order]).only(
             np.argsort(began)
         )

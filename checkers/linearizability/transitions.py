@@ -34,29 +34,29 @@ class Transitions:
     """
 
     def __init__(self, signatures: SignatureTable, memory_max: int = MEMORY_MAX) -> None:
-        self._signatures, self._room = signatures, memory_max
+        self._signatures, self._bytes_left = signatures, memory_max
         self._model: Model[Any] = signatures.model
         self._states: list[Any] = []
         self._codes: dict[Any, int] = {}
-        self._known: dict[tuple[int, int], tuple[int, ...]] = {}
+        self._cache: dict[tuple[int, int], tuple[int, ...]] = {}
         self.code(self._model.initial())
 
     def __call__(self, state: int, signature: int) -> tuple[int, ...]:
         """Return the distinct next states, or () if the operation is impossible."""
         key = (state, signature)
-        found = self._known.get(key)
-        if found is None:
+        successors = self._cache.get(key)
+        if successors is None:
             if self.is_full:
                 return ()
-            self._room -= ENTRY_BYTES
-            after = outcomes(self._model, self._states[state], self._signatures[signature])
-            found = self._known[key] = tuple(dict.fromkeys(self.code(each) for each in after))
-        return found
+            self._bytes_left -= ENTRY_BYTES
+            next_states = outcomes(self._model, self._states[state], self._signatures[signature])
+            successors = self._cache[key] = tuple(dict.fromkeys(self.code(each) for each in next_states))
+        return successors
 
     @property
     def is_full(self) -> bool:
         """Whether the memory limit is exceeded."""
-        return self._room < 0
+        return self._bytes_left < 0
 
     def results(self, state: int, call: Call) -> list[tuple[int, Value]]:
         """Return each (next state, result) of a call. For a model with `accepts`, the list may be incomplete."""
@@ -73,7 +73,7 @@ class Transitions:
         if code is None:
             code = self._codes[key] = len(self._states)
             self._states.append(state)
-            self._room -= ENTRY_BYTES + _bytes_of(state)
+            self._bytes_left -= ENTRY_BYTES + _bytes_of(state)
         return code
 
 
@@ -98,8 +98,10 @@ def _effects(model: Model[Any], state: Any, signature: OpSignature) -> Iterable[
     if accepts is not None:
         yield from accepts(state, signature.call, signature.result)
         return
-    yield from (after for after, returned in model.step(state, signature.call) if _agree(returned, signature.result))
+    yield from (
+        after for after, returned in model.step(state, signature.call) if _matches_result(returned, signature.result)
+    )
 
 
-def _agree(returned: Value, result: Value | Missing) -> bool:
+def _matches_result(returned: Value, result: Value | Missing) -> bool:
     return isinstance(result, Missing) or same(returned, result)

@@ -106,8 +106,8 @@ class VerdictBuilder:
             identity(subhistory.name): (subhistory.name, subhistory.invocation[np.asarray(each.order, dtype=np.int64)])
             for subhistory, each in zip(self.case.subhistories, self.results, strict=True)
         }
-        named = () if self.monitor is None else self.monitor.named_orders
-        orders = [(name, searched[identity(name)][1] if order is None else order) for name, order in named]
+        monitor_orders = () if self.monitor is None else self.monitor.named_orders
+        orders = [(name, searched[identity(name)][1] if order is None else order) for name, order in monitor_orders]
         return Witness(self.whole, orders or searched.values(), outside=self.assumptions.outside)
 
 

@@ -23,7 +23,7 @@ from ...specs.model import (
     with_initial_state,
 )
 from ..reads_from.relation import Outside
-from .assumptions import OutsideValues, suggested_starts, values_of
+from .assumptions import OutsideValues, find_outside_values, suggested_starts
 from .prepare import without_unknown_reads
 
 
@@ -55,8 +55,8 @@ class Witness(Sequence[Operation]):
         return tuple(self)[at]
 
     def __iter__(self) -> Iterator[Operation]:
-        begun_at = {operation.invocation: operation for operation in self.history.operations}
-        return (begun_at[index] for _, order in self.orders for index in order.tolist())
+        by_invocation = {operation.invocation: operation for operation in self.history.operations}
+        return (by_invocation[index] for _, order in self.orders for index in order.tolist())
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Witness) and self._key() == other._key()
@@ -119,7 +119,9 @@ def _find_order_error(
     states: dict[Any, Any] = {identity(model.initial()): model.initial()}
     values: OutsideValues | None = None
     if outside != "nothing" and is_cell(model):
-        values = values_of(model, [(_call(model, each), _result(model, each)) for each in operations.values()])
+        values = find_outside_values(
+            model, [(_call(model, each), _result(model, each)) for each in operations.values()]
+        )
         states.update(values.starts)
     elif outside != "nothing":
         by_end = sorted(operations.values(), key=lambda each: inf if each.ended is None else each.ended)
@@ -135,22 +137,22 @@ def _find_order_error(
         if latest is None or latest.began < operation.began:
             latest = operation
         if values is not None and outside == "anything":
-            written = values.before(model, _call(model, operation), _result(model, operation))
+            written = values.external_writes_before(model, _call(model, operation), _result(model, operation))
             states.update((identity(value), value) for value in written)
-        is_cut_off = operation.is_pending and operation.ended is not None
-        states = (states if is_cut_off else {}) | _after(states, operation, model)
+        is_interrupted = operation.is_pending and operation.ended is not None
+        states = (states if is_interrupted else {}) | _next_states(states, operation, model)
         if not states:
             return f"{operation} is not possible at its position"
     return None
 
 
 def _result(model: Model[Any], operation: Operation) -> Any:
-    known = acknowledgements(model)
-    is_silent = operation.outcome is Kind.OK and operation.action in known and echoes_argument(operation)
-    return known[operation.action] if is_silent else operation.result
+    acks = acknowledgements(model)
+    is_implicit_ack = operation.outcome is Kind.OK and operation.action in acks and echoes_argument(operation)
+    return acks[operation.action] if is_implicit_ack else operation.result
 
 
-def _after(states: Mapping[Any, Any], operation: Operation, model: Model[Any]) -> dict[Any, Any]:
+def _next_states(states: Mapping[Any, Any], operation: Operation, model: Model[Any]) -> dict[Any, Any]:
     """Return the possible next states, keyed by identity."""
     call, result = _call(model, operation), _result(model, operation)
     if (accepts := get_accepts(model)) is not None:

@@ -1,7 +1,6 @@
-//! Vector clocks over a chain decomposition.
-//!
-//! Rows are numbered from 0 and partitioned into totally ordered chains, such as the operations of one session. The
-//! causal past of a row is then a prefix of each chain, and its clock holds the lengths of those prefixes.
+//! A *row* is the index of an operation or transaction. Rows are partitioned into totally ordered *chains*, such as the
+//! operations of one session. The causal past of a row is then a prefix of each chain, and its clock holds the lengths
+//! of those prefixes.
 
 /// The position of each row, and the number of chains.
 pub struct Chains {
@@ -13,7 +12,7 @@ pub struct Chains {
 #[derive(Clone, Copy, Default)]
 pub struct Position {
     pub chain: u32,
-    pub place: i32,
+    pub index: i32,
 }
 
 /// A sequence of vector clocks in one flat array.

@@ -21,11 +21,16 @@ pub fn conflicts(
     let mut visible = VisibleWriters::new(&writers, -1);
     let (mut read, mut overwriter, mut passed) = (Vec::new(), Vec::new(), Vec::new());
     for (number, &[row, key, source]) in reads.iter().enumerate() {
-        let (mine, known) = (clock(row), (source >= 0).then(|| clock(source)));
-        visible.advance(mine);
+        let (read_clock, source_clock) = (clock(row), (source >= 0).then(|| clock(source)));
+        visible.advance(read_clock);
         let own = chains.positions[row as usize].chain as usize;
-        let seen = |chain| mine[chain] - i32::from(chain == own); // a row is not in its own past
-        visible.last(key, seen, |chain| known.map_or(0, |known| known[chain]), &mut passed);
+        let visible_count = |chain| read_clock[chain] - i32::from(chain == own); // a row is not in its own past
+        visible.last(
+            key,
+            visible_count,
+            |chain| source_clock.map_or(0, |source_clock| source_clock[chain]),
+            &mut passed,
+        );
         for write in passed.drain(..) {
             read.push(number as i64);
             overwriter.push(i64::from(write.row));

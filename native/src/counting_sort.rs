@@ -11,12 +11,12 @@ pub fn counting_sort<T: Copy + Default>(
     for at in 2..count + 2 {
         starts[at] += starts[at - 1];
     }
-    let mut found = vec![T::default(); starts[count + 1] as usize];
+    let mut sorted = vec![T::default(); starts[count + 1] as usize];
     items.for_each(|(key, item)| {
         let next = &mut starts[key + 1];
-        found[*next as usize] = item;
+        sorted[*next as usize] = item;
         *next += 1;
     });
     starts.pop();
-    (found, starts)
+    (sorted, starts)
 }

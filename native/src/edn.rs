@@ -140,7 +140,7 @@ impl<'a> Reader<'a> {
             b'"' => self.string()?,
             _ => {
                 self.json.push(b'"');
-                self.whole_number()?;
+                self.integer()?;
                 self.json.push(b'"');
                 return Some(&self.text[begin..self.at]);
             }
@@ -172,19 +172,19 @@ impl<'a> Reader<'a> {
     fn word(&mut self) -> Option<()> {
         let begin = self.at;
         if !self.text[begin].is_ascii_alphabetic() {
-            return self.whole_number();
+            return self.integer();
         }
-        let known: &[u8] = match self.take_word()? {
+        let literal: &[u8] = match self.take_word()? {
             b"nil" => b"null",
             b"true" => b"true",
             b"false" => b"false",
             _ => return None,
         };
-        self.json.extend(known);
+        self.json.extend(literal);
         Some(())
     }
 
-    fn whole_number(&mut self) -> Option<()> {
+    fn integer(&mut self) -> Option<()> {
         let word = self.take_word()?;
         self.json.extend(word);
         is_plain_number(word).then_some(())

@@ -1,4 +1,5 @@
-//! The Rust core of upheld. Each exported function speeds up a hot loop and has a slower Python fallback.
+//! The Rust core of upheld. Each exported function speeds up a hot loop. All but the beam searches have a slower Python
+//! fallback.
 
 use pyo3::prelude::*;
 

@@ -18,12 +18,12 @@ pub fn split<'a>(
     texts: impl Iterator<Item = (&'a str, i32)>,
 ) -> Option<(Vec<i32>, Vec<i64>)> {
     let all: Vec<Part> = parts.map(|(part, code)| (part.as_bytes(), code)).collect();
-    let (mut parts, mut coming) = (Parts::of(&all)?, all.iter().peekable());
+    let (mut parts, mut upcoming) = (Parts::of(&all)?, all.iter().peekable());
     let (mut elements, mut starts) = (vec![], vec![0]);
     let mut before: (&[u8], usize) = (b"", 0); // the previous text, and the offset of its parts
     for (text, code) in texts {
         let (text, start) = (text.as_bytes(), elements.len());
-        while let Some(&part) = coming.next_if(|part| part.1 <= code) {
+        while let Some(&part) = upcoming.next_if(|part| part.1 <= code) {
             parts.remember(part);
         }
         let mut at = 0;

@@ -14,7 +14,7 @@ pub struct Precedence {
 #[derive(Clone, Copy, PartialEq)]
 enum State {
     New,
-    Begun,
+    Visiting,
     Done,
     /// On a cycle, or reachable from one.
     Stuck,
@@ -24,7 +24,8 @@ impl Precedence {
     /// Builds the graph from (sources, targets) columns of row indices below `rows`. O(rows + edges).
     pub fn new(rows: usize, edges: &[(&[i64], &[i64])]) -> Self {
         let edges = edges.iter().flat_map(|&(before, after)| after.iter().zip(before));
-        let (before, starts) = counting_sort(edges.map(|(&row, &cause)| (row as usize, cause as u32)), rows);
+        let (before, starts) =
+            counting_sort(edges.map(|(&row, &predecessor)| (row as usize, predecessor as u32)), rows);
         let mut this = Self { before, starts, order: Vec::with_capacity(rows) };
         this.sort();
         this
@@ -41,21 +42,23 @@ impl Precedence {
 
     /// Sorts depth first, which keeps neighboring rows close together.
     fn sort(&mut self) {
-        let (mut states, mut todo) = (vec![State::New; self.rows()], Vec::new());
+        let (mut states, mut stack) = (vec![State::New; self.rows()], Vec::new());
         for row in 0..self.rows() as u32 {
-            todo.push(row);
-            while let Some(&row) = todo.last() {
+            stack.push(row);
+            while let Some(&row) = stack.last() {
                 let state = states[row as usize];
                 if state == State::New {
-                    states[row as usize] = State::Begun;
-                    todo.extend(self.before(row).iter().filter(|&&cause| states[cause as usize] == State::New));
+                    states[row as usize] = State::Visiting;
+                    stack.extend(
+                        self.before(row).iter().filter(|&&predecessor| states[predecessor as usize] == State::New),
+                    );
                     continue;
                 }
-                todo.pop();
-                if state != State::Begun {
+                stack.pop();
+                if state != State::Visiting {
                     continue;
                 }
-                let is_done = self.before(row).iter().all(|&cause| states[cause as usize] == State::Done);
+                let is_done = self.before(row).iter().all(|&predecessor| states[predecessor as usize] == State::Done);
                 states[row as usize] = if is_done { State::Done } else { State::Stuck };
                 if is_done {
                     self.order.push(row);
@@ -73,15 +76,15 @@ impl Precedence {
     /// The graph must be acyclic and have an edge from each row of a chain to the next.
     pub fn clocks(&self, chains: &Chains, clocks: &mut [i32]) {
         let width = chains.count;
-        let mut mine = vec![0i32; width];
+        let mut clock = vec![0i32; width];
         for &row in &self.order {
-            mine.fill(0);
-            let Position { chain, place } = chains.positions[row as usize];
-            mine[chain as usize] = place + 1;
-            for cause in self.before(row).iter().map(|&cause| cause as usize) {
-                raise(&mut mine, &clocks[cause * width..(cause + 1) * width]);
+            clock.fill(0);
+            let Position { chain, index } = chains.positions[row as usize];
+            clock[chain as usize] = index + 1;
+            for predecessor in self.before(row).iter().map(|&predecessor| predecessor as usize) {
+                raise(&mut clock, &clocks[predecessor * width..(predecessor + 1) * width]);
             }
-            clocks[row as usize * width..(row as usize + 1) * width].copy_from_slice(&mine);
+            clocks[row as usize * width..(row as usize + 1) * width].copy_from_slice(&clock);
         }
     }
 }

@@ -40,8 +40,8 @@ impl<'a> Layout<'a> {
         self.chains.positions[row as usize].chain as usize
     }
 
-    fn place(&self, row: i64) -> i32 {
-        self.chains.positions[row as usize].place
+    fn index(&self, row: i64) -> i32 {
+        self.chains.positions[row as usize].index
     }
 
     fn reads(&self, row: i64) -> std::ops::Range<usize> {
@@ -55,7 +55,7 @@ impl<'a> Layout<'a> {
         let mut clock = vec![0; self.chains.count];
         for each in [self.previous[row as usize], row] {
             if each >= 0 {
-                clock[self.chain(each)] = self.place(each) + 1;
+                clock[self.chain(each)] = self.index(each) + 1;
             }
         }
         clock.into()
@@ -71,16 +71,16 @@ pub struct Reader<'a> {
 
 /// Saturates each reader's view, and stops after the first that has a conflict.
 pub fn search<'a>(layout: &'a Layout, readers: impl Iterator<Item = Reader<'a>>) -> Vec<View> {
-    let (mut found, mut own) = (Vec::new(), Clocks::new(layout.chains.count, 0));
+    let (mut views, mut own) = (Vec::new(), Clocks::new(layout.chains.count, 0));
     for reader in readers {
         let view = Search::new(layout, reader, &mut own).run();
         let is_last = view.conflict.is_some();
-        found.push(view);
+        views.push(view);
         if is_last {
             break;
         }
     }
-    found
+    views
 }
 
 /// A read, and the write that it returned.
@@ -91,17 +91,17 @@ struct Read {
     source: Option<Write>,
 }
 
-/// A vector clock. Unless `is_whole`, it may lack the derived past of the heads that it contains.
+/// A vector clock. Unless `is_complete`, it may lack the derived past of the heads that it contains.
 struct Clock<'a> {
     counts: Cow<'a, [i32]>,
-    is_whole: bool,
+    is_complete: bool,
 }
 
 struct Search<'a> {
     layout: &'a Layout<'a>,
     rows: &'a [i64],
     /// Whether each chain contains one of `rows`.
-    is_mine: Vec<bool>,
+    has_own_row: Vec<bool>,
     /// The reads of `rows`, and the offset of each row's reads.
     reads: Vec<Read>,
     first_read: Vec<u32>,
@@ -121,14 +121,14 @@ struct Search<'a> {
 impl<'a> Search<'a> {
     fn new(layout: &'a Layout<'a>, Reader { rows, key }: Reader<'a>, own: &'a mut Clocks) -> Self {
         let width = layout.chains.count;
-        let mut is_mine = vec![false; width];
+        let mut has_own_row = vec![false; width];
         own.clear();
         let (mut reads, mut first_read) = (Vec::new(), vec![0]);
         for &row in rows {
             own.push(&layout.base_clock(row));
-            is_mine[layout.chain(row)] = true;
+            has_own_row[layout.chain(row)] = true;
             let all = layout.reads(row).map(|read| (read as u32, layout.reads[read]));
-            reads.extend(all.filter(|&(_, [about, _])| key < 0 || about == key).map(|(read, [key, source])| {
+            reads.extend(all.filter(|&(_, [read_key, _])| key < 0 || read_key == key).map(|(read, [key, source])| {
                 Read {
                     read,
                     key: key as u32,
@@ -141,7 +141,7 @@ impl<'a> Search<'a> {
         Self {
             layout,
             rows,
-            is_mine,
+            has_own_row,
             reads,
             first_read,
             own,
@@ -181,24 +181,24 @@ impl<'a> Search<'a> {
 
     /// Returns the clock of a write without consulting the heads.
     fn clock(&self, write: Write) -> Clock<'_> {
-        if self.is_mine[write.position.chain as usize] {
+        if self.has_own_row[write.position.chain as usize] {
             let (rows, row) = (&self.rows[..self.done], i64::from(write.row));
             let at = from_the_end(self.done, |at| rows[at] >= row);
             if rows.get(at) == Some(&row) {
-                return Clock { counts: self.own.at(at).into(), is_whole: true };
+                return Clock { counts: self.own.at(at).into(), is_complete: true };
             }
         }
-        Clock { counts: self.layout.base_clock(i64::from(write.row)), is_whole: false }
+        Clock { counts: self.layout.base_clock(i64::from(write.row)), is_complete: false }
     }
 
-    fn whole_clock(&self, write: Write) -> Vec<i32> {
-        self.whole(self.clock(write))
+    fn complete_clock(&self, write: Write) -> Vec<i32> {
+        self.complete(self.clock(write))
     }
 
     /// Completes a clock with the past of the heads that it contains.
-    fn whole(&self, Clock { counts, is_whole }: Clock) -> Vec<i32> {
+    fn complete(&self, Clock { counts, is_complete }: Clock) -> Vec<i32> {
         let mut counts = counts.into_owned();
-        if !is_whole {
+        if !is_complete {
             let mut joined = vec![0; counts.len()];
             self.heads.join(&mut counts, &mut joined);
         }
@@ -211,7 +211,7 @@ impl<'a> Search<'a> {
         if self.layout.clocks.is_none() {
             for Read { read, source, .. } in self.reads(at).map(|read| self.reads[read]) {
                 let Some(source) = source else { continue };
-                let clock = self.whole_clock(source);
+                let clock = self.complete_clock(source);
                 if includes(&clock, self.layout.chains.positions[row as usize]) {
                     return Some([row, i64::from(source.row), i64::from(read)]);
                 }
@@ -219,10 +219,10 @@ impl<'a> Search<'a> {
             }
         } // otherwise the base clocks contain these edges and are acyclic
         if at > 0 {
-            let (last, mine) = self.own.with_previous(at);
-            raise(mine, last);
+            let (last, current) = self.own.with_previous(at);
+            raise(current, last);
             self.joined.copy_from_slice(last);
-            self.heads.join(mine, &mut self.joined);
+            self.heads.join(current, &mut self.joined);
         }
         self.done = at + 1;
         None
@@ -233,7 +233,7 @@ impl<'a> Search<'a> {
         let row = self.rows[at];
         self.visible.advance(self.own.at(self.done - 1));
         let mut counts = self.own.at(at).to_vec();
-        counts[self.layout.chain(row)] = self.layout.place(row);
+        counts[self.layout.chain(row)] = self.layout.index(row);
         for read in self.reads(at) {
             let read = self.reads[read];
             if let Some(conflict) = self.order(read, &counts, checked) {
@@ -249,48 +249,49 @@ impl<'a> Search<'a> {
 
     /// Derives the edges for one read whose past is `counts`, skipping the part that was already `checked`.
     fn order(&mut self, Read { read, key, source }: Read, counts: &[i32], checked: Option<&[i32]>) -> Option<Edge> {
-        let known = source.map(|source| self.clock(source));
-        let candidates = self.candidates(key, counts, checked, known.as_ref().map(|clock| &*clock.counts));
+        let source_past = source.map(|source| self.clock(source));
+        let candidates = self.candidates(key, counts, checked, source_past.as_ref().map(|clock| &*clock.counts));
         if candidates.is_empty() {
             return None;
         }
-        let mut known = known.map(|clock| self.whole(clock));
+        let mut source_past = source_past.map(|clock| self.complete(clock));
         for before in candidates {
-            if known.as_ref().is_some_and(|clock| includes(clock, before.position)) {
+            if source_past.as_ref().is_some_and(|clock| includes(clock, before.position)) {
                 continue;
             }
-            let clock = self.whole_clock(before);
+            let clock = self.complete_clock(before);
             let edge = [i64::from(before.row), source.map_or(-1, |source| i64::from(source.row)), i64::from(read)];
-            let Some((known, source)) =
-                known.as_mut().zip(source).filter(|&(_, source)| !includes(&clock, source.position))
+            let Some((source_past, source)) =
+                source_past.as_mut().zip(source).filter(|&(_, source)| !includes(&clock, source.position))
             else {
                 return Some(edge);
             };
-            raise(known, &clock);
-            self.add(edge, source, known);
+            raise(source_past, &clock);
+            self.add(edge, source, source_past);
         }
         None
     }
 
     /// Returns the last writer of a key in each chain, except those known to precede the source. The write that the
     /// previous read returned comes first, because it often implies the rest.
-    fn candidates(&self, key: u32, counts: &[i32], checked: Option<&[i32]>, known: Option<&[i32]>) -> Vec<Write> {
-        let known = |chain: usize| known.map_or(0, |clock| clock[chain]).max(checked.map_or(0, |clock| clock[chain]));
-        let is_between = |&Write { position: Position { chain, place }, .. }: &Write| {
-            (known(chain as usize)..counts[chain as usize]).contains(&place)
+    fn candidates(&self, key: u32, counts: &[i32], checked: Option<&[i32]>, source_past: Option<&[i32]>) -> Vec<Write> {
+        let source_past =
+            |chain: usize| source_past.map_or(0, |clock| clock[chain]).max(checked.map_or(0, |clock| clock[chain]));
+        let is_between = |&Write { position: Position { chain, index }, .. }: &Write| {
+            (source_past(chain as usize)..counts[chain as usize]).contains(&index)
         };
-        let mut found = Vec::new();
-        found.extend(self.returned.get(&key).copied().filter(is_between));
-        self.visible.last(i64::from(key), |chain| counts[chain], known, &mut found);
-        found
+        let mut writers = Vec::new();
+        writers.extend(self.returned.get(&key).copied().filter(is_between));
+        self.visible.last(i64::from(key), |chain| counts[chain], source_past, &mut writers);
+        writers
     }
 
     /// Records an edge, raises the later write's clock to `clock`, and propagates that to its successors.
     fn add(&mut self, edge: Edge, later: Write, clock: &[i32]) {
         self.edges.push(edge);
-        let (chain, place) = (later.position.chain as usize, later.position.place);
+        let (chain, index) = (later.position.chain as usize, later.position.index);
         self.heads.raise(later.position, clock);
-        let low = from_the_end(self.done, |at| self.own.at(at)[chain] > place);
+        let low = from_the_end(self.done, |at| self.own.at(at)[chain] > index);
         for at in low..self.done {
             let before = self.own.at(at).to_vec();
             if !raise(self.own.at_mut(at), clock) {
@@ -303,6 +304,6 @@ impl<'a> Search<'a> {
     }
 }
 
-fn includes(clock: &[i32], Position { chain, place }: Position) -> bool {
-    clock[chain as usize] > place
+fn includes(clock: &[i32], Position { chain, index }: Position) -> bool {
+    clock[chain as usize] > index
 }

@@ -36,7 +36,7 @@ impl Writers {
         });
         let (mut writes, chain_starts) = counting_sort(by_chain, chains.count);
         for bounds in chain_starts.windows(2) {
-            writes[bounds[0] as usize..bounds[1] as usize].sort_by_key(|(write, _)| write.position.place);
+            writes[bounds[0] as usize..bounds[1] as usize].sort_by_key(|(write, _)| write.position.index);
         }
         let (mut last, mut groups) = (vec![u32::MAX; keys], Vec::new());
         for &(Write { position, .. }, key) in &writes {
@@ -49,11 +49,11 @@ impl Writers {
         let locate = |&(Write { position, .. }, key): &(Write, u32)| {
             let group = &mut group[key as usize];
             *group += u32::from(chains[*group as usize] != position.chain);
-            (position.place, *group)
+            (position.index, *group)
         };
         let chain_writes: Vec<_> = writes.iter().map(locate).collect();
         let by_group =
-            chain_writes.iter().zip(&writes).map(|(&(place, group), (write, _))| (group as usize, (place, write.row)));
+            chain_writes.iter().zip(&writes).map(|(&(index, group), (write, _))| (group as usize, (index, write.row)));
         let (writers, begins) = counting_sort(by_group, chains.len());
         Self { chains, first_group, writers, begins, chain_writes, chain_starts }
     }
@@ -90,9 +90,9 @@ impl<'a> VisibleWriters<'a> {
         if self.key >= 0 {
             for (last, group) in self.last.iter_mut().zip(writers.groups(self.key)) {
                 let rest = &writers.writers[last.1 as usize..writers.begins[group + 1] as usize];
-                for &(place, _) in rest.iter().take_while(|&&(place, _)| place < counts[writers.chains[group] as usize])
+                for &(index, _) in rest.iter().take_while(|&&(index, _)| index < counts[writers.chains[group] as usize])
                 {
-                    *last = (place, last.1 + 1);
+                    *last = (index, last.1 + 1);
                 }
             }
             return;
@@ -100,36 +100,36 @@ impl<'a> VisibleWriters<'a> {
         for (chain, &count) in counts.iter().enumerate() {
             let chain_writes =
                 &writers.chain_writes[self.next[chain] as usize..writers.chain_starts[chain + 1] as usize];
-            for &(place, group) in chain_writes.iter().take_while(|&&(place, _)| place < count) {
+            for &(index, group) in chain_writes.iter().take_while(|&&(index, _)| index < count) {
                 let last = &mut self.last[group as usize];
-                *last = (place, last.1 + 1);
+                *last = (index, last.1 + 1);
                 self.next[chain] += 1;
             }
         }
     }
 
-    /// Appends to `found` the last writer of `key` in each chain whose index is in `known(chain)..seen(chain)`.
-    pub fn last(&self, key: i64, seen: impl Fn(usize) -> i32, known: impl Fn(usize) -> i32, found: &mut Vec<Write>) {
+    /// Appends to `output` the last writer of `key` in each chain whose index is in `known(chain)..seen(chain)`.
+    pub fn last(&self, key: i64, upper: impl Fn(usize) -> i32, lower: impl Fn(usize) -> i32, output: &mut Vec<Write>) {
         let groups = self.writers.groups(key);
         let first = if self.key < 0 { 0 } else { groups.start };
         for (&(latest, end), group) in self.last[groups.start - first..groups.end - first].iter().zip(groups) {
             let chain = self.writers.chains[group];
-            let least = known(chain as usize);
-            if latest < least {
+            let lowest = lower(chain as usize);
+            if latest < lowest {
                 continue;
             }
-            let (mut place, mut at) = (latest, end as usize - 1);
-            let limit = seen(chain as usize);
-            if place >= limit {
+            let (mut index, mut at) = (latest, end as usize - 1);
+            let limit = upper(chain as usize);
+            if index >= limit {
                 let earlier = &self.writers.writers[self.writers.begins[group] as usize..at];
                 let before = gallop(earlier.len(), earlier.len(), |at| earlier[at].0 < limit);
-                if before == 0 || earlier[before - 1].0 < least {
+                if before == 0 || earlier[before - 1].0 < lowest {
                     continue;
                 }
-                place = earlier[before - 1].0;
+                index = earlier[before - 1].0;
                 at = self.writers.begins[group] as usize + before - 1;
             }
-            found.push(Write { row: self.writers.writers[at].1, position: Position { chain, place } });
+            output.push(Write { row: self.writers.writers[at].1, position: Position { chain, index } });
         }
     }
 }

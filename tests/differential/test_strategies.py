@@ -125,7 +125,7 @@ def repaired(history, model):
     """Of each shard, after it was seen that the engines agree, and that an order is one by the model."""
     case = prepare(history, with_initial_state(model, history))
     facts = facts_of(case.model, [*case.signatures], "nothing")
-    if not all(facts.apply_to(subhistory.signature) for subhistory in case.subhistories):
+    if not all(facts.supports(subhistory.signature) for subhistory in case.subhistories):
         return case, facts, []
     asked = [(subhistory, 100_000) for subhistory in case.subhistories]
     found = repair_orders(None, facts, asked)
@@ -363,4 +363,4 @@ def test_a_sum_is_out_of_bounds_only_where_the_search_finds_no_order(name, monke
     assert found
     for case, wrong in found:
         assert any(each.refuted for each in select_backend(case, None).search(case.subhistories))
-        assert wrong.sign * (wrong.shown - wrong.known) > wrong.helping - wrong.hindering
+        assert wrong.sign * (wrong.observed - wrong.earlier_value) > wrong.change_toward - wrong.change_away

@@ -35,14 +35,18 @@ def build_schedule(subhistory: Subhistory, facts: Facts, relaxed_order: Integers
     by_key = relaxed_order[np.argsort(key[relaxed_order], kind="stable")]
     last_put = by_key[np.maximum.accumulate(np.where(is_put[by_key], np.arange(len(by_key)), 0))]
     hits, puts = by_key[role[by_key] == HIT], last_put[role[by_key] == HIT]
-    source, whole, due = np.full(len(subhistory), NEVER), subhistory.began.copy(), subhistory.ended.clip(max=NEVER)
+    source, last_invoked, deadline = (
+        np.full(len(subhistory), NEVER),
+        subhistory.began.copy(),
+        subhistory.ended.clip(max=NEVER),
+    )
     source[hits] = puts
-    np.maximum.at(whole, puts, subhistory.began[hits])
-    np.minimum.at(due, puts, due[hits])
-    is_idle = facts.optional[subhistory.signature] & (due != NEVER)
+    np.maximum.at(last_invoked, puts, subhistory.began[hits])
+    np.minimum.at(deadline, puts, deadline[hits])
+    is_idle = facts.optional[subhistory.signature] & (deadline != NEVER)
     is_idle[puts] = False
-    role = np.select((is_idle, is_put & (due == NEVER)), (IDLE, PENDING_PUT), role)
-    return np.column_stack((role, key, source, subhistory.began, whole, due)).astype(np.uint32)
+    role = np.select((is_idle, is_put & (deadline == NEVER)), (IDLE, PENDING_PUT), role)
+    return np.column_stack((role, key, source, subhistory.began, last_invoked, deadline)).astype(np.uint32)
 
 
 def expand_moves(schedule: Schedule, capacity: int, moves: npt.NDArray[np.uint32]) -> Integers:
@@ -51,30 +55,30 @@ def expand_moves(schedule: Schedule, capacity: int, moves: npt.NDArray[np.uint32
     Each remaining operation is placed at the first move at which it is possible. Takes O(n log n) time.
     """
     moves = moves.reshape(-1, 2)
-    role, key, source, _, whole, due = schedule.T.tolist()
+    role, key, source, _, last_invoked, deadline = schedule.T.tolist()
     waiting: dict[tuple[int, int], list[int]] = defaultdict(list)
-    left = np.delete(np.arange(len(role)), moves[:, 0])
-    for each in left[np.argsort(np.take(whole, left), kind="stable")][::-1].tolist():
+    unplaced = np.delete(np.arange(len(role)), moves[:, 0])
+    for each in unplaced[np.argsort(np.take(last_invoked, unplaced), kind="stable")][::-1].tolist():
         waiting[role[each], source[each] if role[each] == HIT else key[each]].append(each)
 
     def ready(role: int, of: int, now: int) -> Iterator[int]:
-        some = waiting.get((role, of))
-        while some and whole[some[-1]] < now:
-            yield some.pop()
+        stack = waiting.get((role, of))
+        while stack and last_invoked[stack[-1]] < now:
+            yield stack.pop()
 
-    held, order, times = OrderedDict[int, int](), list[int](), list[int]()
+    cache, order, times = OrderedDict[int, int](), list[int](), list[int]()
     for each, now in zip(*moves.T.tolist(), strict=True):
         if role[each] in {PUT, PENDING_PUT}:
-            order += () if key[each] in held else ready(MISS, key[each], now)
+            order += () if key[each] in cache else ready(MISS, key[each], now)
             for overwritten in ready(PUT, key[each], now):
                 order += overwritten, *ready(HIT, overwritten, now)
-            held[key[each]] = each
-        held.move_to_end(key[each])
-        if len(held) > capacity:
-            held.popitem(last=False)
-        order += each, *ready(HIT, held[key[each]], now)
+            cache[key[each]] = each
+        cache.move_to_end(key[each])
+        if len(cache) > capacity:
+            cache.popitem(last=False)
+        order += each, *ready(HIT, cache[key[each]], now)
         times += [now] * (len(order) - len(times))
     order += (each for of in sorted({*key}) for each in ready(MISS, of, NEVER))
     times += [NEVER] * (len(order) - len(times))
     placed = np.array(order, dtype=np.int64)
-    return placed[np.argsort(np.minimum(times, np.take(due, placed)), kind="stable")]
+    return placed[np.argsort(np.minimum(times, np.take(deadline, placed)), kind="stable")]

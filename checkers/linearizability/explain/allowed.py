@@ -13,14 +13,14 @@ from ....specs.model import Call, get_accepts, get_explain, steps_tell
 from ..prepare import SignatureTable
 from ..search.backend import Backend
 from ..transitions import Transitions
-from .prefix import ASKED, Part, Prefix
+from .prefix import QUERY, Part, Prefix
 
 
 class AllowedResult(msgspec.Struct, frozen=True):
     """An allowed result, with the model's description of the state that allows it, or else that state's code."""
 
     value: Value
-    why: str | int
+    reason: str | int
 
 
 class AllowedResults(msgspec.Struct, frozen=True):
@@ -48,23 +48,23 @@ class AllowedResults(msgspec.Struct, frozen=True):
 
 
 def _result_key(result: AllowedResult) -> Hashable:
-    return identity(result.value), None if shows(result.value) else result.why
+    return identity(result.value), None if is_informative_value(result.value) else result.reason
 
 
-def shows(result: Value) -> bool:
+def is_informative_value(result: Value) -> bool:
     """Return whether a result is a value other than true, false or null."""
     return not isinstance(result, bool | None)
 
 
 class RecordingTransitions:
-    """Transitions that also record the result of the `ASKED` operation.
+    """Transitions that also record the result of the `QUERY` operation.
 
     A state is a pair of a state code and a result number, which is 0 until the operation has run. Most models with
     `accepts` cannot enumerate results. For them the operation is impossible, and the states that it meets are reported.
     """
 
     def __init__(self, transitions: Transitions, signatures: SignatureTable, call: Call) -> None:
-        self._transitions, self._call, self._asked = transitions, call, signatures.code(ASKED)
+        self._transitions, self._call, self._query = transitions, call, signatures.code(QUERY)
         self._enumerates = get_accepts(signatures.model) is None or steps_tell(signatures.model)
         self._explain = get_explain(signatures.model)
         self._pairs: list[tuple[int, int]] = []
@@ -79,26 +79,28 @@ class RecordingTransitions:
     def __call__(self, code: int, signature: int) -> tuple[int, ...]:
         """Return the codes of the possible next pairs."""
         state, result_number = self._pairs[code]
-        if signature != self._asked:
+        if signature != self._query:
             return tuple([self._code(after, result_number) for after in self._transitions(state, signature)])
         if result_number:
             return ()
-        found = self._transitions.results(state, self._call) if self._enumerates else []
-        why = self._why(state)
+        outcomes = self._transitions.results(state, self._call) if self._enumerates else []
+        reason = self._describe_state(state)
         return tuple(
-            dict.fromkeys(self._code(after, self._number(AllowedResult(value, why))) for after, value in found)
+            dict.fromkeys(self._code(after, self._number(AllowedResult(value, reason))) for after, value in outcomes)
         )
 
-    def allowed_results(self, ends: Sequence[int]) -> AllowedResults:
+    def allowed_results(self, final_pairs: Sequence[int]) -> AllowedResults:
         """Return the results recorded in these final pairs, or the reasons why there are none."""
-        numbers = sorted({result_number for _, result_number in map(self._pairs.__getitem__, ends)} - {0})
+        numbers = sorted({result_number for _, result_number in map(self._pairs.__getitem__, final_pairs)} - {0})
         if numbers:
             return AllowedResults(results=tuple(self._results[number - 1] for number in numbers))
         return AllowedResults(
-            reasons=tuple(dict.fromkeys(map(self._why, sorted({self._pairs[code][0] for code in ends}))))
+            reasons=tuple(
+                dict.fromkeys(map(self._describe_state, sorted({self._pairs[code][0] for code in final_pairs})))
+            )
         )
 
-    def _why(self, state: int) -> str | int:
+    def _describe_state(self, state: int) -> str | int:
         return state if self._explain is None else str(self._explain(self._transitions.state(state), self._call))
 
     def _code(self, state: int, result_number: int) -> int:
@@ -125,13 +127,13 @@ class ResultFinder:
         self._step = RecordingTransitions(backend.transitions, signatures, signatures[last.signature].call)
         self._starts = self._step.starts(starts)
 
-    def ask(self, selected: Collection[Part], *, steps_max: int) -> tuple[AllowedResults | None, int]:
+    def find(self, selected: Collection[Part], *, steps_max: int) -> tuple[AllowedResults | None, int]:
         """Return the allowed results if `selected` are the only other operations, and the number of steps used.
 
         The first value is None if the step limit was reached, or if those operations have no linearization themselves.
         """
-        subhistory = self.prefix.asking(selected, self.last)
-        found = self._backend.search_by(self._step, self._starts, subhistory, steps_max=steps_max)
-        stuck: Any = None if found.stuck_at is None else int(subhistory.invocation[found.stuck_at])
-        is_possible = found.decided and stuck in {-1, self.last.operation.invocation}
-        return self._step.allowed_results(found.stuck_states) if is_possible else None, found.steps
+        subhistory = self.prefix.query_subhistory(selected, self.last)
+        result = self._backend.search_by(self._step, self._starts, subhistory, steps_max=steps_max)
+        stuck: Any = None if result.stuck_at is None else int(subhistory.invocation[result.stuck_at])
+        is_possible = result.decided and stuck in {-1, self.last.operation.invocation}
+        return self._step.allowed_results(result.stuck_states) if is_possible else None, result.steps

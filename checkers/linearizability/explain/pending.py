@@ -37,9 +37,9 @@ def pending_effects(example: Counterexample, signatures: SignatureTable, backend
     for part in others:
         if part.operation.ended is None:
             rest = example.prefix.subhistory([each for each in others if each is not part])
-            without = backend.search_by(backend.transitions, example.starts, rest, steps_max=STEPS_MAX)
-            if without.decided:
-                yield PendingEffect(part, without.refuted, _find_allowed(part, example, signatures, backend))
+            result = backend.search_by(backend.transitions, example.starts, rest, steps_max=STEPS_MAX)
+            if result.decided:
+                yield PendingEffect(part, result.refuted, _find_allowed(part, example, signatures, backend))
 
 
 def allowed_for_last(example: Counterexample, signatures: SignatureTable, backend: Backend) -> AllowedResults | None:
@@ -51,6 +51,6 @@ def _find_allowed(
     part: Part, example: Counterexample, signatures: SignatureTable, backend: Backend
 ) -> AllowedResults | None:
     finder = ResultFinder(example.prefix, part, signatures, backend, example.starts)
-    return finder.ask(
+    return finder.find(
         [each for each in example.others if each.operation.outcome is not Kind.FAIL], steps_max=STEPS_MAX
     )[0]

@@ -13,7 +13,7 @@ from ....specs.model import Call
 from ..prepare import BARRIER, OpSignature, SignatureTable
 from ..subhistory import NEVER, Subhistory
 
-ASKED: Final = OpSignature(Call("?"), MISSING)
+QUERY: Final = OpSignature(Call("?"), MISSING)
 """Placeholder for the operation whose allowed results are being determined. See `allowed`."""
 
 
@@ -28,17 +28,17 @@ class Part(msgspec.Struct, frozen=True):
     operation: Operation
     signature: int
 
-    def ended_by(self, place: int) -> bool:
+    def ended_by(self, position: int) -> bool:
         """Return whether the operation has completed by this position in real-time order."""
-        return self.operation.ended is not None and self.operation.ended <= place
+        return self.operation.ended is not None and self.operation.ended <= position
 
-    def began_by(self, place: int) -> bool:
+    def began_by(self, position: int) -> bool:
         """Return whether the operation was invoked by this position."""
-        return self.operation.began <= place
+        return self.operation.began <= position
 
-    def failed_by(self, place: int) -> bool:
+    def failed_by(self, position: int) -> bool:
         """Return whether the operation has failed by this position."""
-        return self.operation.outcome is Kind.FAIL and self.ended_by(place)
+        return self.operation.outcome is Kind.FAIL and self.ended_by(position)
 
 
 Row: TypeAlias = tuple[int, int, int, int]
@@ -55,35 +55,39 @@ class Prefix:
 
     Attributes:
         parts: The operations that may have taken effect by then, in invocation order.
-        place: The event's position in real-time order.
-        known: The position up to which failures are known. Defaults to `place`.
+        position: The event's position in real-time order.
+        failures_until: The position up to which failures are known. Defaults to `position`.
     """
 
     def __init__(
-        self, parts: Iterable[Part], place: int, signatures: SignatureTable, *, known: int | None = None
+        self, parts: Iterable[Part], position: int, signatures: SignatureTable, *, failures_until: int | None = None
     ) -> None:
-        self.place, self.known, self._signatures = place, place if known is None else known, signatures
-        self.parts = [part for part in parts if self.holds(part)]
+        self.position, self.failures_until, self._signatures = (
+            position,
+            position if failures_until is None else failures_until,
+            signatures,
+        )
+        self.parts = [part for part in parts if self.includes(part)]
 
-    def holds(self, part: Part) -> bool:
+    def includes(self, part: Part) -> bool:
         """Return whether `part` may have taken effect within the prefix."""
-        return part.began_by(self.place) and not part.failed_by(self.known)
+        return part.began_by(self.position) and not part.failed_by(self.failures_until)
 
     def subhistory(self, selected: Collection[Part] | None = None) -> Subhistory:
         """Return the subhistory of the operations `selected`, or of all operations."""
         return subhistory_of_rows(map(self._row, self.parts if selected is None else selected))
 
-    def asking(self, selected: Collection[Part], last: Part) -> Subhistory:
+    def query_subhistory(self, selected: Collection[Part], last: Part) -> Subhistory:
         """Return the subhistory of `selected`, `last` with an unconstrained result, and a final barrier.
 
         The states in which a search gets stuck at the barrier are the possible outcomes.
         """
-        asked = (self._signatures.code(ASKED), last.operation.began, self.place, last.operation.invocation)
-        barrier = (self._signatures.code(BARRIER), self.place + 1, self.place + 2, -1)
-        return subhistory_of_rows([*(self._row(part) for part in selected if part is not last), asked, barrier])
+        query = (self._signatures.code(QUERY), last.operation.began, self.position, last.operation.invocation)
+        barrier = (self._signatures.code(BARRIER), self.position + 1, self.position + 2, -1)
+        return subhistory_of_rows([*(self._row(part) for part in selected if part is not last), query, barrier])
 
     def _row(self, part: Part) -> Row:
         operation = part.operation
-        if part.ended_by(self.place) and operation.ended is not None:
+        if part.ended_by(self.position) and operation.ended is not None:
             return part.signature, operation.began, operation.ended, operation.invocation
         return self._signatures.pending(part.signature), operation.began, NEVER, operation.invocation

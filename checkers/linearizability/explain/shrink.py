@@ -33,7 +33,7 @@ from ..subhistory import Subhistory
 from ..transitions import START
 from .allowed import AllowedResults, ResultFinder
 from .prefix import Part, Prefix
-from .writers import by_value, writers
+from .writers import group_by_value, writers
 
 STEPS_MAX: Final = 200_000
 """Step limit for shrinking one counterexample. It is raised if the refutation itself took many steps."""
@@ -105,7 +105,7 @@ class Shrinker:
         parts: Sequence[Part],
         signatures: SignatureTable,
         backend: Backend,
-        found: StrategyResult,
+        result: StrategyResult,
         starts: Sequence[int] = START,
     ) -> None:
         self._all, self._parts, self._signatures, self._backend, self._starts = (
@@ -115,10 +115,10 @@ class Shrinker:
             backend,
             starts,
         )
-        self._remaining = max(STEPS_MAX, 4 * found.steps)
+        self._remaining = max(STEPS_MAX, 4 * result.steps)
         self._anchor: int | None = None
-        if found.segment is not None:
-            subhistory, self._starts, self._anchor = found.segment
+        if result.segment is not None:
+            subhistory, self._starts, self._anchor = result.segment
             codes = dict(zip(subhistory.invocation.tolist(), subhistory.signature.tolist(), strict=True))
             self._parts = [
                 Part(part.operation, codes.get(part.operation.invocation, part.signature))
@@ -126,63 +126,69 @@ class Shrinker:
                 if part.operation.invocation in codes or part.operation.outcome is Kind.FAIL
             ]
 
-    def first_impossible(self, from_place: int, *, known: int | None = None) -> int:
-        """Return the position of the first completion, at or after `from_place`, whose prefix is not linearizable.
+    def first_impossible(self, start: int, *, failures_until: int | None = None) -> int:
+        """Return the position of the first completion, at or after `start`, whose prefix is not linearizable.
 
         If the steps run out, the prefix is still not linearizable but may not be the shortest. Failures up to the
-        position `known` are treated as known from the start.
+        position `failures_until` are treated as known from the start.
         """
-        ends = sorted(end for part in self._parts if (end := part.operation.ended) is not None and end >= from_place)
+        ends = sorted(end for part in self._parts if (end := part.operation.ended) is not None and end >= start)
         low, high = 0, len(ends) - 1
         middle = 0
         while low < high:
-            if self._search(Prefix(self._parts, ends[middle], self._signatures, known=known).subhistory()).refuted:
+            if self._search(
+                Prefix(self._parts, ends[middle], self._signatures, failures_until=failures_until).subhistory()
+            ).refuted:
                 high = middle
             else:
                 low = middle + 1
             middle = (low + high) // 2
         return ends[low]
 
-    def shrink(self, place: int) -> Counterexample:
-        """Return a minimal counterexample for the first impossible event, which is at position `place`.
+    def shrink(self, position: int) -> Counterexample:
+        """Return a minimal counterexample for the first impossible event, which is at `position`.
 
         If that event is the failure of an operation whose effect was observed, the last operation is the observer.
         """
-        event = self._ended_at(place)
-        last, prefix = event, Prefix(self._parts, place, self._signatures)
+        event = self._ended_at(position)
+        last, prefix = event, Prefix(self._parts, position, self._signatures)
         if event.operation.outcome is Kind.FAIL:
-            prefix = Prefix(self._parts, self.first_impossible(0, known=place), self._signatures, known=place)
-            last = self._ended_at(prefix.place)
+            prefix = Prefix(
+                self._parts,
+                self.first_impossible(0, failures_until=position),
+                self._signatures,
+                failures_until=position,
+            )
+            last = self._ended_at(prefix.position)
         sources = writers(self._signatures, last, self._all, prefix)
-        known = {self._anchor, *(part.operation.invocation for part in sources)}
+        required = {self._anchor, *(part.operation.invocation for part in sources)}
         others = [part for part in prefix.parts if part is not last]
-        rest = [part for part in others if part.operation.invocation not in known]
-        needed = [part for part in others if part.operation.invocation in known]
+        rest = [part for part in others if part.operation.invocation not in required]
+        needed = [part for part in others if part.operation.invocation in required]
         finder = ResultFinder(prefix, last, self._signatures, self._backend, self._starts)
         completed = [part for part in rest if part.operation.ended is not None]
         pending_removed = 0
         if len(completed) < len(rest):
-            changing = [
-                part for part in completed if not self._signatures.pure[part.signature]
-            ]  # reads may depend on pending operations
-            proven = (some for some in (completed, changing) if self._proves_quickly(finder, [*needed, *some]))
-            if (enough := next(proven, None)) is not None:
-                pending_removed, rest = len(rest) - len(completed), enough
-        whole = self._ask(finder, [*needed, *rest])
+            # Reads may depend on pending operations, so the updates are also tried alone.
+            updates = [part for part in completed if not self._signatures.pure[part.signature]]
+            proven = (subset for subset in (completed, updates) if self._proves_quickly(finder, [*needed, *subset]))
+            if (sufficient := next(proven, None)) is not None:
+                pending_removed, rest = len(rest) - len(completed), sufficient
+        expected = self._find_allowed(finder, [*needed, *rest])
         adds_up = getattr(self._signatures.model, "adds_up", False)
-        if whole is not None and len(whole.results) > RESULTS_MAX and not adds_up:
-            whole = None
-        elif whole is None and adds_up:
+        if expected is not None and len(expected.results) > RESULTS_MAX and not adds_up:
+            expected = None
+        elif expected is None and adds_up:
             needed, rest = [*needed, *rest], []  # removing any update would trivially make the sum wrong
 
         def is_counterexample(more: Sequence[Part]) -> bool:
-            return self._remaining > 0 and self._proves(finder, whole, [*needed, *more])
+            return self._remaining > 0 and self._proves(finder, expected, [*needed, *more])
 
         size = WINDOW
         while size < len(rest) and not is_counterexample(rest[-size:]):
             size *= 4
-        least = self._minimal(is_counterexample, rest[-size:])
-        chosen = {part.operation.invocation: part for part in (*least, *sources, *needed, last, event)}
+        minimal_subset = self._minimize(is_counterexample, rest[-size:])
+        chosen = {part.operation.invocation: part for part in (*minimal_subset, *sources, *needed, last, event)}
         in_order = sorted(chosen.values(), key=lambda part: part.operation.began)
         return Counterexample(
             self._all,
@@ -191,17 +197,17 @@ class Shrinker:
             last,
             tuple(in_order),
             tuple(sources),
-            whole,
+            expected,
             pending_removed,
             minimal=self._remaining > 0,
             is_anchored=self._anchor is not None,
             starts=self._starts,
         )
 
-    def _ended_at(self, place: int) -> Part:
-        return next(part for part in self._parts if part.operation.ended == place)
+    def _ended_at(self, position: int) -> Part:
+        return next(part for part in self._parts if part.operation.ended == position)
 
-    def whole(self, example: Counterexample) -> Counterexample:
+    def unshrink(self, example: Counterexample) -> Counterexample:
         """Return `example` with every operation that was invoked within its prefix."""
         selected = {part.operation.invocation: part for part in (*example.prefix.parts, *example.selected)}
         everything = tuple(sorted(selected.values(), key=lambda part: part.operation.began))
@@ -211,68 +217,72 @@ class Shrinker:
         """Return a linearization of the other operations followed by the last one, or () if none is found quickly."""
         others = example.others
         subhistory, step = example.prefix.subhistory(others), self._backend.transitions
-        found = self._backend.search_by(step, self._starts, subhistory, steps_max=ORDER_STEPS_MAX)
-        if found.order is None:
+        result = self._backend.search_by(step, self._starts, subhistory, steps_max=ORDER_STEPS_MAX)
+        if result.order is None:
             return ()
-        begun = {part.operation.invocation: part.operation for part in others}
-        return (*(begun[int(subhistory.invocation[place])] for place in found.order), example.last.operation)
+        by_invocation = {part.operation.invocation: part.operation for part in others}
+        return (*(by_invocation[int(subhistory.invocation[index])] for index in result.order), example.last.operation)
 
-    def _proves(self, finder: ResultFinder, whole: AllowedResults | None, selected: Sequence[Part]) -> bool:
+    def _proves(self, finder: ResultFinder, expected: AllowedResults | None, selected: Sequence[Part]) -> bool:
         """Return whether the operations are linearizable and refute the last one for the same reason as the whole."""
-        found = self._ask(finder, selected)
-        if found is None or (whole is not None and found.key != whole.key):
+        allowed = self._find_allowed(finder, selected)
+        if allowed is None or (expected is not None and allowed.key != expected.key):
             return False
-        if found.results and not hasattr(self._signatures.model, "accepts"):
-            return not found.allows(self._signatures[finder.last.signature].result)
+        if allowed.results and not hasattr(self._signatures.model, "accepts"):
+            return not allowed.allows(self._signatures[finder.last.signature].result)
         return self._search(finder.prefix.subhistory([*selected, finder.last])).refuted
 
     def _proves_quickly(self, finder: ResultFinder, selected: Sequence[Part]) -> bool:
         """Return whether the operations refute the last one, using only a small share of the steps."""
-        others = self._remaining - self._remaining // QUICK_DIVISOR
-        self._remaining -= others
+        reserved = self._remaining - self._remaining // QUICK_DIVISOR
+        self._remaining -= reserved
         proves = self._proves(finder, None, selected)
-        self._remaining = max(self._remaining, 0) + others
+        self._remaining = max(self._remaining, 0) + reserved
         return proves
 
-    def _ask(self, finder: ResultFinder, selected: Sequence[Part]) -> AllowedResults | None:
-        allowed_results, steps = finder.ask(selected, steps_max=max(self._remaining, 0))
+    def _find_allowed(self, finder: ResultFinder, selected: Sequence[Part]) -> AllowedResults | None:
+        allowed_results, steps = finder.find(selected, steps_max=max(self._remaining, 0))
         self._remaining -= steps
         return allowed_results
 
-    def _minimal(self, is_counterexample: IsCounterexample, rest: Sequence[Part]) -> list[Part]:
+    def _minimize(self, is_counterexample: IsCounterexample, rest: Sequence[Part]) -> list[Part]:
         """Return a 1-minimal subset of `rest`."""
-        changing = [part for part in rest if not self._signatures.pure[part.signature]]
-        left = changing if len(changing) < len(rest) and is_counterexample(changing) else list(rest)
-        if len(left) > PAIRED_MAX:
-            left = _without_groups(by_value(self._signatures, left), is_counterexample)
-        size = len(left)
+        updates = [part for part in rest if not self._signatures.pure[part.signature]]
+        remaining = updates if len(updates) < len(rest) and is_counterexample(updates) else list(rest)
+        if len(remaining) > PAIRED_MAX:
+            remaining = _without_groups(group_by_value(self._signatures, remaining), is_counterexample)
+        size = len(remaining)
         while size and self._remaining > 0:
-            smaller = without_chunks(left, size, is_counterexample)
-            size = 1 if size == 1 and len(smaller) < len(left) else size // 2
-            left = smaller
-        while len(left) > PAIRED_MAX and len(
-            smaller := _without_pairs(left, _consecutive_pairs(left), is_counterexample)
-        ) < len(left):
-            left = smaller
-        return _without_pairs(left, combinations(left, 2), is_counterexample) if len(left) <= PAIRED_MAX else left
+            smaller = without_chunks(remaining, size, is_counterexample)
+            size = 1 if size == 1 and len(smaller) < len(remaining) else size // 2
+            remaining = smaller
+        while len(remaining) > PAIRED_MAX and len(
+            smaller := _without_pairs(remaining, _consecutive_pairs(remaining), is_counterexample)
+        ) < len(remaining):
+            remaining = smaller
+        return (
+            _without_pairs(remaining, combinations(remaining, 2), is_counterexample)
+            if len(remaining) <= PAIRED_MAX
+            else remaining
+        )
 
     def _search(self, subhistory: Subhistory) -> StrategyResult:
-        found = self._backend.search_by(
+        result = self._backend.search_by(
             self._backend.transitions, self._starts, subhistory, steps_max=max(self._remaining, 0)
         )
-        self._remaining -= found.steps
-        return found
+        self._remaining -= result.steps
+        return result
 
 
 def _without_groups(groups: Sequence[Sequence[Part]], is_counterexample: IsCounterexample) -> list[Part]:
     """Remove whole groups of operations, in chunks of decreasing size."""
 
-    def joined(some: Sequence[Sequence[Part]]) -> list[Part]:
-        return sorted(chain.from_iterable(some), key=lambda part: part.operation.began)
+    def joined(subset: Sequence[Sequence[Part]]) -> list[Part]:
+        return sorted(chain.from_iterable(subset), key=lambda part: part.operation.began)
 
     size = len(groups)
     while size:
-        groups = without_chunks(groups, size, lambda some: is_counterexample(joined(some)))
+        groups = without_chunks(groups, size, lambda subset: is_counterexample(joined(subset)))
         size //= 2
     return joined(groups)
 
@@ -290,9 +300,9 @@ def _without_pairs(
     rest: Sequence[Part], pairs: Iterable[tuple[Part, Part]], is_counterexample: IsCounterexample
 ) -> list[Part]:
     """Remove each pair whose removal leaves a counterexample."""
-    left = list(rest)
+    remaining = list(rest)
     for pair in pairs:
-        shorter = [part for part in left if part not in pair]
-        if len(shorter) == len(left) - 2 and is_counterexample(shorter):
-            left = shorter
-    return left
+        shorter = [part for part in remaining if part not in pair]
+        if len(shorter) == len(remaining) - 2 and is_counterexample(shorter):
+            remaining = shorter
+    return remaining

@@ -1,7 +1,8 @@
 """Monitors: specialized linearizability algorithms for objects whose results reveal the order of operations.
 
 Each monitor is a module here, and is the reference for its Rust version in `native/src/monitors/`. Both return the same
-order or the same core, and leave the same histories undecided. A monitor module defines:
+order or the same *core* (a set of operations that suffices to refute the history), and leave the same histories
+undecided. A monitor module defines:
 
 - `METHOD`: a description of the algorithm, for the verdict.
 - `OP_KINDS`: the operations of its object, keyed by the names that a model uses in `acts_as`. See `operations.OpKind`.

@@ -22,5 +22,5 @@ OP_KINDS: Final = {
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    found = chains.decide(operations)
-    return duplicate_appends.decide(operations) if found is None else found
+    result = chains.decide(operations)
+    return duplicate_appends.decide(operations) if result is None else result

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from .zones import Timetable
+from .zones import ZoneSchedule
 
 
 class Arrangement(NamedTuple):
     """Chains of operations, and the time at which each chain has exclusive use of the register."""
 
     chains: Sequence[Sequence[int]]
-    timetable: Timetable
+    schedule: ZoneSchedule
 
     def order(self) -> list[int]:
         """Return the operations of all chains in linearization order."""
-        return [each for number in self.timetable.order() for each in self.chains[number]]
+        return [each for number in self.schedule.order() for each in self.chains[number]]

@@ -41,8 +41,8 @@ def decide(operations: Operations) -> Linearization | Core | None:
         return None
     try:
         return Linearization(_Chains(operations, adder).order())
-    except ChainConflict as found:
-        return found.core
+    except ChainConflict as conflict:
+        return conflict.core
 
 
 class _Chains:
@@ -75,8 +75,8 @@ class _Chains:
             if seen and seen[0] not in self.adder:
                 raise ChainConflict(get)
             first = self.adder[seen[0]] if seen else None
-            begins_anew = first is not None and self.operations.kind[first] == PUT
-            self.chain[get] = first + 1 if first is not None and begins_anew else START
+            starts_with_put = first is not None and self.operations.kind[first] == PUT
+            self.chain[get] = first + 1 if first is not None and starts_with_put else START
             self.level[get] = 2 * len(seen)
             longest = self.longest.setdefault(self.chain[get], get)
             if self.level[longest] < self.level[get]:
@@ -86,12 +86,12 @@ class _Chains:
         """Assign to a chain the operations that added its observed elements."""
         longest = self.longest[chain]
         for at, element in enumerate(self.seen_by(longest)):
-            by = self.adder.get(element)
-            if by is None or (self.operations.kind[by] == PUT) != (at == 0 and chain != START):
+            adder = self.adder.get(element)
+            if adder is None or (self.operations.kind[adder] == PUT) != (at == 0 and chain != START):
                 raise ChainConflict(longest)
-            if by in self.chain:
-                raise ChainConflict(longest, self.longest[self.chain[by]])
-            self.chain[by], self.level[by] = chain, 2 * at + 1
+            if adder in self.chain:
+                raise ChainConflict(longest, self.longest[self.chain[adder]])
+            self.chain[adder], self.level[adder] = chain, 2 * at + 1
 
     def order(self) -> list[int]:
         """Return the operations ordered by chain, then by level."""
@@ -106,12 +106,12 @@ class _Chains:
         for at in order:
             base[chains[at]] = count
             count += 2 + 2 * len(members[chains[at]])
-        found = order_by_rank(
+        ranked = order_by_rank(
             self.operations, {each: base[chain] + self.level[each] for each, chain in self.chain.items()}
         )
-        if isinstance(found, Inversion):
-            raise ChainConflict(*self.with_evidence(found))
-        return found
+        if isinstance(ranked, Inversion):
+            raise ChainConflict(*self.with_evidence(ranked))
+        return ranked
 
     def zone(self, chain: int, members: Sequence[int]) -> Zone:
         first_end = 0 if chain == START else min(self.operations.ended[each] for each in members)

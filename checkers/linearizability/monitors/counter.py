@@ -24,24 +24,24 @@ OP_KINDS: Final = {"add": OpKind(ADD, Encoding.ONE), "look": OpKind(LOOK, result
 
 def decide(operations: Operations) -> Linearization | Core:
     rank: dict[int, int] = {}
-    least: dict[int, int] = {}  # the count at each invocation, a lower bound for a read
-    waiting: list[tuple[int, int]] = []
+    lower_bound: dict[int, int] = {}  # the count at each invocation, a lower bound for a read
+    open_adds: list[tuple[int, int]] = []
     count = 0
     for _, each, is_end in events(operations):
         is_look = operations.kind[each] == LOOK
         if not is_end:
-            least[each] = count
+            lower_bound[each] = count
             if not is_look:
-                heappush(waiting, (operations.ended[each], each))
+                heappush(open_adds, (operations.ended[each], each))
         elif is_look or each not in rank:
             needed = operations.result[each] if is_look else count + 1
-            if needed > count + len(waiting):
+            if needed > count + len(open_adds):
                 return Core([each])
             while count < needed:
                 count += 1
-                rank[heappop(waiting)[1]] = 2 * count - 1
+                rank[heappop(open_adds)[1]] = 2 * count - 1
             if is_look:
-                if needed < least[each]:
+                if needed < lower_bound[each]:
                     return Core(sorted(_low_count_core(operations, each)))
                 rank[each] = 2 * needed
     order = order_by_rank(operations, rank)
@@ -54,8 +54,8 @@ def _low_count_core(operations: Operations, look: int) -> list[int]:
     result, began = operations.result[look], operations.began[look]
     added: list[int] = []
     best: list[int] | None = None
-    for place, each, is_end in reversed(events(operations)):
-        if place > began:
+    for position, each, is_end in reversed(events(operations)):
+        if position > began:
             continue
         if not is_end and operations.kind[each] == ADD and operations.ended[each] < began:
             added.append(each)

@@ -29,20 +29,20 @@ def decide(operations: Operations) -> Linearization | Core | None:
     matcher = _Matcher(operations)
     if any(len(matcher.adders.get(element, ())) > DUPLICATES_MAX for seen in operations.lists for element in seen):
         return None
-    result, named, guessed = list(operations.result), dict[tuple[int, ...], int](), set[int]()
+    result, list_codes, guessed = list(operations.result), dict[tuple[int, ...], int](), set[int]()
     for get, kind in enumerate(operations.kind):
         if kind == GET and not operations.is_pending(get):
             seen = matcher.seen_by(get)
-            result[get] = named.setdefault(seen.adders, len(named))
+            result[get] = list_codes.setdefault(seen.adders, len(list_codes))
             if seen.is_guess:
                 guessed.add(get)
-    relabeled = msgspec.structs.replace(operations, first=range(len(operations)), result=result, lists=list(named))
-    found = chains.decide(relabeled)
-    if not isinstance(found, Core):
-        return found
-    if guessed.intersection(found.operations):
+    relabeled = msgspec.structs.replace(operations, first=range(len(operations)), result=result, lists=list(list_codes))
+    outcome = chains.decide(relabeled)
+    if not isinstance(outcome, Core):
+        return outcome
+    if guessed.intersection(outcome.operations):
         return None
-    return Core(sorted({proof for each in found.operations for proof in matcher.proof(each)}))
+    return Core(sorted({proof for each in outcome.operations for proof in matcher.proof(each)}))
 
 
 class Match(NamedTuple):
@@ -69,20 +69,20 @@ class _Matcher:
 
     def seen_by(self, get: int) -> Match:
         """Match each element of a get's result with the operation that added it."""
-        found: list[int] = []
+        matched: list[int] = []
         is_guess, taken = False, set[int]()
         ended = self.operations.ended.__getitem__
         for element in self.operations.lists[self.operations.result[get]]:
             adders = self.adders.get(element, [])
             if len(adders) < 2:
-                found.append(adders[0] if adders else UNKNOWN)
+                matched.append(adders[0] if adders else UNKNOWN)
                 continue
-            adders = [each for each in adders if self.may_be_seen(get, each, found[0] if found else None)]
-            in_turn = all(ended(one) <= ended(other) for one, other in pairwise(adders))
-            is_guess |= len(adders) > 1 and not (in_turn and not self.puts)
-            found.append(next((each for each in sorted(adders, key=ended) if each not in taken), UNKNOWN))
-            taken.add(found[-1])
-        return Match(tuple(found), is_guess)
+            adders = [each for each in adders if self.may_be_seen(get, each, matched[0] if matched else None)]
+            is_ordered = all(ended(one) <= ended(other) for one, other in pairwise(adders))
+            is_guess |= len(adders) > 1 and not (is_ordered and not self.puts)
+            matched.append(next((each for each in sorted(adders, key=ended) if each not in taken), UNKNOWN))
+            taken.add(matched[-1])
+        return Match(tuple(matched), is_guess)
 
     def may_be_seen(self, get: int, adder: int, first: int | None) -> bool:
         """Return whether `get` can have observed `adder`: as the first element if `first` is None, else after `first`."""

@@ -114,10 +114,10 @@ class _Writers:
         for each in core:
             value, last = self.observed[each], self.last(each)
             if value is not None:
-                has_begun = (
+                invoked_in_time = (
                     writer
                     for writer in self.completed.get(value, ())
                     if self.operations.began[writer] < self.operations.ended[each]
                 )
-                proof.update(has_begun, () if last is None else (last,))
+                proof.update(invoked_in_time, () if last is None else (last,))
         return proof

@@ -58,7 +58,7 @@ def encode_history(history: History, model: Model[Any], acts: ActsAs, kinds: Map
 
 class _Encoder:
     def __init__(self, history: History, model: Model[Any], acts: ActsAs, kinds: Mapping[str, OpKind]) -> None:
-        self.events, self.pairing, self.known = history.columns, history.pairing, acknowledgements(model)
+        self.events, self.pairing, self.acks = history.columns, history.pairing, acknowledgements(model)
         begins, ends = self.pairing.invocation, self.pairing.completion
         self.outcome = np.where(ends == ABSENT, CODES[Kind.INFO], self.events.kind[ends])
         self.is_ok = self.outcome == CODES[Kind.OK]
@@ -92,9 +92,9 @@ class _Encoder:
             result[ok] = self._encode_results(self.events.actions[action], kind, ok)
             informative[ok] = kind.result is not Encoding.NOTHING
         has_failed = self.outcome == CODES[Kind.FAIL]
-        keys, place = _objects(self.events.key[self.pairing.invocation], has_failed)
+        keys, object_index = _objects(self.events.key[self.pairing.invocation], has_failed)
         return EncodedHistory(
-            object=place,
+            object=object_index,
             keys=keys,
             kind=number,
             first=self.values.rebase_lists(first),
@@ -124,16 +124,16 @@ class _Encoder:
     def _encode_results(self, action: str, kind: OpKind, rows: Integers) -> Narrow:
         """Encode the results of these rows, replacing a bare acknowledgement with the result that it stands for."""
         raw_result = self.raw_result[rows]
-        is_silent = raw_result == ABSENT
-        if action not in self.known:
-            return self.values.encode(kind.result, raw_result) if not is_silent.any() else reject()
-        is_silent |= raw_result == self.argument[rows]
-        found = np.full(len(rows), _acknowledged(kind.result, self.known[action]), dtype=np.int32)
-        if not is_silent.all():
+        is_implicit_ack = raw_result == ABSENT
+        if action not in self.acks:
+            return self.values.encode(kind.result, raw_result) if not is_implicit_ack.any() else reject()
+        is_implicit_ack |= raw_result == self.argument[rows]
+        encoded = np.full(len(rows), _encode_acknowledgment(kind.result, self.acks[action]), dtype=np.int32)
+        if not is_implicit_ack.all():
             # An operation without a result may only return null.
             encoding = Encoding.EMPTY if kind.result is Encoding.NOTHING else kind.result
-            found[~is_silent] = self.values.encode(encoding, raw_result[~is_silent])
-        return found
+            encoded[~is_implicit_ack] = self.values.encode(encoding, raw_result[~is_implicit_ack])
+        return encoded
 
 
 def _objects(key: Codes, has_failed: npt.NDArray[np.bool_]) -> tuple[Integers, Narrow]:
@@ -142,12 +142,12 @@ def _objects(key: Codes, has_failed: npt.NDArray[np.bool_]) -> tuple[Integers, N
         return key[:1].astype(np.int64), np.zeros(len(key), dtype=np.int32)
     by_outcome = np.argsort(has_failed, kind="stable")
     keys, numbers = renumber_codes(key[by_outcome])
-    place = np.empty(len(key), dtype=np.int32)
-    place[by_outcome] = numbers
-    return keys, place
+    object_index = np.empty(len(key), dtype=np.int32)
+    object_index[by_outcome] = numbers
+    return keys, object_index
 
 
-def _acknowledged(encoding: Encoding, result: Value) -> int:
+def _encode_acknowledgment(encoding: Encoding, result: Value) -> int:
     match encoding, result:
         case Encoding.NOTHING, None:
             return 0

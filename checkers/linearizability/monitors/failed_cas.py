@@ -29,14 +29,14 @@ def insert_failed_cas(operations: Operations, others: Arrangement) -> list[int] 
         order, stuck = _insert_into(operations, others.order())
         if order is not None:
             return order
-        if not others.timetable.fill((operations.began[each], operations.ended[each]) for each in stuck):
+        if not others.schedule.fill((operations.began[each], operations.ended[each]) for each in stuck):
             return None
     return None
 
 
 def _insert_into(operations: Operations, order: Sequence[int]) -> tuple[list[int] | None, list[int]]:
     """Insert each failed `cas` as early as possible. Return the new order, or None and those that do not fit."""
-    gaps, gap, least = _Gaps(operations, order), dict[int, int](), 0
+    gaps, gap, gap_min = _Gaps(operations, order), dict[int, int](), 0
     unexplained: dict[int, list[int]] = {}
     stuck = list[int]()
     failed = find_failed_cas(operations)
@@ -44,8 +44,8 @@ def _insert_into(operations: Operations, order: Sequence[int]) -> tuple[list[int
     for each in failed:
         began, latest = operations.began[each], gaps.latest[operations.ended[each]]
         while operations.ended[by_end[-1]] < began:
-            least = max(least, gap[by_end.pop()])
-        since = max(least, gaps.earliest[began])
+            gap_min = max(gap_min, gap[by_end.pop()])
+        since = max(gap_min, gaps.earliest[began])
         gap[each] = gaps.first_without(operations.first[each], since)
         if gap[each] > latest:
             gap[each] = gaps.last_with_same_value(since)
@@ -56,14 +56,14 @@ def _insert_into(operations: Operations, order: Sequence[int]) -> tuple[list[int
                 unexplained.setdefault(gap[each], []).append(each)
     writes = _assign_writes(operations, unexplained, _unobserved_writes(operations, order, failed))
     if stuck or writes is None:
-        by_gap = sorted((at, operations.ended[each], each) for at, some in unexplained.items() for each in some)
+        by_gap = sorted((at, operations.ended[each], each) for at, members in unexplained.items() for each in members)
         return None, stuck or [each for _, _, each in by_gap]
-    places = {each: (2 * at + 1, 0) for at, each in enumerate(order)}
-    places |= {write: (2 * at, 1) for at, write in writes.items()}
+    sort_keys = {each: (2 * at + 1, 0) for at, each in enumerate(order)}
+    sort_keys |= {write: (2 * at, 1) for at, write in writes.items()}
     for each in failed:
         write = writes.get(gap[each])
-        places[each] = 2 * gap[each], 0 if write is None or operations.ended[each] < operations.began[write] else 2
-    return sorted(sorted(places), key=places.__getitem__), []
+        sort_keys[each] = 2 * gap[each], 0 if write is None or operations.ended[each] < operations.began[write] else 2
+    return sorted(sorted(sort_keys), key=sort_keys.__getitem__), []
 
 
 def _unobserved_writes(operations: Operations, order: Sequence[int], failed: Sequence[int]) -> list[int]:
@@ -96,28 +96,28 @@ class _Gaps:
     """The gaps of an order: one before each operation and one at the end.
 
     Attributes:
-        held: The register's value in each gap.
+        value: The register's value in each gap.
         change: For each gap, the next gap with a different value, or one past the last gap.
         earliest: For each real-time position, the first gap after all operations that had completed by then.
         latest: For each real-time position, the last gap before all operations that began later.
     """
 
     def __init__(self, operations: Operations, order: Sequence[int]) -> None:
-        places, end = 2 * len(operations) + 1, len(order)
+        positions, end = 2 * len(operations) + 1, len(order)
         self.operations, self.order, self.end = operations, order, end
-        self.held, self.earliest, self.latest = [NULL], [0] * places, [end] * places
+        self.value, self.earliest, self.latest = [NULL], [0] * positions, [end] * positions
         for at, each in enumerate(order):
             value = written_value(operations, each)
-            self.held.append(self.held[-1] if value is None else value)
+            self.value.append(self.value[-1] if value is None else value)
             self.latest[operations.began[each]] = at
             if not operations.is_pending(each):
                 self.earliest[operations.ended[each]] = at + 1
-        for place in range(1, places):
-            self.earliest[place] = max(self.earliest[place], self.earliest[place - 1])
-            self.latest[-1 - place] = min(self.latest[-1 - place], self.latest[-place])
+        for position in range(1, positions):
+            self.earliest[position] = max(self.earliest[position], self.earliest[position - 1])
+            self.latest[-1 - position] = min(self.latest[-1 - position], self.latest[-position])
         self.change = [end + 1] * (end + 1)
         for at in reversed(range(end)):
-            self.change[at] = self.change[at + 1] if self.held[at] == self.held[at + 1] else at + 1
+            self.change[at] = self.change[at + 1] if self.value[at] == self.value[at + 1] else at + 1
 
     def last_with_same_value(self, since: int) -> int:
         """Return the last gap before the value at `since` changes; past the end if the next write needs that value."""
@@ -126,4 +126,4 @@ class _Gaps:
 
     def first_without(self, value: int, since: int) -> int:
         """Return the first gap from `since` on in which the register does not hold `value`."""
-        return self.change[since] if self.held[since] == value else since
+        return self.change[since] if self.value[since] == value else since

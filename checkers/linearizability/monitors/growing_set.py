@@ -30,11 +30,11 @@ def decide(operations: Operations) -> Linearization | Core:
     seen = _seen(operations, adder)
     if isinstance(seen, Core):
         return seen
-    found = order_by_rank(operations, _ranks(operations, adder, seen))
-    if not isinstance(found, Inversion):
-        return Linearization(found)
-    added = all(operations.kind[each] == ADD for each in found)
-    return Core(sorted({*found, *([seen[operations.first[found.second]]] if added else [])}))
+    order = order_by_rank(operations, _ranks(operations, adder, seen))
+    if not isinstance(order, Inversion):
+        return Linearization(order)
+    added = all(operations.kind[each] == ADD for each in order)
+    return Core(sorted({*order, *([seen[operations.first[order.second]]] if added else [])}))
 
 
 def _elements(operations: Operations, look: int) -> tuple[int, ...]:
@@ -72,9 +72,9 @@ def _ranks(operations: Operations, adder: dict[int, int], seen: dict[int, int]) 
                 rank[each] = 2 * len(_elements(operations, each))
         else:
             element = operations.first[each]
-            least = 2 * len(_elements(operations, seen[element])) - 1 if element in seen else 2 * len(seen) + 1
+            rank_min = 2 * len(_elements(operations, seen[element])) - 1 if element in seen else 2 * len(seen) + 1
             if element in seen and adder[element] == each:
-                rank[each] = least
+                rank[each] = rank_min
             elif not operations.is_pending(each):
-                rank[each] = max(reached, least) if element in seen else least
+                rank[each] = max(reached, rank_min) if element in seen else rank_min
     return rank

@@ -22,8 +22,8 @@ class Lists(NamedTuple):
 
     def of(self, number: int) -> list[int]:
         """Return the elements of the list with this index."""
-        found: list[int] = self.elements[self.starts[number] : self.starts[number + 1]].tolist()
-        return found
+        elements: list[int] = self.elements[self.starts[number] : self.starts[number + 1]].tolist()
+        return elements
 
     @property
     def size(self) -> int:
@@ -31,9 +31,9 @@ class Lists(NamedTuple):
         return len(self.starts) - 1
 
 
-def joined(many: Sequence[Lists]) -> Lists:
-    if len(many) == 1:
-        return many[0]
-    sizes = [np.diff(each.starts) for each in many]
+def concatenate_lists(parts: Sequence[Lists]) -> Lists:
+    if len(parts) == 1:
+        return parts[0]
+    sizes = [np.diff(each.starts) for each in parts]
     starts = np.cumsum(np.concatenate([np.zeros(1, dtype=np.int64), *sizes]))
-    return Lists(np.concatenate([np.zeros(0, dtype=np.int32), *(each.elements for each in many)]), starts)
+    return Lists(np.concatenate([np.zeros(0, dtype=np.int32), *(each.elements for each in parts)]), starts)

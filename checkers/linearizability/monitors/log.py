@@ -1,4 +1,4 @@
-"""Linearizability monitor for a log: `append` returns the entry's offset and `check_reads` returns an entry or null.
+"""Linearizability monitor for a log: `append` returns the entry's offset and `read` returns an entry or null.
 
 The append of entry k has rank 2k + 1. Reads of that entry come later, and reads that found the offset empty come
 earlier, each as early as real-time order allows. An offset that no completed append returned is assigned to a pending
@@ -41,8 +41,8 @@ class AmbiguousAppend(Exception):  # a result, not an error
 def decide(operations: Operations) -> Linearization | Core | None:
     try:
         return Linearization(_Entries(operations).order())
-    except OffsetConflict as found:
-        return found.core
+    except OffsetConflict as conflict:
+        return conflict.core
     except AmbiguousAppend:
         return None
 
@@ -74,8 +74,8 @@ class _Entries:
 
     def with_offsets(self, kind: int) -> Iterator[tuple[int, int]]:
         """Yield each operation of this kind that proves an entry, with the entry's offset."""
-        for each, done in enumerate(self.operations.kind):
-            if done == kind and (offset := self.entry_offset(each)) is not None:
+        for each, actual_kind in enumerate(self.operations.kind):
+            if actual_kind == kind and (offset := self.entry_offset(each)) is not None:
                 yield each, offset
 
     def assign_completed(self) -> None:
@@ -89,27 +89,29 @@ class _Entries:
         first, result = self.operations.first, self.operations.result
         for each, offset in self.with_offsets(READ):
             if offset in self.adder:
-                by, entry = self.adder[offset], first[self.adder[offset]]
+                source, entry = self.adder[offset], first[self.adder[offset]]
             else:
-                by = self.reader.setdefault(offset, each)
-                entry = result[by]
+                source = self.reader.setdefault(offset, each)
+                entry = result[source]
             if entry != result[each]:
-                raise OffsetConflict(by, each)
+                raise OffsetConflict(source, each)
 
     def assign_pending(self) -> bool:
         """Assign pending appends to the remaining offsets, and return whether the choice was ambiguous."""
         operations = self.operations
-        left = [each for each, kind in enumerate(operations.kind) if kind == APPEND and operations.is_pending(each)]
+        unassigned = [
+            each for each, kind in enumerate(operations.kind) if kind == APPEND and operations.is_pending(each)
+        ]
         values = {offset: operations.result[reader] for offset, reader in self.reader.items()}
         for offset in sorted(values):
-            adder = next((each for each in left if operations.first[each] == values[offset]), None)
+            adder = next((each for each in unassigned if operations.first[each] == values[offset]), None)
             if adder is None:
                 raise OffsetConflict(*self.operations_on(values[offset]))
             self.adder[offset] = adder
-            left.remove(adder)
-        free = iter(left)
+            unassigned.remove(adder)
+        free = iter(unassigned)
         self.adder.update((offset, next(free)) for offset in range(self.count) if offset not in self.adder)
-        return any(operations.first[each] in values.values() for each in left)
+        return any(operations.first[each] in values.values() for each in unassigned)
 
     def operations_on(self, value: int) -> list[int]:
         """Return the completed appends of `value`, and the reads of it at offsets that no append returned."""
@@ -127,10 +129,10 @@ class _Entries:
                 rank[each], cause[each] = max((0 if offset is None else 2 * offset + 2, each), reached)
                 if offset is None and rank[each] > 2 * operations.first[each]:
                     raise OffsetConflict(cause[each], each)
-        found = order_by_rank(operations, rank)
-        if isinstance(found, Inversion):
-            raise self.conflict(cause.get(found.first, found.first), found.second, rank[found.second] // 2)
-        return found
+        order = order_by_rank(operations, rank)
+        if isinstance(order, Inversion):
+            raise self.conflict(cause.get(order.first, order.first), order.second, rank[order.second] // 2)
+        return order
 
     def conflict(self, first: int, second: int, offset: int) -> OffsetConflict | AmbiguousAppend:
         """Explain an inversion: `first` proves an entry at or after `offset`, but completed before `second` began."""
@@ -140,6 +142,8 @@ class _Entries:
             return OffsetConflict(*self.operations_on(self.operations.result[self.reader[offset]]), first)
         if self.reader:
             return AmbiguousAppend()
-        known = self.entry_offset(first)
-        assert known is not None
-        return OffsetConflict(first, *(each for each, at in self.with_offsets(APPEND) if each < second and at > known))
+        proven_offset = self.entry_offset(first)
+        assert proven_offset is not None
+        return OffsetConflict(
+            first, *(each for each, at in self.with_offsets(APPEND) if each < second and at > proven_offset)
+        )

@@ -68,9 +68,11 @@ class Operations(msgspec.Struct):
 
     Attributes:
         kind: The `OpKind.number` of each operation.
-        first, second: The encoded arguments.
+        first: The encoded first argument.
+        second: The encoded second argument.
         result: The encoded result, or UNKNOWN if pending.
-        began, ended: Positions in real-time order, numbered from 1 without gaps. `ended` is NEVER if pending.
+        began: The position of each invocation in real-time order. Events are numbered from 1 without gaps.
+        ended: The position of each completion, or NEVER if pending.
         lists: The value codes of each list that a result refers to by index.
         size: The object's capacity in permits or elements, or 0 if it is unbounded.
     """

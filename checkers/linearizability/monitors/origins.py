@@ -23,13 +23,13 @@ def with_origins(columns: EncodedHistory, kinds: Iterable[OpKind], rows: Integer
     order = np.argsort(written[writes], kind="stable")
     writers, values = rows[writes][order], written[writes][order]
     included = dict.fromkeys(core)
-    waiting = list(included)
-    for each in waiting:
+    worklist = list(included)
+    for each in worklist:
         for value in _observed_values(columns, by_number[int(columns.kind[each])], each):
-            some = writers[slice(*np.searchsorted(values, (value, value + 1)))]
-            if len(some) and (writer := _nearest(columns, some, each)) not in included:
+            candidates = writers[slice(*np.searchsorted(values, (value, value + 1)))]
+            if len(candidates) and (writer := _nearest(columns, candidates, each)) not in included:
                 included[writer] = None
-                waiting.append(writer)
+                worklist.append(writer)
     return list(included)
 
 
@@ -62,4 +62,8 @@ def _nearest(columns: EncodedHistory, writers: Integers, reader: int) -> int:
     if len(writers) == 1:
         return int(writers[0])
     in_time = writers[columns.began[writers] < max(columns.ended[reader], columns.began[reader])]
-    return int(next(some for some in (in_time[~columns.failed[in_time]], in_time, writers[:1]) if len(some))[-1])
+    return int(
+        next(candidates for candidates in (in_time[~columns.failed[in_time]], in_time, writers[:1]) if len(candidates))[
+            -1
+        ]
+    )

@@ -19,10 +19,10 @@ def split_texts(values: Sequence[Value], parts: Integers, texts: Integers) -> Li
     """
     if native.core is not None:
         try:
-            found = native.core.split_texts(tuple(values), parts, texts)
+            pieces = native.core.split_texts(tuple(values), parts, texts)
         except UnicodeEncodeError:  # a lone surrogate, which Rust strings cannot hold
             return split_texts_python(values, parts, texts)
-        return None if found is None else Lists(*found)
+        return None if pieces is None else Lists(*pieces)
     return split_texts_python(values, parts, texts)
 
 
@@ -34,17 +34,17 @@ def split_texts_python(values: Sequence[Value], parts: Integers, texts: Integers
     sizes = sorted({len(part) for part in codes})
     if "" in codes or any(part[:size] in codes for part in codes for size in sizes if size < len(part)):
         return None
-    found = [_split(str(values[code]), codes, sizes) or [code] for code in texts.tolist()]
-    elements = [element for each in found for element in each]
-    return Lists(np.array(elements, dtype=np.int32), np.cumsum([0, *map(len, found)], dtype=np.int64))
+    pieces = [_split(str(values[code]), codes, sizes) or [code] for code in texts.tolist()]
+    elements = [element for each in pieces for element in each]
+    return Lists(np.array(elements, dtype=np.int32), np.cumsum([0, *map(len, pieces)], dtype=np.int64))
 
 
 def _split(text: str, codes: Mapping[str, int], sizes: Sequence[int]) -> list[int] | None:
-    found, at = [], 0
+    pieces, at = [], 0
     while at < len(text):
         part = next((part for size in sizes if (part := text[at : at + size]) in codes), None)
         if part is None:
             return None
-        found.append(codes[part])
+        pieces.append(codes[part])
         at += len(part)
-    return found
+    return pieces

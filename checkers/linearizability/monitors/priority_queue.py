@@ -66,17 +66,17 @@ def _free_moments(contents: Contents, free: FreeMoments, ranks: list[list[Elemen
                 if moments[observer] > window.last:
                     raise Conflict.covered((each for lower in ranks[:number] for each in lower), observer, window)
         for element in rank:
-            free.close(element.added.last, element.taken.first)
+            free.block(element.added.last, element.taken.first)
     return moments
 
 
 def _deadlines(contents: Contents) -> list[int]:
     """Return each element's deadline: it must be removed before an element of higher rank is observed."""
-    earliest_end, due = EarliestEnd(contents), dict[int, int]()
+    earliest_end, deadlines = EarliestEnd(contents), dict[int, int]()
     for rank in reversed(_group_by_rank(contents)):
         for element in rank:
-            due[element.adder] = earliest_end.after(element.added.last)
+            deadlines[element.adder] = earliest_end.after(element.added.last)
         for element in rank:
             for _, window in contents.observations(element):
                 earliest_end.add(*window)
-    return [due[element.adder] for element in contents.elements]
+    return [deadlines[element.adder] for element in contents.elements]

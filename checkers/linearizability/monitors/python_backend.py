@@ -23,19 +23,19 @@ def decide(columns: EncodedHistory, algorithm: ModuleType) -> list[MonitorResult
     for row, number in enumerate(columns.object.tolist()):
         rows[number].append(row)
     history = _History(columns)
-    return [_decide_object(history, mine, algorithm) for mine in rows]
+    return [_decide_object(history, object_rows, algorithm) for object_rows in rows]
 
 
 def _decide_object(history: _History, rows: Sequence[int], algorithm: ModuleType) -> MonitorResult:
-    operations, selected = history.until(None, rows)
-    found: Linearization | Core | None = algorithm.decide(operations)
-    if found is None:
+    operations, selected = history.prefix(None, rows)
+    outcome: Linearization | Core | None = algorithm.decide(operations)
+    if outcome is None:
         return None, None
-    found_rows = [selected[each] for each in found.operations]
+    outcome_rows = [selected[each] for each in outcome.operations]
     return (
-        (found_rows, None)
-        if isinstance(found, Linearization)
-        else _first_impossible(history, rows, algorithm, found_rows)
+        (outcome_rows, None)
+        if isinstance(outcome, Linearization)
+        else _first_impossible(history, rows, algorithm, outcome_rows)
     )
 
 
@@ -49,17 +49,17 @@ def _first_impossible(
     have explained the core.
     """
     ends = sorted((row for row in rows if history.ended[row] >= 0), key=history.ended.__getitem__)
-    known = max(history.ended[row] for row in core)
-    likely = next(at for at, row in enumerate(ends) if history.ended[row] >= known)
+    core_end = max(history.ended[row] for row in core)
+    likely = next(at for at, row in enumerate(ends) if history.ended[row] >= core_end)
     low, high, guesses = 0, len(ends) - 1, iter((likely, max(likely - 1, 0)))
     while low < high:
         guess = next((each for each in guesses if low <= each < high), None)
         middle = (low + high) // 2 if guess is None else guess
-        operations, selected = history.until(history.ended[ends[middle]], rows)
-        found = algorithm.decide(operations)
-        if isinstance(found, Core):
-            core, high = [selected[each] for each in found.operations], middle
-        elif found is not None or guess is None:
+        operations, selected = history.prefix(history.ended[ends[middle]], rows)
+        outcome = algorithm.decide(operations)
+        if isinstance(outcome, Core):
+            core, high = [selected[each] for each in outcome.operations], middle
+        elif outcome is not None or guess is None:
             low = middle + 1
     return core, ends[low]
 
@@ -73,30 +73,30 @@ class _History:
         self.began, self.ended = columns.began.tolist(), columns.ended.tolist()
         self.values, self.lists, self.size = columns.values, columns.lists, columns.size
 
-    def until(self, place: int | None, rows: Sequence[int]) -> tuple[Operations, list[int]]:
-        """Return the prefix of `rows` up to position `place` as operations, and the row of each operation."""
+    def prefix(self, position: int | None, rows: Sequence[int]) -> tuple[Operations, list[int]]:
+        """Return the prefix of `rows` up to `position` as operations, and the row of each operation."""
 
         def has_ended(row: int) -> bool:
-            return self.ended[row] >= 0 and (place is None or self.ended[row] <= place)
+            return self.ended[row] >= 0 and (position is None or self.ended[row] <= position)
 
         selected = [
             row
             for row in rows
-            if (place is None or self.began[row] <= place) and not (self.failed[row] and has_ended(row))
+            if (position is None or self.began[row] <= position) and not (self.failed[row] and has_ended(row))
         ]
         codes = _Codes(self)
         first = [codes.encode(self.first[row]) for row in selected]
         second = [codes.encode(self.second[row]) for row in selected]
         result = [codes.encode(self.result[row]) if has_ended(row) else UNKNOWN for row in selected]
         began, ends = [self.began[row] for row in selected], [self.ended[row] for row in selected if has_ended(row)]
-        known = {at: number for number, at in enumerate(sorted(began + ends), 1)}
+        dense_position = {at: number for number, at in enumerate(sorted(began + ends), 1)}
         return Operations(
             [self.kind[row] for row in selected],
             first,
             second,
             result,
-            [known[at] for at in began],
-            [known[self.ended[row]] if has_ended(row) else NEVER for row in selected],
+            [dense_position[at] for at in began],
+            [dense_position[self.ended[row]] if has_ended(row) else NEVER for row in selected],
             codes.lists,
             self.size,
         ), selected

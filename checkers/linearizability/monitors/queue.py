@@ -1,8 +1,9 @@
-"""Linearizability monitor for a FIFO queue.
+"""Linearizability monitor for a FIFO queue. `containers` defines moments and windows.
 
-Two elements conflict if one was certainly enqueued first but the other was certainly at the front first. The history is
-linearizable if no two elements conflict and every empty result fits. An element stays at the front from its first
-observation to its last, so observations of other elements must fall before or after that interval.
+Two elements conflict if one was certainly enqueued first but the other was certainly at the front (the head of the
+queue) first. The history is linearizable if no two elements conflict and every empty result fits. An element stays at
+the front from its first observation to its last, so observations of other elements must fall before or after that
+interval.
 
 Precondition: each element is added at most once.
 
@@ -42,59 +43,59 @@ def decide(operations: Operations) -> Linearization | Core | None:
 
 
 def _order(contents: Contents) -> list[int]:
-    holders = _holders(contents)
-    fronts = [_front(element, holders) for element in contents.elements]
+    front_at = _front_elements(contents)
+    fronts = [_front(element, front_at) for element in contents.elements]
     for element, front in zip(contents.elements, fronts, strict=True):
         if front.first > front.last:
-            raise Conflict.between(element, holders[element.seen])
-    row, conflict = merge_orders([[element.added for element in contents.elements], fronts])
+            raise Conflict.between(element, front_at[element.seen])
+    fifo_order, conflict = merge_orders([[element.added for element in contents.elements], fronts])
     if conflict is not None:
-        raise _conflict(contents.elements[conflict[0]], contents.elements[conflict[1]], holders)
-    return _linearize(contents, EmptyTakes(contents), [contents.elements[each] for each in row])
+        raise _conflict(contents.elements[conflict[0]], contents.elements[conflict[1]], front_at)
+    return _linearize(contents, EmptyTakes(contents), [contents.elements[each] for each in fifo_order])
 
 
-def _holders(contents: Contents) -> dict[int, Element]:
+def _front_elements(contents: Contents) -> dict[int, Element]:
     """Map each moment to the element that is certainly at the front both before and after it.
 
     Raises:
         Conflict: Two elements would have to be at the front at once.
     """
     begins = {element.seen: element for element in contents.elements if element.seen < element.taken.first}
-    holders: dict[int, Element] = {}
+    front_at: dict[int, Element] = {}
     current = None
     for moment in range(contents.moments.never):
         if current is not None and current.taken.first <= moment:
             current = None
         if current is not None:
-            holders[moment] = current
+            front_at[moment] = current
             if moment in begins:
                 raise Conflict.between(current, begins[moment])
         current = begins.get(moment, current)
-    return holders
+    return front_at
 
 
-def _front(element: Element, holders: dict[int, Element]) -> Window:
-    """Return the window in which an element is at the front, in half moments.
+def _front(element: Element, front_at: dict[int, Element]) -> Window:
+    """Return the window in which an element is at the front of the queue, in half moments (twice the moment).
 
     An element that stays at the front across several moments gets the half moment after its first observation.
     """
-    shown, gone = element.seen, element.taken.first
-    if shown < gone:
-        return Window(2 * shown + 1, 2 * shown + 1)
-    first = holders[gone].taken.first if gone in holders else gone
-    return Window(2 * first, 2 * (holders[shown].seen if shown in holders else shown))
+    observed_by, earliest_removal = element.seen, element.taken.first
+    if observed_by < earliest_removal:
+        return Window(2 * observed_by + 1, 2 * observed_by + 1)
+    first = front_at[earliest_removal].taken.first if earliest_removal in front_at else earliest_removal
+    return Window(2 * first, 2 * (front_at[observed_by].seen if observed_by in front_at else observed_by))
 
 
-def _conflict(first: Element, second: Element, holders: dict[int, Element]) -> Conflict:
+def _conflict(first: Element, second: Element, front_at: dict[int, Element]) -> Conflict:
     """Return the conflict of two elements, including the element at the front when `second` was observed."""
-    return Conflict.between(first, second, *([holders[second.seen]] if second.seen in holders else []))
+    return Conflict.between(first, second, *([front_at[second.seen]] if second.seen in front_at else []))
 
 
-def _linearize(contents: Contents, empty_takes: EmptyTakes, row: list[Element]) -> list[int]:
-    """Return the linearization in which the elements pass through the queue in the order of `row`."""
+def _linearize(contents: Contents, empty_takes: EmptyTakes, fifo_order: list[Element]) -> list[int]:
+    """Return the linearization in which the elements pass through the queue in the order of `fifo_order`."""
     back = front = 0  # the latest step at each end of the queue
     adds, observations = [], []
-    for element in sorted(row, key=lambda element: empty_takes.part(element.taken.first)):
+    for element in sorted(fifo_order, key=lambda element: empty_takes.part(element.taken.first)):
         part = empty_takes.part(element.taken.first)
         back = max(back, empty_takes.step(part, element.added.first))
         adds.append((back, element.adder))
@@ -111,10 +112,10 @@ def _deadlines(contents: Contents) -> list[int]:
         later.add(element.added.first, element.seen)
         for _, window in contents.observations(element):
             others.add(*window)
-    due = []
+    deadlines = []
     for element in contents.elements:
-        due.append(later.after(element.added.last))
+        deadlines.append(later.after(element.added.last))
         if observations := list(contents.observations(element)):
             _, last = observations[-1]
-            due[-1] = min(due[-1], others.after(max(last.first, element.seen)))
-    return due
+            deadlines[-1] = min(deadlines[-1], others.after(max(last.first, element.seen)))
+    return deadlines

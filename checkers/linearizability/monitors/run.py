@@ -23,7 +23,7 @@ from .origins import with_elements, with_origins
 from .values import NotEncodable
 
 Integers = npt.NDArray[np.int64]
-Chosen = npt.NDArray[np.bool_]
+Mask = npt.NDArray[np.bool_]
 
 SEARCH_WHOLE_OPERATIONS_MAX: Final = 200
 """A refuted object with at most this many operations is searched in full, to find the result that was expected."""
@@ -68,7 +68,7 @@ class MonitorRun:
         self.method: str = algorithm.METHOD
         self.rule: str | None = getattr(algorithm, "RULE", None)
         self._op_kinds = algorithm.OP_KINDS
-        self._adds_up = getattr(algorithm, "IS_CUMULATIVE", False)
+        self._is_cumulative = getattr(algorithm, "IS_CUMULATIVE", False)
         self.results = [_to_result(*output) for output in outputs]
         self.orders = [result.order for result in self.results]
         refuted = [
@@ -79,7 +79,7 @@ class MonitorRun:
         self.refuted = min(refuted, key=lambda each: int(columns.ended[each.event]), default=None)
 
     @cached_property
-    def is_upheld(self) -> Chosen:
+    def is_upheld(self) -> Mask:
         """A mask of the operations on objects that the monitor upheld."""
         return np.array([order is not None for order in self.orders], dtype=np.bool_)[self._columns.object]
 
@@ -108,14 +108,14 @@ class MonitorRun:
         )
         return [int(count[number]) for number in range(self.object_count) if self.orders[number] is not None]
 
-    def method_with(self, searched: int, how: str) -> str:
-        """Describe the method, given that `searched` objects were left to the strategy called `how`."""
+    def method_with(self, searched: int, strategy: str) -> str:
+        """Describe the method, given that `searched` objects were left to `strategy`."""
         if self.refuted is not None or not searched:
             return self.method
         return (
-            how
+            strategy
             if searched == self.object_count
-            else f"{self.method}, and {how} for {searched} object{'s' if searched > 1 else ''}"
+            else f"{self.method}, and {strategy} for {searched} object{'s' if searched > 1 else ''}"
         )
 
     @cached_property
@@ -135,44 +135,48 @@ class MonitorRun:
         }
 
     @property
-    def of_refuted(self) -> Chosen:
+    def refuted_mask(self) -> Mask:
         """A mask of the operations on the refuted object."""
         assert self.refuted is not None
-        found: Chosen = self._columns.object == self.refuted.object
-        return found
+        mask: Mask = self._columns.object == self.refuted.object
+        return mask
 
     @property
     def refuted_object(self) -> History | None:
         """All operations on the refuted object, if the explanation should be derived from them. Otherwise None."""
         limit = SEARCH_WHOLE_OPERATIONS_MAX if self.rule is None else SMALL_COUNTEREXAMPLE_MAX
-        return self._only(self.of_refuted) if self._adds_up or np.count_nonzero(self.of_refuted) <= limit else None
+        return (
+            self._only(self.refuted_mask)
+            if self._is_cumulative or np.count_nonzero(self.refuted_mask) <= limit
+            else None
+        )
 
     @property
     def refuted_prefix(self) -> History | None:
         """The refuted object's events up to the first impossible one, if results depend on all earlier operations."""
-        if not self._adds_up:
+        if not self._is_cumulative:
             return None
         assert self.refuted is not None
         until = self._columns.ended[self.refuted.event]
-        pairing = self.history.pairing.take(self.of_refuted & (self._columns.began < until))
+        pairing = self.history.pairing.take(self.refuted_mask & (self._columns.began < until))
         ends = pairing.completion[(pairing.ended != ABSENT) & (pairing.ended <= until)]
         return self.history.pinned().at_rows(np.concatenate((pairing.invocation, ends)))
 
     def core(self, *, with_writers: bool) -> History:
         """Return the operations with which the monitor refuted the object."""
         assert self.refuted is not None
-        own, chosen = np.flatnonzero(self.of_refuted), np.zeros_like(self.of_refuted)
+        rows, chosen = np.flatnonzero(self.refuted_mask), np.zeros_like(self.refuted_mask)
         core = [*map(int, self.refuted.core), self.refuted.event]
         if "write" in self._op_kinds:  # show the latest write too, because a reader looks for it
             columns, since = self._columns, self._columns.began[self.refuted.event]
             is_write = (columns.kind == self._op_kinds["write"].number) & ~columns.failed
-            core += np.flatnonzero(self.of_refuted & is_write & (columns.ended >= 0) & (columns.ended < since))[
+            core += np.flatnonzero(self.refuted_mask & is_write & (columns.ended >= 0) & (columns.ended < since))[
                 -1:
             ].tolist()
         if with_writers:
-            core = with_origins(self._columns, self._op_kinds.values(), own, core)
+            core = with_origins(self._columns, self._op_kinds.values(), rows, core)
         if self._op_kinds.keys() == {"add", "take", "look"}:
-            core = with_elements(self._columns, own, core)
+            core = with_elements(self._columns, rows, core)
         chosen[core] = True
         return self._only(chosen)
 
@@ -188,7 +192,7 @@ class MonitorRun:
         assert self.refuted is not None
         return int(self.history.columns.index[self.history.pairing.invocation[self.refuted.event]])
 
-    def _only(self, chosen: Chosen) -> History:
+    def _only(self, chosen: Mask) -> History:
         pairing = self.history.pairing.take(chosen)
         ends = pairing.completion[pairing.completion != ABSENT]
         return self.history.pinned().at_rows(np.concatenate((pairing.invocation, ends)))

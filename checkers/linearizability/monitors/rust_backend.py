@@ -33,13 +33,13 @@ def decide(columns: EncodedHistory, algorithm: str) -> list[MonitorResult]:
     return [shares[number % count][number // count] for number in range(len(columns.keys))]
 
 
-def _decide_share(columns: EncodedHistory, algorithm: str, count: int, which: int) -> list[MonitorResult]:
-    """Return the results for the objects whose index is `which` modulo `count`."""
+def _decide_share(columns: EncodedHistory, algorithm: str, count: int, share: int) -> list[MonitorResult]:
+    """Return the results for the objects whose index is `share` modulo `count`."""
     assert native.core is not None
-    rows: Any = slice(None) if count == 1 else np.flatnonzero(columns.object % count == which)
+    rows: Any = slice(None) if count == 1 else np.flatnonzero(columns.object % count == share)
     results: list[Any] = native.core.decide_directly(
         algorithm,
-        (columns.object if count == 1 else columns.object[rows] // count, len(columns.keys[which::count])),
+        (columns.object if count == 1 else columns.object[rows] // count, len(columns.keys[share::count])),
         columns.kind[rows],
         (columns.first[rows], columns.second[rows], columns.result[rows]),
         (columns.began[rows], columns.ended[rows], columns.failed[rows]),
@@ -49,4 +49,7 @@ def _decide_share(columns: EncodedHistory, algorithm: str, count: int, which: in
         raise Contradiction(f"the {algorithm} monitor produced an invalid linearization")
     if count == 1:
         return results
-    return [(None if some is None else rows[some], None if last is None else int(rows[last])) for some, last in results]
+    return [
+        (None if operations is None else rows[operations], None if last is None else int(rows[last]))
+        for operations, last in results
+    ]

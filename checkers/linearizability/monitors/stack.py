@@ -31,7 +31,7 @@ def _order(contents: Contents) -> list[int]:
     lasting = [each for each, element in enumerate(elements) if element.added.last < element.taken.first]
     pile = Pile(contents, lasting)
     for each in pile.order():
-        for moment in nested.place(elements[each], _row(contents, each, pile)):
+        for moment in nested.place(elements[each], _timed_operations(contents, each, pile)):
             nested.mark(moment)
     for element in elements:
         if element.added.last >= element.taken.first:  # all its operations fit into one moment
@@ -40,12 +40,12 @@ def _order(contents: Contents) -> list[int]:
     return nested.order()
 
 
-def _row(contents: Contents, each: int, pile: Pile) -> list[tuple[int, int]]:
+def _timed_operations(contents: Contents, each: int, pile: Pile) -> list[tuple[int, int]]:
     """Return (moment, operation) for each operation on an element, in order."""
     element = contents.elements[each]
     looks = sorted(element.looks, key=lambda look: (pile.moments[look], look))
-    row = [element.adder, *looks, *([] if element.taker is None else [element.taker])]
-    return [(pile.moments[operation], operation) for operation in row]
+    operations = [element.adder, *looks, *([] if element.taker is None else [element.taker])]
+    return [(pile.moments[operation], operation) for operation in operations]
 
 
 def _deadlines(contents: Contents) -> list[int]:
@@ -57,11 +57,13 @@ def _deadlines(contents: Contents) -> list[int]:
     ]
 
 
-def _evidence(contents: Contents, dues: Sequence[tuple[int, int]]) -> list[int]:
-    """Return the observations that set the deadlines in `dues`, for every moment at which a push can have happened."""
+def _evidence(contents: Contents, deadlines: Sequence[tuple[int, int]]) -> list[int]:
+    """Return the observations that set the deadlines in `deadlines`, for every moment at which a push can have happened."""
     index, ends = _DeadlineIndex(contents), contents.moments.ends
-    found = (moment for _, each in dues for moments in index.after(contents.elements[each]) for moment in moments)
-    return [ends[moment] for moment in found if moment < len(ends)]
+    deadline_moments = (
+        moment for _, each in deadlines for moments in index.after(contents.elements[each]) for moment in moments
+    )
+    return [ends[moment] for moment in deadline_moments if moment < len(ends)]
 
 
 class _DeadlineIndex:
@@ -87,8 +89,8 @@ class _DeadlineIndex:
                 window for observer, window in contents.observations(element) if looks or observer == element.taker
             )
             windows += [(element.added.last + 1, window) for window in observations]
-        found, free = [never] * never, FreeMoments(never)
+        deadlines, free = [never] * never, FreeMoments(never)
         for first, window in sorted(windows, key=lambda entry: entry[1].last):
-            for moment in free.taken(first, window.first):
-                found[moment] = window.last
-        return found
+            for moment in free.take_range(first, window.first):
+                deadlines[moment] = window.last
+        return deadlines

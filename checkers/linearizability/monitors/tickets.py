@@ -41,13 +41,13 @@ def decide(operations: Operations) -> Linearization | Core:
             taker[ticket] = pending_take
     rank = {each: 2 * result[each] for each in completed}
     rank.update((each, 2 * ticket + 1) for ticket, each in taker.items())
-    found = order_by_rank(operations, rank)
-    return _core(operations, found) if isinstance(found, Inversion) else Linearization(found)
+    order = order_by_rank(operations, rank)
+    return _core(operations, order) if isinstance(order, Inversion) else Linearization(order)
 
 
-def _core(operations: Operations, found: Inversion) -> Core:
+def _core(operations: Operations, inversion: Inversion) -> Core:
     """Return the core of an inversion. If its second take is pending, add the earlier operations with high results."""
-    first, second = found
+    first, second = inversion
     if not operations.is_pending(second):
         return Core([first, second])
 

@@ -19,7 +19,7 @@ from .arrangement import Arrangement
 from .failed_cas import find_failed_cas
 from .operations import NEVER, NULL, Operations
 from .register_ops import SWAP, observed_value, written_value
-from .zones import Timetable, Zone
+from .zones import Zone, ZoneSchedule
 
 
 class WriteConflict(Exception):  # a result, not an error
@@ -61,15 +61,15 @@ class UniqueWrites:
         self.find_evidence()
         self.link()
         starts = self.rank_chains()
-        places = {each: place for each in range(len(self.written)) if (place := self.place(each)) is not None}
-        in_order = sorted(places, key=lambda each: (places[each], each))
-        chains = [list(chain) for _, chain in groupby(in_order, lambda each: bisect(starts, places[each] // 2))]
-        was_there = [places[chain[0]] < 2 * starts[1] for chain in chains]
-        zones = [self.zone(chain, 0 if since else NEVER) for chain, since in zip(chains, was_there, strict=True)]
-        timetable = Timetable(zones)
-        if timetable.conflict is not None:
-            raise WriteConflict(each for number in timetable.conflict for each in self.zone_evidence(chains[number]))
-        return Arrangement(chains, timetable)
+        levels = {each: level for each in range(len(self.written)) if (level := self.level_of(each)) is not None}
+        in_order = sorted(levels, key=lambda each: (levels[each], each))
+        chains = [list(chain) for _, chain in groupby(in_order, lambda each: bisect(starts, levels[each] // 2))]
+        is_initial = [levels[chain[0]] < 2 * starts[1] for chain in chains]
+        zones = [self.zone(chain, 0 if since else NEVER) for chain, since in zip(chains, is_initial, strict=True)]
+        schedule = ZoneSchedule(zones)
+        if schedule.conflict is not None:
+            raise WriteConflict(each for number in schedule.conflict for each in self.zone_evidence(chains[number]))
+        return Arrangement(chains, schedule)
 
     def find_evidence(self) -> None:
         """Find the values that the register held: those that completed operations used, and their predecessors."""
@@ -100,9 +100,9 @@ class UniqueWrites:
             while value is not None:
                 self.rank[value] = len(self.rank)
                 value = self.next.get(value)
-        around = sorted(self.evidence.keys() - self.rank)
-        if around:
-            raise WriteConflict(self.cycle_evidence(around[0]))
+        on_cycles = sorted(self.evidence.keys() - self.rank)
+        if on_cycles:
+            raise WriteConflict(self.cycle_evidence(on_cycles[0]))
         return [*starts, len(self.rank)]
 
     def cycle_evidence(self, value: int) -> Iterator[int]:
@@ -114,7 +114,7 @@ class UniqueWrites:
             if value == first:
                 return
 
-    def place(self, each: int) -> int | None:
+    def level_of(self, each: int) -> int | None:
         """Return an operation's level: a value's writer comes before its readers. None if it took no effect."""
         written, observed = self.written[each], self.observed[each]
         if written is not None:
@@ -125,34 +125,36 @@ class UniqueWrites:
         """Check a chain against real-time order and return its zone. `since` is 0 for the initial chain, else NEVER."""
         began, ended = self.operations.began, self.operations.ended
         latest = -1  # the last-invoked operation of any lower level
-        for _, level in groupby(chain, self.place):
-            here = list(level)
-            for each in here:
+        for _, level in groupby(chain, self.level_of):
+            members = list(level)
+            for each in members:
                 if latest >= 0 and ended[each] < began[latest]:
                     raise WriteConflict(self.proof([each, latest], chain))
-            latest = max(latest, *here)
+            latest = max(latest, *members)
         return Zone(min(since, *map(ended.__getitem__, chain)), began[latest])
 
     def zone_evidence(self, chain: Sequence[int]) -> Iterator[int]:
         """Return the operations that prove the extent of a chain's zone."""
         return self.proof([min(chain, key=self.operations.ended.__getitem__), max(chain)], chain)
 
-    def proof(self, some: Sequence[int], chain: Sequence[int]) -> Iterator[int]:
-        """Yield `some`, the evidence that the pending ones among them took effect, and the swaps that link the chain."""
-        yield from some
-        yield from (self.evidence[value] for each in some if (value := self.written[each]) is not None)
+    def proof(self, selected: Sequence[int], chain: Sequence[int]) -> Iterator[int]:
+        """Yield `selected`, the evidence that the pending ones among them took effect, and the swaps that link the chain."""
+        yield from selected
+        yield from (self.evidence[value] for each in selected if (value := self.written[each]) is not None)
         yield from (each for each in chain if self.operations.kind[each] == SWAP)
 
     def with_failed_cas(self, core: set[int]) -> set[int]:
         """Return the core plus each failed `cas` that would have written a value of the core's chains."""
-        waiting, belongs = [value for each in core for value in self.values_of(each)], set[int]()
-        while waiting:
-            value = waiting.pop()
-            if value not in belongs:
-                belongs.add(value)
-                waiting += [self.next[value]] if value in self.next else []
-                waiting += self.values_of(self.writer[value]) if value in self.writer else []
-        return core | {each for each in find_failed_cas(self.operations) if self.operations.second[each] in belongs}
+        worklist, chain_values = [value for each in core for value in self.values_of(each)], set[int]()
+        while worklist:
+            value = worklist.pop()
+            if value not in chain_values:
+                chain_values.add(value)
+                worklist += [self.next[value]] if value in self.next else []
+                worklist += self.values_of(self.writer[value]) if value in self.writer else []
+        return core | {
+            each for each in find_failed_cas(self.operations) if self.operations.second[each] in chain_values
+        }
 
     def values_of(self, each: int) -> list[int]:
         """Return the values that an operation wrote and observed."""

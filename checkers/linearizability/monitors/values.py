@@ -14,7 +14,7 @@ from .... import native
 from ....histories.columnar.columns import ABSENT, Codes, Table
 from ....histories.values import Value, same
 from ....specs.objects.bag import priority
-from .lists import Integers, Lists, Narrow, joined
+from .lists import Integers, Lists, Narrow, concatenate_lists
 from .operations import Encoding
 from .parts import split_texts
 
@@ -45,7 +45,7 @@ class ValueCodes:
     def __init__(self, values: Sequence[Value], start: Value) -> None:
         self._values, self._start = values, start
         self._null = index_of(None, values)
-        self._first = self._null if start is None else index_of(start, values)
+        self._start_code = self._null if start is None else index_of(start, values)
         self._table: Table | None = None
         self._given: list[Narrow] = []
         self._lists: list[Lists] = []
@@ -63,16 +63,16 @@ class ValueCodes:
                 return np.zeros_like(codes) if self._is_null(codes).all() else reject()
             case Encoding.VALUE | Encoding.PART:
                 self._given.append(codes)
-                return self._coded(codes)
+                return self._encode_values(codes)
             case Encoding.ELEMENT:
-                found = self._coded(codes)
-                return found if found.all() else reject()
+                encoded = self._encode_values(codes)
+                return encoded if encoded.all() else reject()
             case Encoding.ONE:
-                return self._map_distinct(codes, lambda distinct: _ones(self._of(distinct)))
+                return self._map_distinct(codes, lambda distinct: _ones(self._decode(distinct)))
             case Encoding.NUMBER:
                 return self._map_distinct(codes, self._as_numbers)
             case Encoding.BOOLEAN:
-                return self._map_distinct(codes, lambda distinct: _booleans(self._of(distinct)))
+                return self._map_distinct(codes, lambda distinct: _booleans(self._decode(distinct)))
             case Encoding.LIST | Encoding.TEXT:
                 convert = self._elements if encoding is Encoding.LIST else self._split
                 return self._map_distinct(codes, lambda distinct: self._add_lists(convert(distinct)))
@@ -84,12 +84,12 @@ class ValueCodes:
         Raises:
             NotEncodable: A value is not a pair.
         """
-        distinct, place = np.unique(codes, return_inverse=True)
-        pairs: Any = self._of(distinct)
+        distinct, inverse = np.unique(codes, return_inverse=True)
+        pairs: Any = self._decode(distinct)
         if not all(isinstance(pair, tuple) and len(pair) == 2 for pair in pairs):
             raise NotEncodable
-        first, second = (self._coded(self._codes([pair[at] for pair in pairs])) for at in range(2))
-        return first[place], second[place]
+        first, second = (self._encode_values(self._codes([pair[at] for pair in pairs])) for at in range(2))
+        return first[inverse], second[inverse]
 
     def ranks(self, codes: Narrow) -> Narrow:
         """Encode the rank of each element's priority as a plain number. Equal priorities share a rank.
@@ -97,7 +97,7 @@ class ValueCodes:
         Raises:
             NotEncodable: An element has no priority.
         """
-        return self._map_distinct(codes, lambda distinct: _ranks(self._of(distinct)))
+        return self._map_distinct(codes, lambda distinct: _ranks(self._decode(distinct)))
 
     @property
     def count(self) -> int:
@@ -115,11 +115,11 @@ class ValueCodes:
     @property
     def lists(self) -> Lists:
         """All lists encoded so far."""
-        return joined(self._lists)
+        return concatenate_lists(self._lists)
 
     def _as_numbers(self, codes: Integers) -> Integers:
         return np.concatenate(
-            [_numbers(self._of(some)) for some in np.array_split(codes, 1 + len(codes) // BATCH_SIZE)]
+            [_numbers(self._decode(batch)) for batch in np.array_split(codes, 1 + len(codes) // BATCH_SIZE)]
         )
 
     def _add_lists(self, lists: Lists) -> Integers:
@@ -129,46 +129,46 @@ class ValueCodes:
 
     def _split(self, codes: Integers) -> Lists:
         """Split these strings into parts. The initial value has no parts."""
-        is_start = self._is_null(codes) if self._start is None else codes == self._first
-        found = split_texts(self._values, self._added(), codes[~is_start])
-        if found is None:
+        is_start = self._is_null(codes) if self._start is None else codes == self._start_code
+        parts = split_texts(self._values, self._added(), codes[~is_start])
+        if parts is None:
             raise NotEncodable
         sizes = np.zeros(len(codes), dtype=np.int64)
-        sizes[~is_start] = np.diff(found.starts)
-        return Lists(np.add(found.elements, 1, out=found.elements), np.append(0, sizes.cumsum()))
+        sizes[~is_start] = np.diff(parts.starts)
+        return Lists(np.add(parts.elements, 1, out=parts.elements), np.append(0, sizes.cumsum()))
 
     def _elements(self, codes: Integers) -> Lists:
         """Return the elements of these lists. Null counts as an empty list if it is the initial value."""
         if native.core is not None and not self._is_null(codes).any():
-            found = native.core.element_codes(tuple(self._values), self._added(), codes)
-            if found is not None:
-                return Lists(np.add(found[0], 1, out=found[0]), found[1])
+            matched = native.core.element_codes(tuple(self._values), self._added(), codes)
+            if matched is not None:
+                return Lists(np.add(matched[0], 1, out=matched[0]), matched[1])
         lists = [
-            each if isinstance(each, tuple) else () if each is self._start else reject() for each in self._of(codes)
+            each if isinstance(each, tuple) else () if each is self._start else reject() for each in self._decode(codes)
         ]
-        elements = self._coded(self._codes(list(chain.from_iterable(lists))))
+        elements = self._encode_values(self._codes(list(chain.from_iterable(lists))))
         return Lists(elements, np.cumsum([0, *map(len, lists)], dtype=np.int64))
 
     def _added(self) -> Integers:
         """Return the distinct codes of the values encoded as VALUE or PART so far."""
-        return np.flatnonzero(self._among(*self._given)[:ABSENT])
+        return np.flatnonzero(self._mask_of(*self._given)[:ABSENT])
 
-    def _among(self, *codes: Narrow) -> npt.NDArray[np.bool_]:
+    def _mask_of(self, *codes: Narrow) -> npt.NDArray[np.bool_]:
         """Return a mask of the values that occur in `codes`, with an extra last entry for ABSENT."""
-        found = np.zeros(len(self._values) + 1, dtype=np.bool_)
-        for some in codes:
-            found[some] = True
-        return found
+        mask = np.zeros(len(self._values) + 1, dtype=np.bool_)
+        for column in codes:
+            mask[column] = True
+        return mask
 
-    def _coded(self, codes: Narrow) -> Narrow:
+    def _encode_values(self, codes: Narrow) -> Narrow:
         is_null = self._is_null(codes)
         if self._start is None:
             return np.where(is_null, 0, codes + 1)
-        return np.where(codes == self._first, 0, codes + 1) if not is_null.any() else reject()
+        return np.where(codes == self._start_code, 0, codes + 1) if not is_null.any() else reject()
 
     def _is_null(self, codes: Codes) -> npt.NDArray[np.bool_]:
-        found: npt.NDArray[np.bool_] = (codes == ABSENT) | (codes == self._null)
-        return found
+        mask: npt.NDArray[np.bool_] = (codes == ABSENT) | (codes == self._null)
+        return mask
 
     def _codes(self, values: Sequence[Value]) -> Narrow:
         """Return the codes of values, adding new codes for those that occur only inside other values."""
@@ -176,17 +176,17 @@ class ValueCodes:
             self._table = Table()
             self._table.codes(self._values)
             self._null = self._table.code(None)
-            self._first = self._table.code(self._start)
+            self._start_code = self._table.code(self._start)
         return self._table.codes(values).astype(np.int32)
 
     def _map_distinct(self, codes: Narrow, convert: Callable[[Integers], Integers]) -> Narrow:
         """Map `codes` through `convert`, which receives each distinct code once."""
-        is_there = self._among(codes)
-        found, distinct = np.zeros(len(is_there), dtype=np.int32), np.flatnonzero(np.roll(is_there, 1)) - 1
-        found[distinct] = convert(distinct)
-        return found[codes]
+        occurs = self._mask_of(codes)
+        converted, distinct = np.zeros(len(occurs), dtype=np.int32), np.flatnonzero(np.roll(occurs, 1)) - 1
+        converted[distinct] = convert(distinct)
+        return converted[codes]
 
-    def _of(self, codes: Codes) -> list[Value]:
+    def _decode(self, codes: Codes) -> list[Value]:
         return [None if code == ABSENT else self._values[code] for code in codes.tolist()]
 
 
@@ -199,12 +199,12 @@ def _numbers(values: Sequence[Value]) -> Integers:
     if set(map(type, values)) - {int}:
         raise NotEncodable
     try:
-        found: Integers = np.array(values, dtype=np.int64)
+        numbers: Integers = np.array(values, dtype=np.int64)
     except OverflowError:
         raise NotEncodable from None
-    if np.any((found < 0) | (found >= NUMBER_MAX)):
+    if np.any((numbers < 0) | (numbers >= NUMBER_MAX)):
         raise NotEncodable
-    return -1 - found
+    return -1 - numbers
 
 
 def _ones(values: Sequence[Value]) -> Integers:
@@ -220,7 +220,7 @@ def _ranks(values: Sequence[Value]) -> Integers:
     priorities = [found for found in map(priority, values) if found is not None]
     if len(priorities) < len(values):
         raise NotEncodable
-    rank = {each: place for place, each in enumerate(sorted(set(priorities)))}
+    rank = {each: index for index, each in enumerate(sorted(set(priorities)))}
     return np.array([-1 - rank[each] for each in priorities], dtype=np.int64)
 
 

@@ -43,13 +43,13 @@ class ZoneConflict(NamedTuple):
 
 
 MOVE_CANDIDATES_MAX: Final = 64
-"""The number of most recently invoked zones that `Timetable.fill` considers for a move."""
+"""The number of most recently invoked zones that `ZoneSchedule.fill` considers for a move."""
 
 
-class Timetable:
-    """The moment at which each zone takes effect (a forward zone: starts). It is the earliest one, unless moved.
+class ZoneSchedule:
+    """The moment at which each zone takes effect, or for a forward zone the moment at which it starts.
 
-    Each zone must have a completed operation.
+    It is the earliest possible moment, unless `fill` has moved the zone. Each zone must have a completed operation.
     """
 
     def __init__(self, zones: Sequence[Zone]) -> None:
@@ -79,8 +79,8 @@ class Timetable:
         """Try to move one backward zone into each span, and return whether any moved. A zone moves at most once."""
         has_moved = False
         for began, ended in spans:
-            begun = bisect_left(self._backward, (ended, 0))
-            for beginning, number in reversed(self._backward[max(0, begun - MOVE_CANDIDATES_MAX) : begun]):
+            invoked = bisect_left(self._backward, (ended, 0))
+            for beginning, number in reversed(self._backward[max(0, invoked - MOVE_CANDIDATES_MAX) : invoked]):
                 moment = self._next_free(max(beginning, began))
                 if number not in self._moved and moment < min(ended, self._zones[number].first_end):
                     self._moments[number], has_moved = moment, True
@@ -88,18 +88,18 @@ class Timetable:
                     break
         return has_moved
 
-    def _last_forward(self, place: int) -> int:
-        """Return the last forward zone that starts at or before `place`, or -1."""
-        at = bisect_right(self._forward, (place, len(self._zones)))
+    def _last_forward(self, position: int) -> int:
+        """Return the last forward zone that starts at or before `position`, or -1."""
+        at = bisect_right(self._forward, (position, len(self._zones)))
         return self._forward[at - 1][1] if at else -1
 
-    def _next_free(self, place: int) -> int:
-        """Return the first position from `place` on that is not inside a forward zone."""
-        around = self._last_forward(place)
-        return place if around < 0 else max(place, self._zones[around].last_beginning)
+    def _next_free(self, position: int) -> int:
+        """Return the first position from `position` on that is not inside a forward zone."""
+        enclosing = self._last_forward(position)
+        return position if enclosing < 0 else max(position, self._zones[enclosing].last_beginning)
 
 
 def order_zones(zones: Sequence[Zone]) -> list[int] | ZoneConflict:
     """Return the zone indices in an order that respects real time, or two zones that conflict."""
-    timetable = Timetable(zones)
-    return timetable.conflict or timetable.order()
+    schedule = ZoneSchedule(zones)
+    return schedule.conflict or schedule.order()

@@ -51,14 +51,14 @@ class CacheReplay(CellsReplay):
         if self._is_use[each] == (len(others) < self._capacity):
             return True
         times = candidate.began[user], candidate.ended[each]
-        clause.defer(user, each)
+        clause.add_not_before(user, each)
         if self._is_use[each]:
             for other in others.values():
-                clause.defer(other, each)
-                clause.swap(other, user)
+                clause.add_not_before(other, each)
+                clause.add_before(other, user)
         else:
             clause.proof.add(NONE)  # not a proof: it depends on all operations that did not intervene
-        for other in self._users.open(self._cell[each] if self._is_use[each] else None, times, clause):
+        for other in self._users.open_during(self._cell[each] if self._is_use[each] else None, times, clause):
             if self._is_use[each] or self._cell[other] not in {*others, self._cell[each]}:
-                clause.between(user, other, each)
+                clause.add_between(user, other, each)
         return False

@@ -38,24 +38,26 @@ class CellsReplay:
         for before, part, whole in joins:
             self._parts[whole].append((before, part))
         self._writes: dict[int, list[tuple[int, int, int | None]]] = defaultdict(lambda: [(NONE, start, None)])
-        writing = ((fact, each) for each, own in enumerate(facts) for fact in own if fact[0] >= LEAVES)
+        writing = (
+            (fact, each) for each, operation_facts in enumerate(facts) for fact in operation_facts if fact[0] >= LEAVES
+        )
         self._writers = OperationIndex(((key, each) for fact, each in writing for key in (tuple(fact), fact[1])), spans)
 
     def apply(self, each: int, clause: Clause) -> bool:
         """Apply the operation and return True, or add the constraints that could enable it to `clause` and return False."""
         for kind, cell, value in self._facts[each]:
             writes = self._writes[cell]
-            held = writes[-1][1]
-            if kind == FINDS and held not in {value, ANY}:
+            current = writes[-1][1]
+            if kind == FINDS and current not in {value, ANY}:
                 self._require_value(each, cell, value, clause)
                 return False
-            if kind == MISSES and held == value:
+            if kind == MISSES and current == value:
                 self._require_other_value(each, cell, clause)
                 return False
             if kind == LEAVES:
                 writes.append((each, value, None))
             elif kind == APPENDS:
-                writes.append((each, self._whole.get((held, value), ANY if held == ANY else OTHER), value))
+                writes.append((each, self._whole.get((current, value), ANY if current == ANY else OTHER), value))
         return True
 
     def undo(self, each: int) -> None:
@@ -75,7 +77,7 @@ class CellsReplay:
     def _require_value(self, each: int, cell: int, wanted: int, clause: Clause) -> None:
         """Add constraints that let the reader find `wanted`.
 
-        The rival is the write that replaced the value, or a later write that the reader cannot precede.
+        The *rival* is the write that replaced the value, or a later write that the reader cannot precede.
         """
         writes, candidate = self._writes[cell], clause.candidate
         goals = [(each, wanted, len(writes) - 1)]
@@ -109,12 +111,12 @@ class CellsReplay:
         even if the append is pending.
         """
         if rival != NONE:
-            clause.defer(rival, reader)
+            clause.add_not_before(rival, reader)
         times = 0 if rival == NONE else clause.candidate.began[rival], min(clause.candidate.ended[reader], until)
         for key in keys:
-            for writer in self._writers.open(key, times, clause):
+            for writer in self._writers.open_during(key, times, clause):
                 clause.extra_cost = self._extra_cost(writer, clause.candidate)
-                clause.between(rival, writer, reader)
+                clause.add_between(rival, writer, reader)
         clause.extra_cost = 0
 
     def _extra_cost(self, writer: int, candidate: CandidateOrder) -> int:

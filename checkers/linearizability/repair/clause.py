@@ -50,38 +50,38 @@ class Clause:
 
     def first_satisfied(self) -> Constraint | None:
         """Return the first constraint that the current order satisfies, if any."""
-        places = self.candidate.places
+        places = self.candidate.positions
         return next(
             (constraint for constraint in self.constraints if places[constraint[1]] < places[constraint[2]]), None
         )
 
-    def swap(self, first: int, second: int) -> None:
+    def add_before(self, first: int, second: int) -> None:
         """Add "`first` before `second`", if real time allows it."""
         self.proof |= {first, second}
         if self.candidate.ended[second] >= self.candidate.began[first]:
             self.constraints.append((self.extra_cost + _cost(self.candidate, first, second), first, second))
 
-    def bring(self, each: int, before: int) -> None:
+    def add_effective_before(self, each: int, before: int) -> None:
         """Add a constraint that makes `each` take effect before `before`."""
-        is_off = self.candidate.places[each] < self.candidate.places[before]
-        self.swap(each, each + self.candidate.count if is_off else before)
+        is_canceled = self.candidate.positions[each] < self.candidate.positions[before]
+        self.add_before(each, each + self.candidate.count if is_canceled else before)
 
-    def between(self, after: int, each: int, before: int) -> None:
+    def add_between(self, after: int, each: int, before: int) -> None:
         """Add a constraint that moves `each` between two operations. `after` is NONE for the start of the order."""
-        if after != NONE and self.candidate.places[each] < self.candidate.places[after]:
-            self.swap(after, each)
+        if after != NONE and self.candidate.positions[each] < self.candidate.positions[after]:
+            self.add_before(after, each)
         elif each not in {after, before}:
-            self.bring(each, before)
+            self.add_effective_before(each, before)
 
-    def defer(self, each: int, behind: int) -> None:
+    def add_not_before(self, each: int, behind: int) -> None:
         """Add constraints that keep `each` from taking effect before `behind`."""
-        self.swap(behind, each)
-        self.cancel(each)
+        self.add_before(behind, each)
+        self.add_no_effect(each)
 
-    def cancel(self, each: int) -> None:
+    def add_no_effect(self, each: int) -> None:
         """Add the constraint that `each` has no effect, if it is optional."""
         if each in self.candidate.optional:
-            self.swap(each + self.candidate.count, each)
+            self.add_before(each + self.candidate.count, each)
 
 
 def _cost(candidate: CandidateOrder, first: int, second: int) -> int:
@@ -90,15 +90,15 @@ def _cost(candidate: CandidateOrder, first: int, second: int) -> int:
     Moving an old pending operation is costly, because another operation needed it where it is. So is moving an
     operation that is invoked far in the future, because everything that completes before it enters the order at once.
     """
-    is_new, is_pending = candidate.places[first] == NONE, candidate.ended[first] == NONE
-    back = len(candidate.order) - candidate.places[second]
+    is_new, is_pending = candidate.positions[first] == NONE, candidate.ended[first] == NONE
+    distance_from_end = len(candidate.order) - candidate.positions[second]
     if candidate.ended[second] == NONE or (is_pending and not is_new):
-        far = back * HIGH_COST // candidate.concurrency
+        cost = distance_from_end * HIGH_COST // candidate.concurrency
     else:
-        far = min(back, candidate.places[first] - candidate.places[second])
-    far += max(candidate.began[first] - candidate.now, 0) // candidate.concurrency * HIGH_COST
+        cost = min(distance_from_end, candidate.positions[first] - candidate.positions[second])
+    cost += max(candidate.began[first] - candidate.now, 0) // candidate.concurrency * HIGH_COST
     if not is_new:
-        return far
+        return cost
     if is_pending:
-        return far + (CANCEL_COST if first >= candidate.count else HIGH_COST)
-    return far + min(int(candidate.ended[first] - candidate.now) // 8, HIGH_COST // 2)
+        return cost + (CANCEL_COST if first >= candidate.count else HIGH_COST)
+    return cost + min(int(candidate.ended[first] - candidate.now) // 8, HIGH_COST // 2)

@@ -7,7 +7,7 @@ from itertools import filterfalse
 
 import numpy as np
 
-from ..facts import APPENDS, FINDS, FULL, LEAVES, LOST, MISSES, SEES, Facts
+from ..facts import APPENDS, FINDS, FULL, LEAVES, MISSES, PENDING_TAKE, SEES, Facts
 from ..result import StrategyResult
 from ..subhistory import NEVER, Integers, Subhistory
 
@@ -30,7 +30,9 @@ def _with_elements(subhistory: Subhistory, facts: Facts, result: StrategyResult)
         return []
     selected = {*result.proof, *np.flatnonzero((kind <= SEES) & np.isin(element, element[[*result.proof]])).tolist()}
     return sorted(
-        selected.union(*(np.flatnonzero((kind == LOST) & (end == at))[: len(selected)].tolist() for at in (0, 1)))
+        selected.union(
+            *(np.flatnonzero((kind == PENDING_TAKE) & (end == at))[: len(selected)].tolist() for at in (0, 1))
+        )
     )
 
 
@@ -39,33 +41,37 @@ class _Origins:
 
     def __init__(self, subhistory: Subhistory, facts: Facts, result: StrategyResult) -> None:
         self.subhistory, self.facts, self.selected = subhistory, facts, {*result.proof}
-        self.places = np.full(len(subhistory), NEVER)
-        self.places[np.asarray(result.prefix, dtype=np.int64)] = np.arange(len(result.prefix))
+        self.positions = np.full(len(subhistory), NEVER)
+        self.positions[np.asarray(result.prefix, dtype=np.int64)] = np.arange(len(result.prefix))
         sizes = np.diff(facts.starts)[subhistory.signature]
-        whose = np.repeat(np.arange(len(subhistory)), sizes)
+        owners = np.repeat(np.arange(len(subhistory)), sizes)
         table = facts.table[
-            np.arange(len(whose)) + (facts.starts[subhistory.signature] - np.cumsum(sizes) + sizes)[whose]
+            np.arange(len(owners)) + (facts.starts[subhistory.signature] - np.cumsum(sizes) + sizes)[owners]
         ]
         by_value = np.flatnonzero(table[:, 0] >= LEAVES)
         by_value = by_value[np.argsort(table[by_value, 2], kind="stable")]
-        self.writer, (self.kind, self.cell, self.value) = whose[by_value], table[by_value].T.copy()
+        self.writer, (self.kind, self.cell, self.value) = owners[by_value], table[by_value].T.copy()
 
     def closure(self) -> list[int]:
-        waiting = [read for each in sorted(self.selected) for read in self.reads_of(each)]
-        asked = set[tuple[int, ...]]()
+        reads = [read for each in sorted(self.selected) for read in self.reads_of(each)]
+        resolved = set[tuple[int, ...]]()
         while True:
             written = {*self.cell[np.isin(self.writer, [*self.selected])].tolist()}
-            new = [read for read in waiting if read not in asked and (read[2] in written or not self.is_of_start(read))]
+            new = [
+                read
+                for read in reads
+                if read not in resolved and (read[2] in written or not self.reads_initial_value(read))
+            ]
             if not new:
                 return sorted(self.selected)
             for read in new:
-                if read not in asked:
-                    asked.add(read)
+                if read not in resolved:
+                    resolved.add(read)
                     more = [*self.select_writer(*read)]
-                    waiting += more
-                    new += filterfalse(self.is_of_start, more)
+                    reads += more
+                    new += filterfalse(self.reads_initial_value, more)
 
-    def is_of_start(self, read: tuple[int, ...]) -> bool:
+    def reads_initial_value(self, read: tuple[int, ...]) -> bool:
         """Return whether this read of the initial value needs no writer, as long as no selected operation writes its cell."""
         return (read[1], read[3]) == (FINDS, self.facts.start)
 
@@ -76,30 +82,30 @@ class _Origins:
         """Select a writer for this read, and yield the reads that the writer depends on."""
         if kind == MISSES:
             others = self.writer[(self.cell == cell) & (self.value != value)]
-            options = [(others[self.places[others] < self.places[reader]], None)]
+            options = [(others[self.positions[others] < self.positions[reader]], None)]
         else:
             joins = self.facts.joins[self.facts.joins[:, 2] == value].tolist()
             options = [(self.writers(APPENDS, cell, part), before) for before, part, _ in joins]
             options.append((self.writers(LEAVES, cell, value), None))
         for writers, before in options:
-            if len(some := writers[writers != reader]):
-                writer = self.nearest(some, reader, cell)
+            if len(candidates := writers[writers != reader]):
+                writer = self.nearest(candidates, reader, cell)
                 self.selected.add(writer)
                 yield from self.reads_of(writer) if before is None else [(writer, FINDS, cell, before)]
 
     def writers(self, kind: int, cell: int, value: int) -> Integers:
-        near = slice(*np.searchsorted(self.value, (value, value + 1)))
-        result: Integers = self.writer[near][(self.kind[near] == kind) & (self.cell[near] == cell)]
+        matching = slice(*np.searchsorted(self.value, (value, value + 1)))
+        result: Integers = self.writer[matching][(self.kind[matching] == kind) & (self.cell[matching] == cell)]
         return result
 
     def is_last(self, writers: Integers, cell: int) -> bool:
         """Return whether one of `writers` is the last write of the cell in the partial order."""
-        places = self.places[self.writer[self.cell == cell]]
-        return bool(self.places[writers].max() == places[places != NEVER].max())
+        places = self.positions[self.writer[self.cell == cell]]
+        return bool(self.positions[writers].max() == places[places != NEVER].max())
 
     def nearest(self, writers: Integers, reader: int, cell: int) -> int:
         in_time = writers[self.subhistory.began[writers] < self.subhistory.ended[reader]]
-        applied = in_time[self.places[in_time] < self.places[reader]]
-        if len(applied) and (self.places[reader] != NEVER or self.is_last(applied, cell)):
-            return int(applied[np.argmax(self.places[applied])])
+        applied = in_time[self.positions[in_time] < self.positions[reader]]
+        if len(applied) and (self.positions[reader] != NEVER or self.is_last(applied, cell)):
+            return int(applied[np.argmax(self.positions[applied])])
         return int(in_time[np.argmax(self.subhistory.ended[in_time])] if len(in_time) else writers[0])

@@ -58,19 +58,19 @@ def repair(subhistory: Subhistory, facts: Facts, steps_max: int) -> StrategyResu
         [*map(facts.of, signatures)],
         [*zip(subhistory.began.tolist(), subhistory.ended.clip(max=NONE).tolist(), strict=True)],
     )
-    applied: CellsReplay | DequeReplay
+    replay: CellsReplay | DequeReplay
     if facts.kind == "row":
-        applied = DequeReplay(operation_facts, spans, facts.capacity, facts.reach)
+        replay = DequeReplay(operation_facts, spans, facts.capacity, facts.reach)
     elif facts.capacity:
-        applied = CacheReplay(operation_facts, spans, facts.start, facts.capacity)
+        replay = CacheReplay(operation_facts, spans, facts.start, facts.capacity)
     else:
-        applied = CellsReplay(operation_facts, spans, facts.start, facts.joins.tolist())
-    return _Solver(applied, CandidateOrder(spans, facts.optional[subhistory.signature].tolist())).run(steps_max)
+        replay = CellsReplay(operation_facts, spans, facts.start, facts.joins.tolist())
+    return _Solver(replay, CandidateOrder(spans, facts.optional[subhistory.signature].tolist())).run(steps_max)
 
 
 class _Solver:
-    def __init__(self, applied: CellsReplay | DequeReplay, candidate: CandidateOrder) -> None:
-        self.object, self.candidate, self.precedences = applied, candidate, Precedences(candidate)
+    def __init__(self, replay: CellsReplay | DequeReplay, candidate: CandidateOrder) -> None:
+        self.object, self.candidate, self.precedences = replay, candidate, Precedences(candidate)
         self.applied = self.conflicts = 0
         self.watched: dict[int, list[Clause]] = defaultdict(list)
         """For each operation, the learned clauses that may become violated when it moves forward."""
@@ -82,25 +82,25 @@ class _Solver:
         return self.precedences.work // WORK_PER_STEP
 
     def run(self, steps_max: int) -> StrategyResult:
-        candidate, forgotten, stuck, limit = self.candidate, 0, None, steps_max // STALL_DIVISOR
+        candidate, last_reset, stuck, limit = self.candidate, 0, None, steps_max // STALL_DIVISOR
         while True:
             if clause := self.violated_clause() or self.apply():
                 proof = self.fix(clause) if self.steps < limit else ()
                 if proof is not None:
-                    return self.outcome(stuck, proof)
-            elif candidate.passed < len(candidate.due):
-                if self.applied >= forgotten + FORGET_INTERVAL:
-                    forgotten = self.applied
+                    return self.build_result(stuck, proof)
+            elif candidate.passed < len(candidate.by_completion):
+                if self.applied >= last_reset + FORGET_INTERVAL:
+                    last_reset = self.applied
                     self.precedences.retract(0)
                     self.watched.clear()
                     self.chosen.clear()
                 limit = min(steps_max, limit + STALL_DIVISOR, self.steps + steps_max // STALL_DIVISOR)
-                stuck, self.conflicts = candidate.due[candidate.passed], 0
+                stuck, self.conflicts = candidate.by_completion[candidate.passed], 0
                 candidate.advance()
             else:
-                return self.outcome(None, ())
+                return self.build_result(None, ())
 
-    def outcome(self, stuck: int | None, proof: Iterable[int]) -> StrategyResult:
+    def build_result(self, stuck: int | None, proof: Iterable[int]) -> StrategyResult:
         order = self.object.witness([*filter(self.candidate.takes_effect, self.candidate.order[: self.applied])])
         operations = [self.object.original_of(each % self.candidate.count) for each in sorted(proof) if each != NONE]
         return to_result(order, self.steps, stuck, operations)
@@ -112,7 +112,7 @@ class _Solver:
             self.precedences.work += 1
             if self.candidate.takes_effect(each) and not self.object.apply(each, clause):
                 clause.proof.add(each)
-                clause.cancel(each)
+                clause.add_no_effect(each)
                 constraints = {
                     (cost + REUSE_PENALTY * self.chosen[one, other], one, other)
                     for cost, one, other in clause.constraints
@@ -133,31 +133,35 @@ class _Solver:
         """Apply the cheapest feasible constraint, or learn a clause. Return a proof if the conflict needs no decision."""
         constraints, must_precede, reasons = clause.constraints, self.precedences.must_precede, list[PrecedenceId]()
         self.precedences.work += WORK_PER_STEP // 8 + len(constraints)
-        tried = self.affordable(constraints)
-        left, deferred = iter(constraints[:tried]), Clause(self.candidate, constraints[tried:], clause.proof)
-        found = next(((first, second) for _, first, second in left if not must_precede(second, first, reasons)), None)
-        if found is None:
+        tried = self.count_affordable(constraints)
+        untried, deferred = iter(constraints[:tried]), Clause(self.candidate, constraints[tried:], clause.proof)
+        constraint = next(
+            ((first, second) for _, first, second in untried if not must_precede(second, first, reasons)), None
+        )
+        if constraint is None:
             return self.learn(reasons, deferred)
-        if any(cost >= HIGH_COST or not must_precede(second, first, reasons) for cost, first, second in left):
-            self.precedences.choose(*found)
-            self.chosen[found] += 1
+        if any(cost >= HIGH_COST or not must_precede(second, first, reasons) for cost, first, second in untried):
+            self.precedences.decide(*constraint)
+            self.chosen[constraint] += 1
         else:
-            self.precedences.conclude(*found, reasons, deferred)
-        while self.applied > self.candidate.places[found[1]]:
+            self.precedences.imply(*constraint, reasons, deferred)
+        while self.applied > self.candidate.positions[constraint[1]]:
             self.applied -= 1
             if self.candidate.takes_effect(each := self.candidate.order[self.applied]):
                 self.object.undo(each)
-        self.candidate.admit(found[0])
-        for each in self.precedences.bring_forward(*found):
+        self.candidate.admit(constraint[0])
+        for each in self.precedences.bring_forward(*constraint):
             self.unchecked += self.watched.pop(each, ())
         return None
 
-    def affordable(self, constraints: Sequence[Constraint]) -> int:
+    def count_affordable(self, constraints: Sequence[Constraint]) -> int:
         """Return how many of these constraints to try. The rest are deferred until all of those fail."""
         if not constraints or self.conflicts >= NEAR_CONFLICTS_MAX:
             return len(constraints)
-        least = constraints[0][0]
-        bound = HIGH_COST if least < HIGH_COST and self.conflicts < CHEAP_CONFLICTS_MAX else least + FAR_COST
+        lowest_cost = constraints[0][0]
+        bound = (
+            HIGH_COST if lowest_cost < HIGH_COST and self.conflicts < CHEAP_CONFLICTS_MAX else lowest_cost + FAR_COST
+        )
         return sum(cost < bound for cost, _, _ in constraints)
 
     def learn(self, reasons: Sequence[PrecedenceId], deferred: Clause) -> set[int] | None:

@@ -2,7 +2,8 @@
 
 Source: Wing and Gong (1993), in the just-in-time form of Lowe ("Testing for linearizability", 2017). Events are
 processed in order, and operations are linearized only when the next completion requires it. A *level* is the number of
-completions passed. Five rules prune the search without changing its verdict:
+completions passed, and a *signature* is an operation's call and result. Five rules prune the search without changing
+its verdict:
 
 - *Memoization*: no configuration is visited twice. A configuration is the level, the linearized operations that have
   not completed, the pending operations used, and the state.
@@ -51,9 +52,9 @@ FIRST_TURN_STEPS: Final = 1 << 15
 """Number of steps with the first backtrack depth. Each later turn lasts twice as long as the one before."""
 
 
-Used: TypeAlias = tuple[tuple[int, int], ...]
+PendingUsed: TypeAlias = tuple[tuple[int, int], ...]
 
-Taken: TypeAlias = "tuple[int, int, Taken] | None"
+Trail: TypeAlias = "tuple[int, int, Trail] | None"
 """A linked list of the linearized operations, latest first, each with its resulting state."""
 
 
@@ -63,39 +64,43 @@ class Configuration(NamedTuple):
     Attributes:
         level: The number of completions passed.
         done: The linearized operations that have not yet completed.
-        used: The number of linearized pending operations for each signature, sorted by signature.
+        pending_used: The number of linearized pending operations for each signature, sorted by signature.
         state: The code of the object's state.
-        before: The state before the last operation, if that was pending and has yet to prove useful. Otherwise None.
-        taken: The path to this configuration.
+        state_before_pending: The state before the last operation, if that is pending and has yet to prove useful.
+            Otherwise None.
+        trail: The path to this configuration.
     """
 
     level: int
     done: frozenset[int]
-    used: Used
+    pending_used: PendingUsed
     state: int
-    before: int | None
-    taken: Taken
+    state_before_pending: int | None
+    trail: Trail
 
     def path(self) -> list[tuple[int, int]]:
         """Return the operations that led to this configuration, each with its resulting state."""
-        path, taken = [], self.taken
-        while taken is not None:
-            operation, state, taken = taken
+        path, entry = [], self.trail
+        while entry is not None:
+            operation, state, entry = entry
             path.append((operation, state))
         return path[::-1]
 
 
 class _Choices(NamedTuple):
-    """The successors of a configuration that used `spent` pending operations, and those that use one more (`later`)."""
+    """The successors of a configuration that has used `pending_count` pending operations.
+
+    `pending_successors` use one more, and are tried after `successors`.
+    """
 
     level: int
-    spent: int
-    next: Iterator[Configuration]
-    later: Iterator[Configuration] | None = None
+    pending_count: int
+    successors: Iterator[Configuration]
+    pending_successors: Iterator[Configuration] | None = None
 
     def priority(self, backtrack_depth: int) -> int:
         """Return the priority on the agenda. Higher is tried first."""
-        return self.level - backtrack_depth * self.spent
+        return self.level - backtrack_depth * self.pending_count
 
 
 def search(
@@ -110,7 +115,7 @@ def search(
     return _Search(subhistory, pure, step, steps_max).run(starts)
 
 
-def follows(subhistory: Subhistory, step: Transition, start: int, path: Sequence[tuple[int, int]]) -> bool:
+def is_valid_path(subhistory: Subhistory, step: Transition, start: int, path: Sequence[tuple[int, int]]) -> bool:
     """Return whether these operations and states form a linearization. The check uses none of the pruning rules."""
     order, states = (
         np.array([each for each, _ in path], dtype=np.int64),
@@ -125,24 +130,24 @@ class OpenOperations:
 
     def __init__(self, subhistory: Subhistory) -> None:
         began, ended = subhistory.began.tolist(), subhistory.ended.tolist()
-        complete = [at for at in range(len(subhistory)) if ended[at] != NEVER]
-        self.due = sorted(complete, key=lambda at: ended[at])
-        """The operations in completion order: `due[level]` completes next."""
-        self.until: list[int] = [ended[at] for at in self.due]
-        self._rank = {at: rank for rank, at in enumerate(self.due)}
-        self._entering: list[list[int]] = [[] for _ in self.due]
-        for at in complete:
-            self._entering[bisect_left(self.until, began[at])].append(at)
+        completed = [at for at in range(len(subhistory)) if ended[at] != NEVER]
+        self.by_completion = sorted(completed, key=lambda at: ended[at])
+        """The operations in completion order: `by_completion[level]` completes next."""
+        self.completions: list[int] = [ended[at] for at in self.by_completion]
+        self._rank = {at: rank for rank, at in enumerate(self.by_completion)}
+        self._entering: list[list[int]] = [[] for _ in self.by_completion]
+        for at in completed:
+            self._entering[bisect_left(self.completions, began[at])].append(at)
         self.pending: dict[int, tuple[list[int], list[int]]] = {}
         """For each signature, the pending operations (oldest first) and their invocation times."""
         for at, signature in enumerate(subhistory.signature.tolist()):
             if ended[at] == NEVER:
-                places, begins = self.pending.setdefault(signature, ([], []))
-                places.append(at)
-                begins.append(began[at])
+                indices, invocations = self.pending.setdefault(signature, ([], []))
+                indices.append(at)
+                invocations.append(began[at])
         self.level = 0
         self._open: list[tuple[int, int]] = []
-        if self.due:
+        if self.by_completion:
             self._enter()
 
     def at(self, level: int) -> list[int]:
@@ -155,13 +160,13 @@ class OpenOperations:
             for at in self._entering[self.level]:
                 self._open.remove((self._rank[at], at))
             self.level -= 1
-            self._open.insert(0, (self.level, self.due[self.level]))
+            self._open.insert(0, (self.level, self.by_completion[self.level]))
         return [at for _, at in self._open]
 
     def pending_at(self, level: int) -> Iterator[tuple[int, list[int]]]:
         """Yield each signature, latest first, with its pending operations that were invoked before this level's completion."""
-        for signature, (places, begins) in reversed(self.pending.items()):
-            yield signature, places[: bisect_left(begins, self.until[level])]
+        for signature, (indices, invocations) in reversed(self.pending.items()):
+            yield signature, indices[: bisect_left(invocations, self.completions[level])]
 
     def _enter(self) -> None:
         for at in self._entering[self.level]:
@@ -173,36 +178,36 @@ class _Agenda:
 
     def __init__(self, backtrack_depth: int) -> None:
         self._backtrack_depth = backtrack_depth
-        self._waiting: dict[int, list[_Choices]] = {}
+        self._buckets: dict[int, list[_Choices]] = {}
         self._priorities: list[int] = []
 
     def __bool__(self) -> bool:
         return bool(self._priorities)
 
-    def add(self, what: _Choices) -> None:
-        priority = what.priority(self._backtrack_depth)
-        if priority not in self._waiting:
-            self._waiting[priority] = []
+    def add(self, choices: _Choices) -> None:
+        priority = choices.priority(self._backtrack_depth)
+        if priority not in self._buckets:
+            self._buckets[priority] = []
             heappush(self._priorities, -priority)
-        self._waiting[priority].append(what)
+        self._buckets[priority].append(choices)
 
     def best(self) -> _Choices:
-        return self._waiting[-self._priorities[0]][-1]
+        return self._buckets[-self._priorities[0]][-1]
 
     def take(self) -> None:
         """Remove the choices with the highest priority."""
         priority = -self._priorities[0]
-        self._waiting[priority].pop()
-        if not self._waiting[priority]:
-            del self._waiting[priority]
+        self._buckets[priority].pop()
+        if not self._buckets[priority]:
+            del self._buckets[priority]
             heappop(self._priorities)
 
     def with_backtrack_depth(self, backtrack_depth: int) -> _Agenda:
         """Return the agenda reprioritized for another backtrack depth. Ties keep their order."""
         agenda = _Agenda(backtrack_depth)
-        for priority in sorted(self._waiting):
-            for what in self._waiting[priority]:
-                agenda.add(what)
+        for priority in sorted(self._buckets):
+            for choices in self._buckets[priority]:
+                agenda.add(choices)
         return agenda
 
 
@@ -217,75 +222,75 @@ class _Search:
         self.window = OpenOperations(subhistory)
         self.steps = 0
         self.deepest = 0
-        self.ends: set[int] = set()
-        self.visited: dict[tuple[int, frozenset[int], int, int | None], list[Used]] = {}
+        self.stuck_states: set[int] = set()
+        self.visited: dict[tuple[int, frozenset[int], int, int | None], list[PendingUsed]] = {}
 
     def run(self, starts: Sequence[int]) -> StrategyResult:
         try:
             for state in starts:
-                reached = self.walk(Configuration(0, frozenset(), (), state, None, None))
+                reached = self.search_from(Configuration(0, frozenset(), (), state, None, None))
                 if reached is not None:
                     path = reached.path()
-                    if not follows(self.subhistory, self.step, state, path):
+                    if not is_valid_path(self.subhistory, self.step, state, path):
                         raise Contradiction(INVALID_ORDER)
                     return StrategyResult(outcome="upheld", steps=self.steps, order=[each for each, _ in path])
         except _OutOfSteps:
-            return self.not_found(decided=False)
-        return self.not_found(decided=True)
+            return self.build_failure(decided=False)
+        return self.build_failure(decided=True)
 
-    def not_found(self, *, decided: bool) -> StrategyResult:
+    def build_failure(self, *, decided: bool) -> StrategyResult:
         return StrategyResult(
             outcome="refuted" if decided else "undecided",
             steps=self.steps,
-            stuck_at=self.window.due[self.deepest],
-            stuck_states=sorted(self.ends),
+            stuck_at=self.window.by_completion[self.deepest],
+            stuck_states=sorted(self.stuck_states),
         )
 
-    def walk(self, root: Configuration) -> Configuration | None:
+    def search_from(self, root: Configuration) -> Configuration | None:
         """Search best first from `root`, and return a configuration that has passed all completions, if any."""
-        waiting, turn, until = _Agenda(BACKTRACK_DEPTHS[0]), 0, self.steps + FIRST_TURN_STEPS
+        agenda, turn, turn_end = _Agenda(BACKTRACK_DEPTHS[0]), 0, self.steps + FIRST_TURN_STEPS
         reached = self.advance(root)
-        while reached is None or reached.level < len(self.window.due):
+        while reached is None or reached.level < len(self.window.by_completion):
             if reached is not None:
-                spent = sum(times for _, times in reached.used)
-                waiting.add(_Choices(reached.level, spent, self.choices(reached), self.pending_choices(reached)))
-            if self.steps >= until:
+                pending_count = sum(times for _, times in reached.pending_used)
+                agenda.add(_Choices(reached.level, pending_count, self.choices(reached), self.pending_choices(reached)))
+            if self.steps >= turn_end:
                 turn += 1
-                until += FIRST_TURN_STEPS << turn
-                waiting = waiting.with_backtrack_depth(BACKTRACK_DEPTHS[turn % len(BACKTRACK_DEPTHS)])
-            if not waiting:
+                turn_end += FIRST_TURN_STEPS << turn
+                agenda = agenda.with_backtrack_depth(BACKTRACK_DEPTHS[turn % len(BACKTRACK_DEPTHS)])
+            if not agenda:
                 return None
-            best = waiting.best()
-            to = next(best.next, None)
-            if to is None:
-                waiting.take()
-                if best.later is not None:
-                    waiting.add(_Choices(best.level, best.spent + 1, best.later))
-            reached = None if to is None else self.advance(to)
+            best = agenda.best()
+            successor = next(best.successors, None)
+            if successor is None:
+                agenda.take()
+                if best.pending_successors is not None:
+                    agenda.add(_Choices(best.level, best.pending_count + 1, best.pending_successors))
+            reached = None if successor is None else self.advance(successor)
         return reached
 
     def advance(self, at: Configuration) -> Configuration | None:
         """Advance until there is a choice to make. Return None if a dominating configuration was already visited."""
-        while at.level < len(self.window.due):
+        while at.level < len(self.window.by_completion):
             if at.level > self.deepest:
                 self.deepest = at.level
-                self.ends.clear()
+                self.stuck_states.clear()
             if self.steps == self.steps_max:
                 raise _OutOfSteps
             self.steps += 1
-            at = self.close(at)
-            due = self.window.due[at.level]
+            at = self.apply_pure_operations(at)
+            due = self.window.by_completion[at.level]
             must_choose = due not in at.done
-            if (must_choose or at.level % MEMO_INTERVAL == 0) and self.seen(at):
+            if (must_choose or at.level % MEMO_INTERVAL == 0) and self.check_visited(at):
                 return None
             if must_choose:
                 if at.level == self.deepest:
-                    self.ends.add(at.state)
+                    self.stuck_states.add(at.state)
                 return at
-            at = at._replace(level=at.level + 1, done=at.done - {due}, before=None)
+            at = at._replace(level=at.level + 1, done=at.done - {due}, state_before_pending=None)
         return at
 
-    def close(self, at: Configuration) -> Configuration:
+    def apply_pure_operations(self, at: Configuration) -> Configuration:
         """Linearize every pure operation that is possible."""
         ready = [
             operation
@@ -296,18 +301,18 @@ class _Search:
         ]
         if not ready:
             return at
-        taken = at.taken
+        trail = at.trail
         for operation in ready:
-            taken = operation, at.state, taken
-        return at._replace(done=at.done.union(ready), before=None, taken=taken)
+            trail = operation, at.state, trail
+        return at._replace(done=at.done.union(ready), state_before_pending=None, trail=trail)
 
-    def seen(self, at: Configuration) -> bool:
+    def check_visited(self, at: Configuration) -> bool:
         """Return whether a dominating configuration was visited. If not, record this one."""
-        for before in (None, at.before):
+        for before in (None, at.state_before_pending):
             for used in self.visited.get((at.level, at.done, at.state, before), ()):
-                if _within(used, at.used):
+                if _is_subset(used, at.pending_used):
                     return True
-        self.visited.setdefault((at.level, at.done, at.state, at.before), []).append(at.used)
+        self.visited.setdefault((at.level, at.done, at.state, at.state_before_pending), []).append(at.pending_used)
         return False
 
     def choices(self, at: Configuration) -> Iterator[Configuration]:
@@ -318,46 +323,54 @@ class _Search:
             if operation in at.done or self.pure[signature] or signature in tried:
                 continue
             tried.add(signature)
-            for state in self.useful(at, signature):
+            for state in self.useful_states(at, signature):
                 yield at._replace(
-                    done=at.done | {operation}, state=state, before=None, taken=(operation, state, at.taken)
+                    done=at.done | {operation},
+                    state=state,
+                    state_before_pending=None,
+                    trail=(operation, state, at.trail),
                 )
 
     def pending_choices(self, at: Configuration) -> Iterator[Configuration]:
         """Yield the successors that linearize one more pending operation, latest signature first."""
         for signature, available in self.window.pending_at(at.level):
-            counts = dict(at.used)
+            counts = dict(at.pending_used)
             count = counts.get(signature, 0)
             if count == len(available):
                 continue
             used = tuple(sorted({**counts, signature: count + 1}.items()))
-            for state in self.useful(at, signature):
+            for state in self.useful_states(at, signature):
                 if state == at.state:
                     continue
-                to = at._replace(used=used, state=state, before=at.state, taken=(available[count], state, at.taken))
-                if self.leads_on(to):
-                    yield to
-                elif to.level == self.deepest:
-                    self.ends.add(state)
+                successor = at._replace(
+                    pending_used=used,
+                    state=state,
+                    state_before_pending=at.state,
+                    trail=(available[count], state, at.trail),
+                )
+                if self.enables_progress(successor):
+                    yield successor
+                elif successor.level == self.deepest:
+                    self.stuck_states.add(state)
 
-    def leads_on(self, at: Configuration) -> bool:
+    def enables_progress(self, at: Configuration) -> bool:
         """Return whether the pending operation that was just linearized enables anything new."""
-        left = [self.signature[operation] for operation in self.window.at(at.level) if operation not in at.done]
+        remaining = [self.signature[operation] for operation in self.window.at(at.level) if operation not in at.done]
         if any(
-            self.step(at.state, signature) if self.pure[signature] else [*self.useful(at, signature)]
-            for signature in left
+            self.step(at.state, signature) if self.pure[signature] else [*self.useful_states(at, signature)]
+            for signature in remaining
         ):
             return True
         pending = (signature for signature, available in self.window.pending_at(at.level) if available)
-        return any(state != at.state for signature in pending for state in self.useful(at, signature))
+        return any(state != at.state for signature in pending for state in self.useful_states(at, signature))
 
-    def useful(self, at: Configuration, signature: int) -> Iterator[int]:
+    def useful_states(self, at: Configuration, signature: int) -> Iterator[int]:
         """Yield the operation's next states, except those that it could reach without the preceding pending operation."""
-        without = () if at.before is None else self.step(at.before, signature)
-        return (state for state in self.step(at.state, signature) if state not in without)
+        reachable_anyway = () if at.state_before_pending is None else self.step(at.state_before_pending, signature)
+        return (state for state in self.step(at.state, signature) if state not in reachable_anyway)
 
 
-def _within(few: Used, many: Used) -> bool:
-    """Return whether `few` uses no signature more often than `many` does."""
-    counts = dict(many)
-    return all(times <= counts.get(signature, 0) for signature, times in few)
+def _is_subset(subset: PendingUsed, superset: PendingUsed) -> bool:
+    """Return whether `subset` uses no signature more often than `superset` does."""
+    counts = dict(superset)
+    return all(times <= counts.get(signature, 0) for signature, times in subset)

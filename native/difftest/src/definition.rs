@@ -23,8 +23,8 @@ fn can_complete<O: Object>(
     state: &O::State,
     tried: &mut FxHashSet<(u64, O::State)>,
 ) -> bool {
-    let left = || (0..operations.len()).filter(|&each| done >> each & 1 == 0);
-    let next_end = left().map(|each| operations.ended[each]).min().unwrap_or(NEVER);
+    let remaining = || (0..operations.len()).filter(|&each| done >> each & 1 == 0);
+    let next_end = remaining().map(|each| operations.ended[each]).min().unwrap_or(NEVER);
     if next_end == NEVER {
         return true;
     }
@@ -33,7 +33,7 @@ fn can_complete<O: Object>(
     {
         return false;
     }
-    left().filter(|&each| operations.began[each] < next_end).any(|each| {
+    remaining().filter(|&each| operations.began[each] < next_end).any(|each| {
         successors(object, operations, state, each)
             .filter(|after| !operations.is_pending(each) || after != state) // a pending no-op can be omitted
             .any(|after| can_complete(object, operations, done | 1 << each, &after, tried))
@@ -54,9 +54,9 @@ pub fn successors<O: Object>(
 
 /// Returns whether `order` contains each completed operation once, respects real time and matches all results.
 pub fn is_linearization<O: Object>(object: &O, operations: &Operations, order: &[u32]) -> bool {
-    let (mut left, mut states, mut latest) = (vec![true; operations.len()], vec![object.start()], 0);
+    let (mut remaining, mut states, mut latest) = (vec![true; operations.len()], vec![object.start()], 0);
     for each in order.iter().map(|&each| each as usize) {
-        if !left.get_mut(each).is_some_and(std::mem::take) || operations.ended[each] < latest {
+        if !remaining.get_mut(each).is_some_and(std::mem::take) || operations.ended[each] < latest {
             return false;
         }
         latest = latest.max(operations.began[each]);
@@ -64,7 +64,7 @@ pub fn is_linearization<O: Object>(object: &O, operations: &Operations, order: &
         states.sort_unstable();
         states.dedup();
     }
-    !states.is_empty() && (0..operations.len()).all(|each| !left[each] || operations.is_pending(each))
+    !states.is_empty() && (0..operations.len()).all(|each| !remaining[each] || operations.is_pending(each))
 }
 
 /// Returns the reason why `core` is not a valid refutation, or None if it is one.

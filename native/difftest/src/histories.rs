@@ -52,20 +52,22 @@ fn correct_run<O: Object>(object: &O, rng: &mut Rng, shape: Shape) -> Vec<Operat
     let (fewest, most) = shape.operations;
     let count = (fewest + rng.below(most - fewest + 1).max(rng.below(most - fewest + 1))) as usize;
     let clients = 1 + rng.below(shape.clients) as usize;
-    let (lost, mut pending) = (rng.pick(&[0, 0, 5, 20, 35]), 0); // percent of operations that never complete
-    let (mut state, mut fresh, mut place) = (object.start(), 0, 0);
+    let (pending_percent, mut pending) = (rng.pick(&[0, 0, 5, 20, 35]), 0); // percent of operations that never complete
+    let (mut state, mut fresh, mut position) = (object.start(), 0, 0);
     let (mut all, mut open): (Vec<Operation>, Vec<usize>) = (vec![], vec![]);
     let mut retries = 0;
     while all.len() < count || !open.is_empty() {
         if all.len() < count && open.len() < clients && (open.is_empty() || rng.chance(40)) {
-            (fresh, place) = (fresh + 1, place + 1);
+            (fresh, position) = (fresh + 1, position + 1);
             open.push(all.len());
-            all.push(Operation { call: object.draw(rng, &state, fresh), began: place, ended: NEVER, result: None });
+            all.push(Operation { call: object.draw(rng, &state, fresh), began: position, ended: NEVER, result: None });
             continue;
         }
         let at = rng.below(open.len() as u32) as usize;
         let each = &mut all[open[at]];
-        if pending < shape.pending && rng.chance(if each.result.is_some() { lost } else { lost / 4 }) {
+        if pending < shape.pending
+            && rng.chance(if each.result.is_some() { pending_percent } else { pending_percent / 4 })
+        {
             pending += 1;
             open.swap_remove(at);
         } else if each.result.is_none() {
@@ -75,8 +77,8 @@ fn correct_run<O: Object>(object: &O, rng: &mut Rng, shape: Shape) -> Vec<Operat
                 None => (retries, _) = (0, open.swap_remove(at)), // it blocks forever
             }
         } else {
-            place += 1;
-            each.ended = place;
+            position += 1;
+            each.ended = position;
             open.swap_remove(at);
         }
     }
@@ -111,17 +113,17 @@ fn corrupt<O: Object>(object: &O, rng: &mut Rng, operations: &mut [Operation]) {
         operations[at].result = wrong_result.or(operations[at].result);
         return;
     }
-    let place = 1 + rng.below(2 * operations.len() as u32);
+    let position = 1 + rng.below(2 * operations.len() as u32);
     let swapped = |at: u32| {
-        if at == place {
-            place + 1
-        } else if at == place + 1 {
-            place
+        if at == position {
+            position + 1
+        } else if at == position + 1 {
+            position
         } else {
             at
         }
     };
-    if operations.iter().any(|each| each.began == place && each.ended == place + 1) {
+    if operations.iter().any(|each| each.began == position && each.ended == position + 1) {
         return;
     }
     for each in operations {
@@ -131,13 +133,13 @@ fn corrupt<O: Object>(object: &O, rng: &mut Rng, operations: &mut [Operation]) {
 
 /// Converts operations to columns in invocation order, with dense positions.
 pub fn columns<O: Object>(object: &O, mut operations: Vec<Operation>) -> Operations {
-    let mut places: Vec<u32> = operations.iter().flat_map(|each| [each.began, each.ended]).collect();
-    places.sort_unstable();
-    let place = |at: u32| {
+    let mut positions: Vec<u32> = operations.iter().flat_map(|each| [each.began, each.ended]).collect();
+    positions.sort_unstable();
+    let position = |at: u32| {
         if at == NEVER {
             NEVER
         } else {
-            1 + places.binary_search(&at).expect("all positions were collected") as u32
+            1 + positions.binary_search(&at).expect("all positions were collected") as u32
         }
     };
     operations.sort_by_key(|each| each.began);
@@ -146,8 +148,8 @@ pub fn columns<O: Object>(object: &O, mut operations: Vec<Operation>) -> Operati
         first: operations.iter().map(|each| each.call.first).collect(),
         second: operations.iter().map(|each| each.call.second).collect(),
         result: operations.iter().map(|each| each.result.filter(|_| each.ended != NEVER).unwrap_or(UNKNOWN)).collect(),
-        began: operations.iter().map(|each| place(each.began)).collect(),
-        ended: operations.iter().map(|each| place(each.ended)).collect(),
+        began: operations.iter().map(|each| position(each.began)).collect(),
+        ended: operations.iter().map(|each| position(each.ended)).collect(),
         lists: Arc::new(object.lists()),
         size: object.size(),
     }

@@ -32,7 +32,7 @@ pub trait Object {
     fn outcomes(&self, state: &Self::State, call: Call) -> Vec<(Self::State, u32)>;
 
     /// Returns whether the call blocks instead of returning this result.
-    fn blocks(&self, _answer: u32) -> bool {
+    fn blocks(&self, _result: u32) -> bool {
         false
     }
 
@@ -45,7 +45,7 @@ pub trait Object {
     }
 
     /// Returns the encodings of the two operands and the result.
-    fn encodings(&self, _deed: u8) -> [Encoding; 3] {
+    fn encodings(&self, _kind: u8) -> [Encoding; 3] {
         [Encoding::Number, Encoding::Number, Encoding::Number]
     }
 

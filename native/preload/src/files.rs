@@ -36,7 +36,7 @@ fn input(fd: i32) -> [PollFd; 1] {
     [PollFd { fd, events: POLLIN, revents: 0 }]
 }
 
-unsafe fn readable(fd: i32) -> i32 {
+unsafe fn await_readable(fd: i32) -> i32 {
     while !is_ready(&mut input(fd)) && fcntl(fd, F_GETFL) & O_NONBLOCK == 0 {
         wait(0, &mut input(fd), NEVER);
     }
@@ -45,17 +45,18 @@ unsafe fn readable(fd: i32) -> i32 {
 
 /// Waits for input if a `FILE`'s buffer is empty, because its internal read cannot be interposed. The struct starts
 /// with flags, followed by the read pointer and the end of the buffered data.
-unsafe fn filled(file: Pointer) -> Pointer {
+unsafe fn await_buffered_input(file: Pointer) -> Pointer {
     let [_, next, end] = *file.cast::<[usize; 3]>();
     if next >= end {
-        readable(fileno(file));
+        await_readable(fileno(file));
     }
     file
 }
 
 unsafe fn is_random(fd: i32) -> bool {
-    let is = |file: std::fs::Metadata| file.file_type().is_char_device() && RANDOM_DEVICES.contains(&file.rdev());
-    fd > 2 && uninterposed(|| simulator::borrowed(fd).metadata().is_ok_and(is))
+    let is_random_device =
+        |file: std::fs::Metadata| file.file_type().is_char_device() && RANDOM_DEVICES.contains(&file.rdev());
+    fd > 2 && uninterposed(|| simulator::borrowed(fd).metadata().is_ok_and(is_random_device))
 }
 
 fn after_ms(milliseconds: i32) -> i64 {
@@ -78,20 +79,20 @@ unsafe fn select_until(count: i32, sets: [FdSet; 3], until: i64) -> i32 {
 
 replace! {
     fn read(fd: i32, into: Pointer, size: usize) -> isize {
-        if is_random(fd) { random::fill(into.cast(), size) } else { read(readable(fd), into, size) }
+        if is_random(fd) { random::fill(into.cast(), size) } else { read(await_readable(fd), into, size) }
     }
     fn __read_chk(fd: i32, into: Pointer, size: usize, capacity: usize) -> isize { read(fd, into, size.min(capacity)) }
-    fn readv(fd: i32, parts: Pointer, count: i32) -> isize { readv(readable(fd), parts, count) }
+    fn readv(fd: i32, parts: Pointer, count: i32) -> isize { readv(await_readable(fd), parts, count) }
 
-    fn getc(file: Pointer) -> i32 { getc(filled(file)) }
-    fn fgetc(file: Pointer) -> i32 { fgetc(filled(file)) }
-    fn fgets(into: Pointer, size: i32, file: Pointer) -> Pointer { fgets(into, size, filled(file)) }
+    fn getc(file: Pointer) -> i32 { getc(await_buffered_input(file)) }
+    fn fgetc(file: Pointer) -> i32 { fgetc(await_buffered_input(file)) }
+    fn fgets(into: Pointer, size: i32, file: Pointer) -> Pointer { fgets(into, size, await_buffered_input(file)) }
     fn __fgets_chk(into: Pointer, capacity: usize, size: i32, file: Pointer) -> Pointer {
-        __fgets_chk(into, capacity, size, filled(file))
+        __fgets_chk(into, capacity, size, await_buffered_input(file))
     }
-    fn getline(into: Pointer, size: Pointer, file: Pointer) -> isize { getline(into, size, filled(file)) }
+    fn getline(into: Pointer, size: Pointer, file: Pointer) -> isize { getline(into, size, await_buffered_input(file)) }
     fn __getdelim(into: Pointer, size: Pointer, end: i32, file: Pointer) -> isize {
-        __getdelim(into, size, end, filled(file))
+        __getdelim(into, size, end, await_buffered_input(file))
     }
 
     fn poll(files: *mut PollFd, count: usize, ms: i32) -> i32 { poll_until(files, count, after_ms(ms)) }

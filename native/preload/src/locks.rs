@@ -46,7 +46,7 @@ unsafe fn await_change(word: *mut u32, expected: u32, until: i64) -> i64 {
     })
 }
 
-unsafe fn waking(address: Pointer, count_max: usize) -> Pointer {
+unsafe fn wake_waiters(address: Pointer, count_max: usize) -> Pointer {
     wake(address as usize, count_max);
     address
 }
@@ -59,11 +59,11 @@ replace! {
     fn pthread_mutex_clocklock(mutex: Pointer, clock: i32, until: *const Time) -> i32 {
         pthread_mutex_timedlock(mutex, until)
     }
-    fn pthread_mutex_unlock(mutex: Pointer) -> i32 { pthread_mutex_unlock(waking(mutex, 1)) }
+    fn pthread_mutex_unlock(mutex: Pointer) -> i32 { pthread_mutex_unlock(wake_waiters(mutex, 1)) }
 
     fn pthread_rwlock_rdlock(lock: Pointer) -> i32 { acquire(lock, pthread_rwlock_tryrdlock, NEVER) }
     fn pthread_rwlock_wrlock(lock: Pointer) -> i32 { acquire(lock, pthread_rwlock_trywrlock, NEVER) }
-    fn pthread_rwlock_unlock(lock: Pointer) -> i32 { pthread_rwlock_unlock(waking(lock, ALL)) }
+    fn pthread_rwlock_unlock(lock: Pointer) -> i32 { pthread_rwlock_unlock(wake_waiters(lock, ALL)) }
 
     fn pthread_cond_wait(condition: Pointer, mutex: Pointer) -> i32 { await_signal(condition, mutex, NEVER) }
     fn pthread_cond_timedwait(condition: Pointer, mutex: Pointer, until: *const Time) -> i32 {
@@ -72,13 +72,13 @@ replace! {
     fn pthread_cond_clockwait(condition: Pointer, mutex: Pointer, clock: i32, until: *const Time) -> i32 {
         await_signal(condition, mutex, deadline(until))
     }
-    fn pthread_cond_signal(condition: Pointer) -> i32 { pthread_cond_signal(waking(condition, 1)) }
-    fn pthread_cond_broadcast(condition: Pointer) -> i32 { pthread_cond_broadcast(waking(condition, ALL)) }
+    fn pthread_cond_signal(condition: Pointer) -> i32 { pthread_cond_signal(wake_waiters(condition, 1)) }
+    fn pthread_cond_broadcast(condition: Pointer) -> i32 { pthread_cond_broadcast(wake_waiters(condition, ALL)) }
 
     fn sem_wait(semaphore: Pointer) -> i32 { count_down(semaphore, NEVER) }
     fn sem_timedwait(semaphore: Pointer, until: *const Time) -> i32 { count_down(semaphore, deadline(until)) }
     fn sem_clockwait(semaphore: Pointer, clock: i32, until: *const Time) -> i32 { sem_timedwait(semaphore, until) }
-    fn sem_post(semaphore: Pointer) -> i32 { sem_post(waking(semaphore, 1)) }
+    fn sem_post(semaphore: Pointer) -> i32 { sem_post(wake_waiters(semaphore, 1)) }
 
     // The original is variadic. On x86-64 and AArch64, variadic arguments are passed like these fixed ones.
     fn syscall(number: i64, a: i64, b: i64, c: i64, d: i64, e: i64, f: i64) -> i64 {

@@ -38,10 +38,10 @@ pub unsafe fn fill(into: *mut u8, size: usize) -> isize {
 /// Calls `main` with an aligned stack. The stack starts below the environment, whose size varies between shells.
 unsafe extern "C-unwind" fn aligned_main(count: i32, arguments: Pointer, environment: Pointer) -> i32 {
     #[repr(align(65536))]
-    struct Round(#[allow(dead_code)] u8);
-    let round = MaybeUninit::<Round>::uninit();
+    struct Aligned(#[allow(dead_code)] u8);
+    let aligned = MaybeUninit::<Aligned>::uninit();
     let status = MAIN.get().expect("set by __libc_start_main")(count, arguments, environment);
-    black_box(&round);
+    black_box(&aligned);
     status
 }
 

@@ -66,16 +66,21 @@ unsafe fn await_exiting_threads() {
 }
 
 #[no_mangle]
-pub unsafe extern "C" fn pthread_create(id: *mut usize, how: Pointer, routine: Routine, argument: Pointer) -> i32 {
+pub unsafe extern "C" fn pthread_create(
+    id: *mut usize,
+    attributes: Pointer,
+    routine: Routine,
+    argument: Pointer,
+) -> i32 {
     let create = original!(pthread_create(*mut usize, Pointer, Routine, Pointer) -> i32);
     initialize(); // another library may start threads before this one is initialized
     if !scheduler::has_turn() {
-        return create(id, how, routine, argument);
+        return create(id, attributes, routine, argument);
     }
     uninterposed(|| {
         await_exiting_threads();
         let thread: *mut Thread = Box::into_raw(Box::default());
-        let error = create(id, how, start, Box::into_raw(Box::new((thread, routine, argument))).cast());
+        let error = create(id, attributes, start, Box::into_raw(Box::new((thread, routine, argument))).cast());
         if error == 0 {
             LIVE_THREADS.lock().unwrap().push(*id);
             scheduler::admit(thread);

@@ -55,7 +55,7 @@ impl<Checkpoint> Backtracking<Checkpoint> {
         self.work / WORK_PER_STEP
     }
 
-    pub fn is_over(&self) -> bool {
+    pub fn is_out_of_steps(&self) -> bool {
         self.steps() >= self.limit
     }
 
@@ -75,26 +75,26 @@ impl<Checkpoint> Backtracking<Checkpoint> {
         self.checkpoints.push_back(checkpoint);
     }
 
-    /// Records that a candidate reached `place`. Progress resets the failure count and extends the step allowance.
-    pub fn reach(&mut self, place: usize) {
-        if place > self.furthest {
-            (self.furthest, self.failures) = (place, 0);
+    /// Records that a candidate reached `position`. Progress resets the failure count and extends the step allowance.
+    pub fn record_progress(&mut self, position: usize) {
+        if position > self.furthest {
+            (self.furthest, self.failures) = (position, 0);
             self.limit = self.steps_max.min(self.steps() + self.stall_limit);
         }
     }
 
     /// Returns the checkpoint to resume from: usually a recent one, but twice as far back at every second failure, and
     /// so on.
-    pub fn back(&mut self) -> Checkpoint {
+    pub fn backtrack(&mut self) -> Checkpoint {
         self.failures += 1;
-        let back = self.failures.min(4) / 2 + ((1 << self.rarity()) - 1) / 2;
-        self.checkpoints.truncate(self.checkpoints.len().saturating_sub(back as usize).max(1));
-        self.checkpoints.pop_back().expect("the first place is marked")
+        let distance = self.failures.min(4) / 2 + ((1 << self.rarity()) - 1) / 2;
+        self.checkpoints.truncate(self.checkpoints.len().saturating_sub(distance as usize).max(1));
+        self.checkpoints.pop_back().expect("there is a checkpoint at the start")
     }
 }
 
 /// Returns 32 deterministic pseudorandom bits that change with each failure, so that a retry does not fail the same way.
-pub fn jitter(failures: u64, of: u64) -> u64 {
-    let mixed = of.wrapping_mul(failures).wrapping_mul(GOLDEN);
+pub fn jitter(failures: u64, seed: u64) -> u64 {
+    let mixed = seed.wrapping_mul(failures).wrapping_mul(GOLDEN);
     (mixed ^ mixed >> 32).wrapping_mul(GOLDEN) >> 32
 }

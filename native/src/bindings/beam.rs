@@ -18,39 +18,42 @@ type Output<'py> = (Bound<'py, PyArray1<u32>>, u64, Option<u32>);
 #[pyfunction]
 pub fn sweep_cache<'py>(
     py: Python<'py>,
-    timetable: PyReadonlyArray2<'py, u32>,
-    room: usize,
+    schedule: PyReadonlyArray2<'py, u32>,
+    capacity: usize,
     steps_max: u64,
 ) -> PyResult<Output<'py>> {
-    check(timetable.shape()[1] == 6 && room > 0)?;
+    check(schedule.shape()[1] == 6 && capacity > 0)?;
     let rows: Vec<CacheCall> =
-        bytemuck::cast_slice::<_, [u32; 6]>(timetable.as_slice()?).iter().map(|&row| row.into()).collect();
-    Ok(to_output(py, py.detach(|| evictions::search(&rows, room, steps_max, &mut interrupted))?))
+        bytemuck::cast_slice::<_, [u32; 6]>(schedule.as_slice()?).iter().map(|&row| row.into()).collect();
+    Ok(to_output(py, py.detach(|| evictions::search(&rows, capacity, steps_max, &mut check_signals))?))
 }
 
-/// Runs the beam search on all subhistories in parallel, for objects of `count` sums. See `Shifts` for `signatures`.
+/// Runs the beam search on all subhistories in parallel.
+///
+/// Each object consists of `sum_count` running totals: one for a counter, or one per account for a bank. `signatures`
+/// gives the effect of each operation on them (see `Shifts`).
 #[pyfunction]
 pub fn sweep_sums<'py>(
     py: Python<'py>,
     subhistories: Vec<Columns<'py>>,
     signatures: Vec<Shifts>,
-    count: usize,
+    sum_count: usize,
 ) -> PyResult<Vec<Output<'py>>> {
     let (subhistories, signatures): (Vec<Subhistory>, _) =
-        (subhistories.iter().map(subhistory).collect(), Postings::new(&signatures, count));
+        (subhistories.iter().map(subhistory).collect(), Postings::new(&signatures, sum_count));
     let operations = subhistories.iter().map(|subhistory| subhistory.signature.len()).sum();
     let search = || {
         in_parallel(
             &subhistories,
             operations,
             |subhistory, poll| sums::search(subhistory, &signatures, poll),
-            interrupted,
+            check_signals,
         )
     };
     Ok(py.detach(search)?.into_iter().map(|each| to_output(py, each)).collect())
 }
 
-fn interrupted() -> PyResult<()> {
+fn check_signals() -> PyResult<()> {
     Python::attach(|py| py.check_signals())
 }
 

@@ -3,7 +3,7 @@
 use numpy::{IntoPyArray, PyArray1, PyReadonlyArray2, PyReadwriteArray2};
 use pyo3::prelude::*;
 
-use super::{are_below, chains, check, table, Clocks, Integers, Lanes};
+use super::{are_below, chains, check, table, ChainColumns, Clocks, Integers};
 use crate::conflicts::conflicts;
 use crate::precedence;
 
@@ -16,14 +16,14 @@ impl Precedence {
     /// Builds a graph of `rows` rows from (sources, targets) columns.
     #[new]
     fn new(py: Python<'_>, rows: usize, edges: Vec<(Integers<'_>, Integers<'_>)>) -> PyResult<Self> {
-        let mut kinds = Vec::new();
-        for (before, after) in &edges {
-            let (before, after) = (before.as_slice()?, after.as_slice()?);
-            check(before.len() == after.len() && are_below(rows, before) && are_below(rows, after))?;
-            kinds.push((before, after));
+        let mut edge_lists = Vec::new();
+        for (sources, targets) in &edges {
+            let (sources, targets) = (sources.as_slice()?, targets.as_slice()?);
+            check(sources.len() == targets.len() && are_below(rows, sources) && are_below(rows, targets))?;
+            edge_lists.push((sources, targets));
         }
-        check(kinds.iter().map(|(before, _)| before.len()).sum::<usize>().max(rows) < u32::MAX as usize)?;
-        Ok(Self(py.detach(|| precedence::Precedence::new(rows, &kinds))))
+        check(edge_lists.iter().map(|(sources, _)| sources.len()).sum::<usize>().max(rows) < u32::MAX as usize)?;
+        Ok(Self(py.detach(|| precedence::Precedence::new(rows, &edge_lists))))
     }
 
     /// Returns the rows in topological order, without those on a cycle or reachable from one.
@@ -32,8 +32,13 @@ impl Precedence {
     }
 
     /// Writes the vector clock of each row, including the row itself, into an array of zeros.
-    fn clocks(&self, py: Python<'_>, lanes: Lanes<'_>, mut clocks: PyReadwriteArray2<'_, i32>) -> PyResult<()> {
-        let (chains, clocks) = (chains(&lanes)?, clocks.as_slice_mut()?);
+    fn clocks(
+        &self,
+        py: Python<'_>,
+        chain_columns: ChainColumns<'_>,
+        mut clocks: PyReadwriteArray2<'_, i32>,
+    ) -> PyResult<()> {
+        let (chains, clocks) = (chains(&chain_columns)?, clocks.as_slice_mut()?);
         check(chains.positions.len() == self.0.rows() && clocks.len() == chains.positions.len() * chains.count)?;
         py.detach(|| self.0.clocks(&chains, clocks));
         Ok(())
@@ -48,10 +53,10 @@ pub fn causal_conflicts<'py>(
     reads: PyReadonlyArray2<'py, i64>,
     writes: PyReadonlyArray2<'py, i64>,
     keys: usize,
-    lanes: Lanes<'py>,
+    chain_columns: ChainColumns<'py>,
     clocks: Clocks<'py>,
 ) -> PyResult<(Bound<'py, PyArray1<i64>>, Bound<'py, PyArray1<i64>>)> {
-    let (chains, clocks) = (chains(&lanes)?, clocks.as_slice()?);
+    let (chains, clocks) = (chains(&chain_columns)?, clocks.as_slice()?);
     let rows = chains.positions.len() as i64;
     check(clocks.len() == chains.positions.len() * chains.count)?;
     let (reads, writes) = (table::<3>(&reads)?, table::<2>(&writes)?);

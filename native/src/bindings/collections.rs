@@ -5,7 +5,7 @@ use pyo3::prelude::*;
 use pyo3::types::{PyInt, PyTuple};
 
 use super::{are_below, check, Integers, Lists};
-use crate::collections::places;
+use crate::collections::element_indices;
 
 /// The number of Python objects per batch, small enough to stay in the L1 cache.
 const BATCH: usize = 256;
@@ -33,7 +33,7 @@ pub fn element_codes<'py>(
     results: Integers<'py>,
 ) -> PyResult<Option<Lists<'py, i32>>> {
     let added = added.as_slice()?;
-    elements(py, values, added, results.as_slice()?, |place| added[place as usize] as i32)
+    elements(py, values, added, results.as_slice()?, |index| added[index as usize] as i32)
 }
 
 fn elements<'py, Output: Element>(
@@ -52,8 +52,8 @@ fn elements<'py, Output: Element>(
     };
     let Some(results) = results.iter().map(value).map(tuple).collect::<Option<Vec<_>>>() else { return Ok(None) };
     let results = results.iter().map(|result| integers(result.iter_borrowed()));
-    let found = places(integers(added.iter().map(value)), results, convert);
-    Ok(found.map(|(places, starts)| (places.into_pyarray(py), starts.into_pyarray(py))))
+    let matched = element_indices(integers(added.iter().map(value)), results, convert);
+    Ok(matched.map(|(element_indices, starts)| (element_indices.into_pyarray(py), starts.into_pyarray(py))))
 }
 
 /// Converts objects to integers. Yields None for a whole batch if one of them is not an exact int (a bool is not).

@@ -81,12 +81,13 @@ pub fn pair_in_turn<'py>(
     kind: PyReadonlyArray1<'py, i8>,
     clients: PyReadonlyArray1<'py, bool>,
 ) -> Option<[Bound<'py, PyArray1<i64>>; 2]> {
-    let events = process.as_array().into_iter().zip(kind.as_array()).map(|(&who, &what)| (who as usize, what as u8));
+    let events =
+        process.as_array().into_iter().zip(kind.as_array()).map(|(&process, &kind)| (process as usize, kind as u8));
     Some(pair_events(events, &clients.as_array().to_vec())?.map(|rows| rows.into_pyarray(kind.py())))
 }
 
 /// The bytes and lines read, the arrays of `Columns` in order, the rows with errors, and those errors.
-type Coded<'py> = (usize, i64, Vec<Bytes<'py>>, Vec<usize>, Bytes<'py>);
+type ParsedLines<'py> = (usize, i64, Vec<Bytes<'py>>, Vec<usize>, Bytes<'py>);
 
 /// Parses the plain lines of `text` from `start`, a (byte offset, line number). See `Reader` for the other arguments.
 #[pyfunction]
@@ -95,10 +96,10 @@ pub fn code_lines<'py>(
     text: &[u8],
     start: (usize, i64),
     notation: &str,
-    answers: bool,
-    observes: bool,
+    has_result_field: bool,
+    failed_cas_is_ok: bool,
     mut tables: [PyRefMut<'py, Texts>; 5],
-) -> PyResult<Coded<'py>> {
+) -> PyResult<ParsedLines<'py>> {
     let notation = match notation {
         "json" => Notation::Json,
         "json-item" => Notation::JsonItem,
@@ -107,8 +108,14 @@ pub fn code_lines<'py>(
         _ => return Err(PyValueError::new_err(format!("unknown notation '{notation}'"))),
     };
     let tables = tables.each_mut().map(|table| &mut table.0);
-    let mut reader =
-        Reader { notation, answers, observes, tables, columns: Columns::default(), waiting: List::default() };
+    let mut reader = Reader {
+        notation,
+        has_result_field,
+        failed_cas_is_ok,
+        tables,
+        columns: Columns::default(),
+        uninterned: List::default(),
+    };
     let (bytes, count) = reader.read(&text[start.0..], start.1);
     let Columns { names, keys, values, kinds, times, lines, indices, rows_with_errors, errors } = reader.columns;
     let others = [&kinds, cast_slice(&times), cast_slice(&lines), cast_slice(&indices)];

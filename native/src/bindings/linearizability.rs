@@ -13,7 +13,7 @@ use crate::linearizability::{
 
 /// A subhistory's signatures, invocations and completions, and its step limit.
 pub type Columns<'py> = (Integers<'py>, Integers<'py>, Integers<'py>, u64);
-/// The fields of `SearchResult`: order, steps, stuck, decided and ends.
+/// The fields of `SearchResult`: order, steps, stuck, decided and stuck states.
 type ResultTuple<'py> = (Option<Bound<'py, PyArray1<u32>>>, u64, Option<u32>, bool, Vec<u32>);
 
 /// Searches each subhistory of a register or key-value map in parallel, without holding the GIL.
@@ -34,24 +34,29 @@ pub fn search_cells<'py>(
     let subhistories: Vec<Subhistory> = subhistories.iter().map(subhistory).collect();
     let signatures = signatures.into_iter().map(signature).collect::<PyResult<Vec<_>>>()?;
     let table = Arc::new(Table::new(signatures, cell.1, texts));
-    let interrupted = || Python::attach(|py| py.check_signals());
-    let found = py.detach(|| search_all(&subhistories, &pure, cell.0, || Cells::new(table.clone()), interrupted))?;
-    Ok(found.into_iter().map(|each| to_python(py, each)).collect())
+    let check_signals = || Python::attach(|py| py.check_signals());
+    let results =
+        py.detach(|| search_all(&subhistories, &pure, cell.0, || Cells::new(table.clone()), check_signals))?;
+    Ok(results.into_iter().map(|each| to_python(py, each)).collect())
 }
 
-/// Searches each subhistory of an object made of `count` sums in parallel. See `Shifts` for `signatures`.
+/// Searches each subhistory of a counter or bank in parallel.
+///
+/// Each object consists of `sum_count` running totals. `signatures` gives the effect of each operation on them (see
+/// `Shifts`).
 #[pyfunction]
 pub fn search_sums<'py>(
     py: Python<'py>,
     subhistories: Vec<Columns<'py>>,
     pure: Vec<bool>,
     signatures: Vec<Shifts>,
-    count: usize,
+    sum_count: usize,
 ) -> PyResult<Vec<ResultTuple<'py>>> {
     let subhistories: Vec<Subhistory> = subhistories.iter().map(subhistory).collect();
-    let interrupted = || Python::attach(|py| py.check_signals());
-    let found = py.detach(|| search_all(&subhistories, &pure, 0, || Sums::new(&signatures, count), interrupted))?;
-    Ok(found.into_iter().map(|each| to_python(py, each)).collect())
+    let check_signals = || Python::attach(|py| py.check_signals());
+    let results =
+        py.detach(|| search_all(&subhistories, &pure, 0, || Sums::new(&signatures, sum_count), check_signals))?;
+    Ok(results.into_iter().map(|each| to_python(py, each)).collect())
 }
 
 /// Searches each subhistory with a Python model, from any state in `starts`. `step` returns the successor states, and
@@ -67,10 +72,10 @@ pub fn search_model<'py>(
     let subhistories: Vec<Subhistory> = subhistories.iter().map(subhistory).collect();
     let mut model =
         Memo::new(|state, signature| Python::attach(|py| step.call1(py, (state, signature))?.extract::<Vec<u32>>(py)));
-    let mut interrupted = || Python::attach(|py| py.check_signals());
-    let mut found_in = |subhistory| search(subhistory, &pure, &mut model, &starts, &mut interrupted);
-    let found: PyResult<Vec<SearchResult>> = py.detach(|| subhistories.iter().map(&mut found_in).collect());
-    Ok(found?.into_iter().map(|each| to_python(py, each)).collect())
+    let mut check_signals = || Python::attach(|py| py.check_signals());
+    let mut search_one = |subhistory| search(subhistory, &pure, &mut model, &starts, &mut check_signals);
+    let results: PyResult<Vec<SearchResult>> = py.detach(|| subhistories.iter().map(&mut search_one).collect());
+    Ok(results?.into_iter().map(|each| to_python(py, each)).collect())
 }
 
 pub fn subhistory((signature, began, ended, steps_max): &Columns) -> Subhistory {
@@ -90,7 +95,7 @@ fn signature((kind, first, second, result, optional): (u8, u32, u32, u32, bool))
     Ok(OpSignature { kind, result, optional })
 }
 
-fn to_python(py: Python<'_>, found: SearchResult) -> ResultTuple<'_> {
-    let order = found.order.map(|order| order.into_pyarray(py));
-    (order, found.steps, found.stuck, found.decided, found.ends)
+fn to_python(py: Python<'_>, result: SearchResult) -> ResultTuple<'_> {
+    let order = result.order.map(|order| order.into_pyarray(py));
+    (order, result.steps, result.stuck, result.decided, result.stuck_states)
 }

@@ -18,33 +18,33 @@ pub mod repair;
 pub mod views;
 
 type Integers<'py> = PyReadonlyArray1<'py, i64>;
-type Narrow<'py> = PyReadonlyArray1<'py, i32>;
+type Integers32<'py> = PyReadonlyArray1<'py, i32>;
 /// Concatenated lists of numbers, and the offsets that delimit them.
 type Lists<'py, T> = (Bound<'py, PyArray1<T>>, Bound<'py, PyArray1<i64>>);
 type Clocks<'py> = PyReadonlyArray2<'py, i32>;
 /// The chain of each row, its index in that chain, and the number of chains.
-type Lanes<'py> = (Integers<'py>, Integers<'py>, usize);
+type ChainColumns<'py> = (Integers<'py>, Integers<'py>, usize);
 
 fn table<'a, const N: usize>(numbers: &'a PyReadonlyArray2<'_, i64>) -> PyResult<&'a [[i64; N]]> {
     check(numbers.shape()[1] == N)?;
     Ok(bytemuck::cast_slice(numbers.as_slice()?))
 }
 
-fn chains((chain, place, count): &Lanes) -> PyResult<Chains> {
-    let (chain, place) = (chain.as_slice()?, place.as_slice()?);
-    check(chain.len() == place.len() && *count < u32::MAX as usize)?;
-    check(are_below(*count, chain) && are_below(place.len().min(i32::MAX as usize), place))?;
-    let position = |(&chain, &place): (&i64, &i64)| Position { chain: chain as u32, place: place as i32 };
-    Ok(Chains { positions: chain.iter().zip(place).map(position).collect(), count: *count })
+fn chains((chain, index, count): &ChainColumns) -> PyResult<Chains> {
+    let (chain, index) = (chain.as_slice()?, index.as_slice()?);
+    check(chain.len() == index.len() && *count < u32::MAX as usize)?;
+    check(are_below(*count, chain) && are_below(index.len().min(i32::MAX as usize), index))?;
+    let position = |(&chain, &index): (&i64, &i64)| Position { chain: chain as u32, index: index as i32 };
+    Ok(Chains { positions: chain.iter().zip(index).map(position).collect(), count: *count })
 }
 
 fn are_below(limit: usize, numbers: &[impl Copy + Into<i64>]) -> bool {
     numbers.iter().all(|&number| (0..limit as i64).contains(&number.into()))
 }
 
-fn check(fits: bool) -> PyResult<()> {
-    if fits {
+fn check(is_valid: bool) -> PyResult<()> {
+    if is_valid {
         return Ok(());
     }
-    Err(PyValueError::new_err("the arrays do not fit together"))
+    Err(PyValueError::new_err("the arrays have inconsistent shapes or out-of-range indices"))
 }

@@ -4,12 +4,12 @@ use numpy::{IntoPyArray, PyArray1, PyReadonlyArray1};
 use pyo3::exceptions::PyKeyError;
 use pyo3::prelude::*;
 
-use super::{are_below, check, Integers, Narrow};
+use super::{are_below, check, Integers, Integers32};
 use crate::monitors::history::{decide, History, Verdict};
 use crate::monitors::ALGORITHMS;
 
 /// The encoded first arguments, second arguments and results; see `monitors::history`.
-type EncodedColumns<'py> = (Narrow<'py>, Narrow<'py>, Narrow<'py>);
+type EncodedColumns<'py> = (Integers32<'py>, Integers32<'py>, Integers32<'py>);
 /// The invocation positions, the completion positions, and whether each operation failed.
 type Spans<'py> = (Integers<'py>, Integers<'py>, PyReadonlyArray1<'py, bool>);
 /// The rows of an order or core, and the row whose completion is the first impossible event.
@@ -23,14 +23,14 @@ type MonitorResult<'py> = (Option<Bound<'py, PyArray1<u32>>>, Option<u32>);
 pub fn decide_directly<'py>(
     py: Python<'py>,
     algorithm: &str,
-    objects: (Narrow<'py>, usize),
+    objects: (Integers32<'py>, usize),
     kind: PyReadonlyArray1<'py, u8>,
     columns: EncodedColumns<'py>,
     spans: Spans<'py>,
-    lists: (Narrow<'py>, Integers<'py>, usize, u32),
+    lists: (Integers32<'py>, Integers<'py>, usize, u32),
 ) -> PyResult<Vec<Option<MonitorResult<'py>>>> {
-    let known = ALGORITHMS.iter().find(|(name, _)| *name == algorithm);
-    let (_, algorithm) = known.ok_or_else(|| PyKeyError::new_err(algorithm.to_owned()))?;
+    let entry = ALGORITHMS.iter().find(|(name, _)| *name == algorithm);
+    let (_, algorithm) = entry.ok_or_else(|| PyKeyError::new_err(algorithm.to_owned()))?;
     let ((object, objects), (first, second, result)) = (&objects, &columns);
     let ((began, ended, failed), (elements, starts, values, size)) = (&spans, &lists);
     let (objects, values, size) = (*objects, *values, *size);
@@ -54,11 +54,11 @@ pub fn decide_directly<'py>(
     check(count < u32::MAX as usize / 2 && are_below(objects, history.object))?;
     let (elements, starts) = history.lists;
     check(starts.first() == Some(&0) && starts.last() == Some(&(elements.len() as i64)) && starts.is_sorted())?;
-    let most = (values + starts.len() - 1) as i64;
-    check(values > 0 && columns.iter().all(|column| column.iter().all(|&code| i64::from(code) < most)))?;
+    let code_limit = (values + starts.len() - 1) as i64;
+    check(values > 0 && columns.iter().all(|column| column.iter().all(|&code| i64::from(code) < code_limit)))?;
     check(are_below(values, elements) && history.began.is_sorted())?;
-    let found = py.detach(|| decide(&history, objects, *algorithm));
-    Ok(found.into_iter().map(|verdict| to_python(py, verdict)).collect())
+    let verdicts = py.detach(|| decide(&history, objects, *algorithm));
+    Ok(verdicts.into_iter().map(|verdict| to_python(py, verdict)).collect())
 }
 
 fn to_python(py: Python<'_>, verdict: Verdict) -> Option<MonitorResult<'_>> {

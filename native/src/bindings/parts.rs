@@ -17,11 +17,16 @@ pub fn split_texts<'py>(
 ) -> PyResult<Option<Lists<'py, i32>>> {
     let (parts, texts) = (parts.as_slice()?, texts.as_slice()?);
     check(are_below(values.len(), parts) && are_below(values.len(), texts))?;
-    let (Some(known), Some(shown)) = (strings(values, parts), strings(values, texts)) else { return Ok(None) };
-    let (known, shown) = (as_strs(&known)?, as_strs(&shown)?);
+    let (Some(part_strings), Some(text_strings)) = (strings(values, parts), strings(values, texts)) else {
+        return Ok(None);
+    };
+    let (part_strings, text_strings) = (as_strs(&part_strings)?, as_strs(&text_strings)?);
     let narrow = |&number: &i64| number as i32;
-    let found = split(known.into_iter().zip(parts.iter().map(narrow)), shown.into_iter().zip(texts.iter().map(narrow)));
-    Ok(found.map(|(elements, starts)| (elements.into_pyarray(py), starts.into_pyarray(py))))
+    let lists = split(
+        part_strings.into_iter().zip(parts.iter().map(narrow)),
+        text_strings.into_iter().zip(texts.iter().map(narrow)),
+    );
+    Ok(lists.map(|(elements, starts)| (elements.into_pyarray(py), starts.into_pyarray(py))))
 }
 
 fn strings<'a, 'py>(values: &'a Bound<'py, PyTuple>, numbers: &[i64]) -> Option<Vec<Borrowed<'a, 'py, PyString>>> {

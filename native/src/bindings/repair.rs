@@ -34,10 +34,15 @@ pub fn repair_orders<'py>(
         "row" => Kind::Deque { capacity, reach },
         _ => return Err(PyKeyError::new_err(kind.to_owned())),
     };
-    let interrupted = || Python::attach(|py| py.check_signals());
+    let check_signals = || Python::attach(|py| py.check_signals());
     let operations = subhistories.iter().map(|subhistory| subhistory.signature.len()).sum();
-    let found = py.detach(|| {
-        in_parallel(&subhistories, operations, |subhistory, poll| repair(subhistory, &facts, &kind, poll), interrupted)
+    let results = py.detach(|| {
+        in_parallel(
+            &subhistories,
+            operations,
+            |subhistory, poll| repair(subhistory, &facts, &kind, poll),
+            check_signals,
+        )
     })?;
-    Ok(found.into_iter().map(|each| (each.order.into_pyarray(py), each.steps, each.stuck, each.proof)).collect())
+    Ok(results.into_iter().map(|each| (each.order.into_pyarray(py), each.steps, each.stuck, each.proof)).collect())
 }

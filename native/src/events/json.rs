@@ -10,7 +10,7 @@ pub(super) fn read(line: &[u8], event: &mut Event, maps: &FxHashSet<Vec<u8>>) ->
     rest.expect(b'{')?;
     loop {
         rest.expect(b'"')?;
-        let field = Field::named(rest.take_while(|byte| byte != b'"'))?;
+        let field = Field::from_name(rest.take_while(|byte| byte != b'"'))?;
         rest.expect(b'"')?;
         rest.expect(b':')?;
         if matches!(field, Field::Value) && rest.peek()? == b'{' {

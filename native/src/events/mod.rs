@@ -49,7 +49,7 @@ enum Field {
 }
 
 impl Field {
-    fn named(name: &[u8]) -> Option<Field> {
+    fn from_name(name: &[u8]) -> Option<Field> {
         Some(match name {
             b"process" => Field::Process,
             b"type" => Field::Type,
@@ -105,7 +105,7 @@ impl Event {
         while let Some(after) = rest.strip_prefix(b":") {
             let name = edn::word(after)?;
             rest = edn::after_space(&after[name.len()..]);
-            self.set(Field::named(name)?, |json| edn::take_value(&mut rest, DEPTH_MAX, json))?;
+            self.set(Field::from_name(name)?, |json| edn::take_value(&mut rest, DEPTH_MAX, json))?;
             rest = edn::after_space(rest);
         }
         edn::after_space(rest.strip_prefix(b"}")?).is_empty().then_some(())
@@ -136,14 +136,14 @@ pub struct Columns {
 pub struct Reader<'a> {
     pub notation: Notation,
     /// Whether `upheld/answer` turns an event into an ok with that value, as in Jepsen's formats.
-    pub answers: bool,
+    pub has_result_field: bool,
     /// Whether a failed cas counts as an ok with the result false.
-    pub observes: bool,
+    pub failed_cas_is_ok: bool,
     /// The intern tables for processes, actions, sessions, nodes, and keys and values.
     pub tables: [&'a mut Texts; 5],
     pub columns: Columns,
     /// Alternating keys and values that have not been interned yet.
-    pub waiting: List,
+    pub uninterned: List,
 }
 
 impl Reader<'_> {
@@ -156,16 +156,16 @@ impl Reader<'_> {
                 break;
             }
             (begin, number) = (end + 1, number + 1);
-            if self.waiting.count() >= BATCH_SIZE {
-                self.code_waiting();
+            if self.uninterned.count() >= BATCH_SIZE {
+                self.intern_batch();
             }
         }
-        self.code_waiting();
+        self.intern_batch();
         (begin, number - first)
     }
 
-    fn code_waiting(&mut self) {
-        let codes = self.tables[VALUES].drain(&mut self.waiting);
+    fn intern_batch(&mut self) {
+        let codes = self.tables[VALUES].drain(&mut self.uninterned);
         self.columns.keys.extend(codes.iter().step_by(2));
         self.columns.values.extend(codes.iter().skip(1).step_by(2));
     }
@@ -206,8 +206,8 @@ impl Reader<'_> {
             _ => return None,
         };
         let (kind, value) = if let Some(answer) = event.get(Field::Answer) {
-            self.answers.then_some((OK, Some(answer)))?
-        } else if self.observes && kind == FAIL && action == b"\"cas\"" {
+            self.has_result_field.then_some((OK, Some(answer)))?
+        } else if self.failed_cas_is_ok && kind == FAIL && action == b"\"cas\"" {
             error.is_none().then_some((OK, Some(&b"false"[..])))?
         } else {
             (kind, event.get(Field::Value))
@@ -217,8 +217,8 @@ impl Reader<'_> {
         for (at, name) in [Some(process), Some(action), session, node].into_iter().enumerate() {
             columns.names[at].push(name.map_or(ABSENT, |name| self.tables[at].code(name)));
         }
-        self.waiting.push(key.unwrap_or_default());
-        self.waiting.push(value.unwrap_or_default());
+        self.uninterned.push(key.unwrap_or_default());
+        self.uninterned.push(value.unwrap_or_default());
         if let Some(error) = error {
             columns.errors.extend(columns.rows_with_errors.last().map(|_| b','));
             columns.errors.extend_from_slice(error);

@@ -29,8 +29,8 @@ impl List {
         self.bounds.len() - 1
     }
 
-    pub fn get(&self, place: usize) -> &[u8] {
-        &self.bytes[self.bounds[place]..self.bounds[place + 1]]
+    pub fn get(&self, index: usize) -> &[u8] {
+        &self.bytes[self.bounds[index]..self.bounds[index + 1]]
     }
 
     pub fn push(&mut self, text: &[u8]) {
@@ -72,7 +72,7 @@ impl Texts {
     /// In a large table each lookup has three cache misses: slot, bounds and bytes. These are prefetched in loops with
     /// independent loads, so that the misses overlap.
     pub fn drain(&mut self, batch: &mut List) -> Vec<i32> {
-        let texts = (0..batch.count()).map(|place| batch.get(place));
+        let texts = (0..batch.count()).map(|index| batch.get(index));
         let hashes: Vec<u32> = texts.clone().map(hash).collect();
         if self.slots.len() > CACHED_SLOTS_MAX {
             black_box(hashes.iter().fold(0, |all, &hash| all ^ self.slots[self.home(hash)].hash));
@@ -106,11 +106,11 @@ impl Texts {
     }
 
     /// Returns the matching slot, or the free slot where the text belongs.
-    fn find(&self, hash: u32, is_it: impl Fn(usize) -> bool) -> usize {
+    fn find(&self, hash: u32, is_match: impl Fn(usize) -> bool) -> usize {
         let mut at = self.home(hash);
         loop {
             let slot = self.slots[at];
-            if slot.code == ABSENT || (slot.hash == hash && is_it(slot.code as usize)) {
+            if slot.code == ABSENT || (slot.hash == hash && is_match(slot.code as usize)) {
                 return at;
             }
             at = (at + 1) & (self.slots.len() - 1);

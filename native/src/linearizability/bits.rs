@@ -55,7 +55,7 @@ impl Bits for Box<[u64]> {
 mod tests {
     use super::Bits;
 
-    fn keeps_what_it_is_given<B: Bits>(width: usize) {
+    fn check_insert_and_remove<B: Bits>(width: usize) {
         let mut set = B::empty(width);
         set.insert(0);
         set.insert(width - 1);
@@ -65,9 +65,9 @@ mod tests {
     }
 
     #[test]
-    fn sets_of_every_width_keep_what_they_are_given() {
-        keeps_what_it_is_given::<[u64; 1]>(64);
-        keeps_what_it_is_given::<[u64; 4]>(256);
-        keeps_what_it_is_given::<Box<[u64]>>(1000);
+    fn insert_and_remove_work_at_every_width() {
+        check_insert_and_remove::<[u64; 1]>(64);
+        check_insert_and_remove::<[u64; 4]>(256);
+        check_insert_and_remove::<Box<[u64]>>(1000);
     }
 }

@@ -7,11 +7,11 @@ mod agenda;
 mod bits;
 mod cells;
 mod memo;
+mod multisets;
 mod parallel;
 mod replay;
 mod search;
 mod sums;
-mod used;
 mod visited;
 mod window;
 
@@ -41,8 +41,8 @@ pub trait Model {
     /// The error that a step can fail with.
     type Error;
 
-    /// Appends to `after` each distinct state that an operation with this signature can lead to from `state`.
-    fn step(&mut self, state: u32, signature: u32, after: &mut Vec<u32>) -> Result<(), Self::Error>;
+    /// Appends to `successors` each distinct state that an operation with this signature can lead to from `state`.
+    fn step(&mut self, state: u32, signature: u32, successors: &mut Vec<u32>) -> Result<(), Self::Error>;
 }
 
 /// The result of searching one subhistory.
@@ -57,5 +57,5 @@ pub struct SearchResult {
     /// Without an order: whether the search was exhaustive. With one: whether it passed the replay.
     pub decided: bool,
     /// The states of the configurations that were stuck. Empty if there is an order.
-    pub ends: Vec<u32>,
+    pub stuck_states: Vec<u32>,
 }

@@ -22,8 +22,8 @@ impl<M: Model<Error = Infallible>> Model for Stoppable<M> {
     type Error = Stopped;
 
     #[inline]
-    fn step(&mut self, state: u32, signature: u32, after: &mut Vec<u32>) -> Result<(), Stopped> {
-        self.0.step(state, signature, after).map_err(|never| match never {})
+    fn step(&mut self, state: u32, signature: u32, successors: &mut Vec<u32>) -> Result<(), Stopped> {
+        self.0.step(state, signature, successors).map_err(|never| match never {})
     }
 }
 
@@ -59,22 +59,22 @@ pub fn in_parallel<S: Sync, T: Send, E>(
     };
     let (next, stopped) = (AtomicUsize::new(0), AtomicBool::new(false));
     let work = |poll: &mut dyn FnMut() -> Result<(), Stopped>| {
-        let mut found = Vec::new();
+        let mut results = Vec::new();
         loop {
             let at = next.fetch_add(1, Ordering::Relaxed);
             let Some(subhistory) = subhistories.get(at) else { break };
             match decide(subhistory, poll) {
-                Ok(each) => found.push((at, each)),
+                Ok(each) => results.push((at, each)),
                 Err(Stopped) => break,
             }
         }
-        found
+        results
     };
     let mut failure = None;
-    let mut found = thread::scope(|scope| {
-        let helper = || work(&mut || if stopped.load(Ordering::Relaxed) { Err(Stopped) } else { Ok(()) });
-        let helpers: Vec<_> = (1..threads).map(|_| scope.spawn(helper)).collect();
-        let mut ask = || match poll() {
+    let mut results = thread::scope(|scope| {
+        let worker = || work(&mut || if stopped.load(Ordering::Relaxed) { Err(Stopped) } else { Ok(()) });
+        let workers: Vec<_> = (1..threads).map(|_| scope.spawn(worker)).collect();
+        let mut poll_or_stop = || match poll() {
             Ok(()) => Ok(()),
             Err(error) => {
                 failure = Some(error);
@@ -82,20 +82,20 @@ pub fn in_parallel<S: Sync, T: Send, E>(
                 Err(Stopped)
             }
         };
-        let mut found = work(&mut ask);
-        while !helpers.iter().all(|helper| helper.is_finished()) && ask().is_ok() {
+        let mut results = work(&mut poll_or_stop);
+        while !workers.iter().all(|worker| worker.is_finished()) && poll_or_stop().is_ok() {
             thread::sleep(POLL_INTERVAL);
         }
-        for helper in helpers {
-            found.extend(helper.join().expect("a search does not panic"));
+        for worker in workers {
+            results.extend(worker.join().expect("a search does not panic"));
         }
-        found
+        results
     });
     if let Some(error) = failure {
         return Err(error);
     }
-    found.sort_unstable_by_key(|(at, _)| *at);
-    Ok(found.into_iter().map(|(_, each)| each).collect())
+    results.sort_unstable_by_key(|(at, _)| *at);
+    Ok(results.into_iter().map(|(_, each)| each).collect())
 }
 
 #[cfg(test)]
@@ -131,32 +131,35 @@ mod tests {
 
     fn search(subhistories: &[Subhistory]) -> Vec<SearchResult> {
         let pure = [false, true, true, false];
-        let found = search_all(subhistories, &pure, NULL, || Cells::new(table()), || Ok::<(), Infallible>(()));
-        let Ok(found) = found;
-        found
+        let results = search_all(subhistories, &pure, NULL, || Cells::new(table()), || Ok::<(), Infallible>(()));
+        let Ok(results) = results;
+        results
     }
 
     #[test]
     fn a_read_of_what_was_written_before_it_has_an_order() {
-        let found = search(&[subhistory(&[(WRITE, 0, 1), (READ, 2, 3)], 100)]);
+        let results = search(&[subhistory(&[(WRITE, 0, 1), (READ, 2, 3)], 100)]);
         assert_eq!(
-            found,
-            [SearchResult { order: Some(vec![0, 1]), steps: 3, stuck: None, decided: true, ends: vec![] }]
+            results,
+            [SearchResult { order: Some(vec![0, 1]), steps: 3, stuck: None, decided: true, stuck_states: vec![] }]
         );
     }
 
     #[test]
     fn a_stale_read_is_stuck_and_a_pending_write_may_explain_it() {
         let stale = search(&[subhistory(&[(WRITE, 0, 1), (READ_NOTHING, 2, 3)], 100)]);
-        assert_eq!((stale[0].stuck, stale[0].decided, &stale[0].ends), (Some(1), true, &vec![VALUE]));
+        assert_eq!((stale[0].stuck, stale[0].decided, &stale[0].stuck_states), (Some(1), true, &vec![VALUE]));
         let late = search(&[subhistory(&[(PENDING_WRITE, 0, NEVER), (READ_NOTHING, 2, 3), (READ, 4, 5)], 100)]);
         assert_eq!(late[0].order, Some(vec![1, 0, 2]));
     }
 
     #[test]
     fn the_step_limit_leaves_the_history_undecided() {
-        let found = search(&[subhistory(&[(WRITE, 0, 1), (READ, 2, 3)], 2)]);
-        assert_eq!((&found[0].order, found[0].steps, found[0].stuck, found[0].decided), (&None, 2, Some(1), false));
+        let results = search(&[subhistory(&[(WRITE, 0, 1), (READ, 2, 3)], 2)]);
+        assert_eq!(
+            (&results[0].order, results[0].steps, results[0].stuck, results[0].decided),
+            (&None, 2, Some(1), false)
+        );
     }
 
     #[test]
@@ -168,14 +171,14 @@ mod tests {
     }
 
     #[test]
-    fn shards_searched_in_parallel_keep_their_order() {
+    fn subhistories_searched_in_parallel_keep_their_order() {
         let long = |read| {
             let operations: Vec<_> =
                 (0..5000).map(|at| (if at == 0 { WRITE } else { read }, 2 * at, 2 * at + 1)).collect();
             subhistory(&operations, 1_000_000)
         };
         let subhistories: Vec<_> = (0..20).map(|at| long(if at % 3 == 0 { READ_NOTHING } else { READ })).collect();
-        let refuted: Vec<_> = search(&subhistories).iter().map(|found| found.order.is_none()).collect();
+        let refuted: Vec<_> = search(&subhistories).iter().map(|results| results.order.is_none()).collect();
         assert_eq!(refuted, (0..20).map(|at| at % 3 == 0).collect::<Vec<_>>());
     }
 

@@ -10,16 +10,19 @@ pub fn is_valid_order<M: Model>(
     start: u32,
     steps: &[(u32, u32)],
 ) -> Result<bool, M::Error> {
-    let (mut left, mut after) = (vec![true; subhistory.signature.len()], Vec::new());
-    let (mut state, mut latest) = (start, i64::MIN);
-    for &(each, next) in steps {
-        let each = each as usize;
-        after.clear();
-        model.step(state, subhistory.signature[each], &mut after)?;
-        if !std::mem::take(&mut left[each]) || subhistory.ended[each] < latest || !after.contains(&next) {
+    let (mut unplaced, mut successors) = (vec![true; subhistory.signature.len()], Vec::new());
+    let (mut state, mut latest_invocation) = (start, i64::MIN);
+    for &(operation, next) in steps {
+        let operation = operation as usize;
+        successors.clear();
+        model.step(state, subhistory.signature[operation], &mut successors)?;
+        if !std::mem::take(&mut unplaced[operation])
+            || subhistory.ended[operation] < latest_invocation
+            || !successors.contains(&next)
+        {
             return Ok(false);
         }
-        (state, latest) = (next, latest.max(subhistory.began[each]));
+        (state, latest_invocation) = (next, latest_invocation.max(subhistory.began[operation]));
     }
-    Ok(left.iter().zip(&subhistory.ended).all(|(&is_left, &ended)| !is_left || ended == NEVER))
+    Ok(unplaced.iter().zip(&subhistory.ended).all(|(&is_unplaced, &ended)| !is_unplaced || ended == NEVER))
 }

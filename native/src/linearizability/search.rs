@@ -1,22 +1,29 @@
 //! Best-first search over configurations.
+//!
+//! - A *signature* is an operation's call and result. Operations with the same signature are interchangeable.
+//! - A *level* is the number of completions that the search has passed.
+//! - The *rank* of a non-pending operation is its index in completion order, so rank `level` completes next.
+//! - An operation is *open* at a level if it is invoked before that level's completion and has not completed earlier.
+//! - A *slot* is an open operation's bit in `Configuration::done`. It is reused once the operation has completed.
+//! - The *trail* stores the paths to all configurations as linked lists that share their prefixes.
 
 use super::agenda::Agenda;
 use super::bits::Bits;
+use super::multisets::{Multisets, NONE_USED};
 use super::replay::is_valid_order;
-use super::used::{Used, NONE_USED};
 use super::visited::Visited;
 use super::window::Window;
 use super::{Model, SearchResult, Subhistory};
 
 /// The interval at which levels without a choice are recorded as visited.
-const REMEMBER_EVERY: usize = 16;
+const MEMO_INTERVAL: usize = 16;
 /// The number of levels to backtrack before using another pending operation. No value is best for all histories, so the
 /// search cycles through them.
 const BACKTRACK_DEPTHS: [i64; 3] = [16, 8, 4];
 /// The number of configurations before the first change of depth. Each later turn is twice as long.
 const FIRST_TURN_STEPS: u64 = 1 << 15;
 /// The number of configurations between calls of `poll`.
-const POLL_EVERY: u64 = 1 << 12;
+const POLL_INTERVAL_STEPS: u64 = 1 << 12;
 /// Marks a missing state or trail index.
 const NOTHING: u32 = u32::MAX;
 
@@ -39,41 +46,48 @@ pub fn search<M: Model>(
     }
 }
 
-/// A node of the search. `spent` is the size of `used`, and `last` is the trail index of the last operation. If that
-/// operation is pending and has not yet proved useful, `before` is the state before it; otherwise it is NOTHING.
+/// A node of the search.
 #[derive(Clone)]
 struct Configuration<B> {
     level: usize,
+    /// The slots of the open operations that are already linearized.
     done: B,
-    used: u32,
-    spent: u32,
+    /// The multiset of linearized pending operations, as a code of `Multisets`.
+    pending_used: u32,
+    /// The size of `pending_used`.
+    pending_count: u32,
     state: u32,
-    before: u32,
+    /// The state before the last operation, if that is pending and has not yet proved useful. Otherwise `NOTHING`.
+    state_before_pending: u32,
+    /// The trail index of the last operation.
     last: u32,
 }
 
-/// A choice point, with the next alternative to try. `spent` is the number of pending operations that this alternative
-/// uses in total.
+/// A choice point, with the next alternative to try.
 struct Frame<B> {
     at: Configuration<B>,
-    spent: u32,
+    /// The number of pending operations that this alternative uses in total.
+    pending_count: u32,
+    /// The operation to try, as an index into the open operations followed by the pending signatures.
     candidate: usize,
+    /// The index of the candidate's next successor state.
     outcome: usize,
 }
 
 impl<B> Frame<B> {
     fn priority(&self, backtrack_depth: i64) -> i64 {
-        self.at.level as i64 - backtrack_depth * i64::from(self.spent)
+        self.at.level as i64 - backtrack_depth * i64::from(self.pending_count)
     }
 }
 
-/// A trail entry: an operation that took effect, the resulting state, and the index of the previous entry.
-struct Taken {
+/// An operation that took effect, the resulting state, and the index of the previous entry.
+struct TrailEntry {
     operation: u32,
     state: u32,
-    before: u32,
+    previous: u32,
 }
 
+/// The level, `done`, the state and `state_before_pending` of a configuration.
 type Key<B> = (u32, B, u32, u32);
 
 struct Search<'a, B, M: Model> {
@@ -81,15 +95,17 @@ struct Search<'a, B, M: Model> {
     pure: &'a [bool],
     model: &'a mut M,
     poll: &'a mut dyn FnMut() -> Result<(), M::Error>,
-    used: Used,
+    multisets: Multisets,
     visited: Visited<Key<B>>,
-    trail: Vec<Taken>,
-    after: Vec<u32>,
-    without: Vec<u32>,
+    trail: Vec<TrailEntry>,
+    /// Scratch space for an operation's next states.
+    successors: Vec<u32>,
+    /// Scratch space for the next states that it would have without the preceding pending operation.
+    successors_without_pending: Vec<u32>,
     steps: u64,
     deepest: usize,
     /// The states of the choice points at the deepest level.
-    ends: Vec<u32>,
+    stuck_states: Vec<u32>,
 }
 
 /// The result of advancing a configuration.
@@ -112,85 +128,103 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
             pure,
             model,
             poll,
-            used: Used::new(),
+            multisets: Multisets::new(),
             visited: Visited::new(),
             trail: Vec::new(),
-            after: Vec::new(),
-            without: Vec::new(),
+            successors: Vec::new(),
+            successors_without_pending: Vec::new(),
             steps: 0,
             deepest: 0,
-            ends: Vec::new(),
+            stuck_states: Vec::new(),
         }
     }
 
     fn run(mut self, subhistory: &Subhistory, starts: &[u32]) -> Result<SearchResult, M::Error> {
         for &state in starts {
             let done = B::empty(self.window.width);
-            let root =
-                Configuration { level: 0, done, used: NONE_USED, spent: 0, state, before: NOTHING, last: NOTHING };
-            if let Some(found) = self.walk(subhistory, root)? {
-                return Ok(found);
+            let root = Configuration {
+                level: 0,
+                done,
+                pending_used: NONE_USED,
+                pending_count: 0,
+                state,
+                state_before_pending: NOTHING,
+                last: NOTHING,
+            };
+            if let Some(result) = self.search_from(subhistory, root)? {
+                return Ok(result);
             }
         }
-        Ok(self.not_found(true))
+        Ok(self.build_failure(true))
     }
 
     /// Searches from `root`. Returns None if the search is exhausted without a linearization.
-    fn walk(&mut self, subhistory: &Subhistory, root: Configuration<B>) -> Result<Option<SearchResult>, M::Error> {
+    fn search_from(
+        &mut self,
+        subhistory: &Subhistory,
+        root: Configuration<B>,
+    ) -> Result<Option<SearchResult>, M::Error> {
         let start = root.state;
-        let mut waiting = Agenda::new();
-        let (mut backtrack_depth, mut turn, mut until) = (BACKTRACK_DEPTHS[0], 0, self.steps + FIRST_TURN_STEPS);
+        let mut agenda = Agenda::new();
+        let (mut backtrack_depth, mut turn, mut turn_end) = (BACKTRACK_DEPTHS[0], 0, self.steps + FIRST_TURN_STEPS);
         let mut next = Some(root);
         self.trail.clear();
         loop {
             if let Some(configuration) = next {
                 match self.advance(configuration, subhistory.steps_max)? {
                     Advance::Choose(at) => {
-                        let frame = Frame { spent: at.spent, at, candidate: 0, outcome: 0 };
-                        waiting.add(frame.priority(backtrack_depth), frame);
+                        let frame = Frame { pending_count: at.pending_count, at, candidate: 0, outcome: 0 };
+                        agenda.add(frame.priority(backtrack_depth), frame);
                     }
                     Advance::SeenBefore => {}
-                    Advance::Finished(last) => return self.found(subhistory, start, last).map(Some),
-                    Advance::OutOfSteps => return Ok(Some(self.not_found(false))),
+                    Advance::Finished(last) => return self.build_success(subhistory, start, last).map(Some),
+                    Advance::OutOfSteps => return Ok(Some(self.build_failure(false))),
                 }
             }
-            if self.steps >= until {
+            if self.steps >= turn_end {
                 turn += 1;
-                until += FIRST_TURN_STEPS << turn;
+                turn_end += FIRST_TURN_STEPS << turn;
                 backtrack_depth = BACKTRACK_DEPTHS[turn % BACKTRACK_DEPTHS.len()];
-                waiting = waiting.reprioritize(|frame| frame.priority(backtrack_depth));
+                agenda = agenda.reprioritize(|frame| frame.priority(backtrack_depth));
             }
-            let Some(frame) = waiting.best() else { return Ok(None) };
+            let Some(frame) = agenda.best() else { return Ok(None) };
             self.window.seek(frame.at.level);
-            let complete = self.window.open_count();
-            next = if frame.candidate < complete { self.choose(frame)? } else { self.choose_pending(frame)? };
+            let open_count = self.window.open_count();
+            next =
+                if frame.candidate < open_count { self.choose_completed(frame)? } else { self.choose_pending(frame)? };
             if next.is_none() {
-                let mut frame = waiting.take();
-                if frame.candidate == complete && !self.window.pending.is_empty() {
-                    frame.spent += 1;
-                    waiting.add(frame.priority(backtrack_depth), frame);
+                let mut frame = agenda.take();
+                if frame.candidate == open_count && !self.window.pending.is_empty() {
+                    frame.pending_count += 1;
+                    agenda.add(frame.priority(backtrack_depth), frame);
                 }
             }
         }
     }
 
-    fn found(&mut self, subhistory: &Subhistory, start: u32, mut last: u32) -> Result<SearchResult, M::Error> {
+    fn build_success(&mut self, subhistory: &Subhistory, start: u32, mut last: u32) -> Result<SearchResult, M::Error> {
         let mut steps = Vec::with_capacity(self.window.levels());
-        while let Some(taken) = self.trail.get(last as usize) {
-            steps.push((taken.operation, taken.state));
-            last = taken.before;
+        while let Some(entry) = self.trail.get(last as usize) {
+            steps.push((entry.operation, entry.state));
+            last = entry.previous;
         }
         steps.reverse();
         let decided = is_valid_order(subhistory, self.model, start, &steps)?;
         let order = Some(steps.into_iter().map(|(operation, _)| operation).collect());
-        Ok(SearchResult { order, steps: self.steps, stuck: None, decided, ends: Vec::new() })
+        Ok(SearchResult { order, steps: self.steps, stuck: None, decided, stuck_states: Vec::new() })
     }
 
-    fn not_found(&mut self, decided: bool) -> SearchResult {
-        let mut ends = std::mem::take(&mut self.ends);
-        ends.sort_unstable();
-        ends.dedup();
-        SearchResult { order: None, steps: self.steps, stuck: Some(self.window.operation[self.deepest]), decided, ends }
+    fn build_failure(&mut self, decided: bool) -> SearchResult {
+        let mut stuck_states = std::mem::take(&mut self.stuck_states);
+        stuck_states.sort_unstable();
+        stuck_states.dedup();
+        SearchResult {
+            order: None,
+            steps: self.steps,
+            stuck: Some(self.window.operation[self.deepest]),
+            decided,
+            stuck_states,
+        }
     }
 
     /// Advances until the next choice point.
@@ -198,84 +232,87 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         while at.level < self.window.levels() {
             if at.level > self.deepest {
                 self.deepest = at.level;
-                self.ends.clear();
+                self.stuck_states.clear();
             }
             if self.steps == steps_max {
                 return Ok(Advance::OutOfSteps);
             }
             self.steps += 1;
-            if self.steps % POLL_EVERY == 0 {
+            if self.steps % POLL_INTERVAL_STEPS == 0 {
                 (self.poll)()?;
             }
             self.window.seek(at.level);
-            self.close(&mut at)?;
-            let due = self.window.slot[at.level] as usize;
-            let must_choose = !at.done.has(due);
-            if (must_choose || at.level % REMEMBER_EVERY == 0) && self.seen(&at) {
+            self.apply_pure_operations(&mut at)?;
+            let due_slot = self.window.slot[at.level] as usize;
+            let must_choose = !at.done.has(due_slot);
+            if (must_choose || at.level % MEMO_INTERVAL == 0) && self.check_visited(&at) {
                 return Ok(Advance::SeenBefore);
             }
             if must_choose {
                 if at.level == self.deepest {
-                    self.ends.push(at.state);
+                    self.stuck_states.push(at.state);
                 }
                 return Ok(Advance::Choose(at));
             }
-            at.done.remove(due);
+            at.done.remove(due_slot);
             at.level += 1;
-            at.before = NOTHING;
+            at.state_before_pending = NOTHING;
         }
         Ok(Advance::Finished(at.last))
     }
 
     /// Applies every open pure operation that the state allows.
-    fn close(&mut self, at: &mut Configuration<B>) -> Result<(), M::Error> {
-        let mut number = 0;
-        while let Some(rank) = self.window.open(number) {
-            number += 1;
+    fn apply_pure_operations(&mut self, at: &mut Configuration<B>) -> Result<(), M::Error> {
+        let mut index = 0;
+        while let Some(rank) = self.window.open(index) {
+            index += 1;
             let (signature, slot) = (self.window.signature[rank as usize], self.window.slot[rank as usize] as usize);
             if !self.pure[signature as usize] || at.done.has(slot) {
                 continue;
             }
-            self.after.clear();
-            self.model.step(at.state, signature, &mut self.after)?;
-            if !self.after.is_empty() {
+            self.successors.clear();
+            self.model.step(at.state, signature, &mut self.successors)?;
+            if !self.successors.is_empty() {
                 at.done.insert(slot);
-                at.before = NOTHING;
-                at.last = self.take(at.last, self.window.operation[rank as usize], at.state);
+                at.state_before_pending = NOTHING;
+                at.last = self.push_trail(at.last, self.window.operation[rank as usize], at.state);
             }
         }
         Ok(())
     }
 
     /// Appends an entry to the trail and returns its index.
-    fn take(&mut self, before: u32, operation: u32, state: u32) -> u32 {
-        self.trail.push(Taken { operation, state, before });
+    fn push_trail(&mut self, previous: u32, operation: u32, state: u32) -> u32 {
+        self.trail.push(TrailEntry { operation, state, previous });
         self.trail.len() as u32 - 1
     }
 
     /// Returns whether a visited configuration dominates this one. Records this one otherwise.
-    fn seen(&mut self, at: &Configuration<B>) -> bool {
-        let key = |before| (at.level as u32, at.done.clone(), at.state, before);
-        if self.visited.covers(&key(NOTHING), at.used, &self.used) {
+    fn check_visited(&mut self, at: &Configuration<B>) -> bool {
+        let key = |state_before_pending| (at.level as u32, at.done.clone(), at.state, state_before_pending);
+        if self.visited.covers(&key(NOTHING), at.pending_used, &self.multisets) {
             return true;
         }
-        if at.before != NOTHING && self.visited.covers(&key(at.before), at.used, &self.used) {
+        if at.state_before_pending != NOTHING
+            && self.visited.covers(&key(at.state_before_pending), at.pending_used, &self.multisets)
+        {
             return true;
         }
-        self.visited.remember(key(at.before), at.used, &self.used);
+        self.visited.insert(key(at.state_before_pending), at.pending_used, &self.multisets);
         false
     }
 
     /// Returns the next successor by a completed operation, trying them in completion order.
-    fn choose(&mut self, frame: &mut Frame<B>) -> Result<Option<Configuration<B>>, M::Error> {
+    fn choose_completed(&mut self, frame: &mut Frame<B>) -> Result<Option<Configuration<B>>, M::Error> {
         while let Some(rank) = self.window.open(frame.candidate) {
             let signature = self.window.signature[rank as usize];
             if self.is_eligible(&frame.at, rank, frame.candidate) {
                 if let Some(state) = self.next_state(frame, signature)? {
-                    let last = self.take(frame.at.last, self.window.operation[rank as usize], state);
-                    let mut to = Configuration { state, before: NOTHING, last, ..frame.at.clone() };
-                    to.done.insert(self.window.slot[rank as usize] as usize);
-                    return Ok(Some(to));
+                    let last = self.push_trail(frame.at.last, self.window.operation[rank as usize], state);
+                    let mut successor =
+                        Configuration { state, state_before_pending: NOTHING, last, ..frame.at.clone() };
+                    successor.done.insert(self.window.slot[rank as usize] as usize);
+                    return Ok(Some(successor));
                 }
             }
             frame.candidate += 1;
@@ -286,24 +323,25 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
 
     /// Returns the next successor by a pending operation, trying the most recently introduced signature first.
     fn choose_pending(&mut self, frame: &mut Frame<B>) -> Result<Option<Configuration<B>>, M::Error> {
-        let complete = self.window.open_count();
-        while let Some(pending) = self.window.pending.get(frame.candidate - complete) {
+        let open_count = self.window.open_count();
+        while let Some(pending) = self.window.pending.get(frame.candidate - open_count) {
             let signature = pending.signature;
-            let count = self.used.count(frame.at.used, signature);
+            let count = self.multisets.count(frame.at.pending_used, signature);
             if count < self.window.available(pending) {
                 let operation = pending.operations[count];
                 while let Some(state) = self.next_state(frame, signature)? {
                     if state == frame.at.state {
                         continue;
                     }
-                    let to = Configuration { state, before: frame.at.state, ..frame.at.clone() };
-                    if self.enables_progress(&to)? {
-                        let (used, spent) = (self.used.with(frame.at.used, signature), frame.at.spent + 1);
-                        let last = self.take(frame.at.last, operation, state);
-                        return Ok(Some(Configuration { used, spent, last, ..to }));
+                    let successor = Configuration { state, state_before_pending: frame.at.state, ..frame.at.clone() };
+                    if self.enables_progress(&successor)? {
+                        let (pending_used, pending_count) =
+                            (self.multisets.with(frame.at.pending_used, signature), frame.at.pending_count + 1);
+                        let last = self.push_trail(frame.at.last, operation, state);
+                        return Ok(Some(Configuration { pending_used, pending_count, last, ..successor }));
                     }
-                    if to.level == self.deepest {
-                        self.ends.push(state);
+                    if successor.level == self.deepest {
+                        self.stuck_states.push(state);
                     }
                 }
             }
@@ -315,17 +353,17 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
 
     /// Returns whether the last operation, a pending one, enabled anything new.
     fn enables_progress(&mut self, at: &Configuration<B>) -> Result<bool, M::Error> {
-        for number in 0..self.window.open_count() {
-            let Some(rank) = self.window.open(number) else { break };
+        for index in 0..self.window.open_count() {
+            let Some(rank) = self.window.open(index) else { break };
             let (signature, slot) = (self.window.signature[rank as usize], self.window.slot[rank as usize] as usize);
-            if !at.done.has(slot) && self.is_new(at, signature, false)? {
+            if !at.done.has(slot) && self.reaches_new_state(at, signature, false)? {
                 return Ok(true);
             }
         }
-        for number in 0..self.window.pending.len() {
-            let pending = &self.window.pending[number];
+        for index in 0..self.window.pending.len() {
+            let pending = &self.window.pending[index];
             let signature = pending.signature;
-            if self.window.available(pending) > 0 && self.is_new(at, signature, true)? {
+            if self.window.available(pending) > 0 && self.reaches_new_state(at, signature, true)? {
                 return Ok(true);
             }
         }
@@ -333,38 +371,40 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
     }
 
     /// Returns whether an operation reaches a state that it could not reach before. A pure one need only be possible.
-    fn is_new(&mut self, at: &Configuration<B>, signature: u32, is_pending: bool) -> Result<bool, M::Error> {
-        self.without.clear();
+    fn reaches_new_state(&mut self, at: &Configuration<B>, signature: u32, is_pending: bool) -> Result<bool, M::Error> {
+        self.successors_without_pending.clear();
         if !self.pure[signature as usize] {
-            self.model.step(at.before, signature, &mut self.without)?;
+            self.model.step(at.state_before_pending, signature, &mut self.successors_without_pending)?;
         }
-        self.after.clear();
-        self.model.step(at.state, signature, &mut self.after)?;
-        let is_new = |state: &u32| !self.without.contains(state) && !(is_pending && *state == at.state);
-        Ok(self.after.iter().any(is_new))
+        self.successors.clear();
+        self.model.step(at.state, signature, &mut self.successors)?;
+        let reaches_new_state =
+            |state: &u32| !self.successors_without_pending.contains(state) && !(is_pending && *state == at.state);
+        Ok(self.successors.iter().any(reaches_new_state))
     }
 
     /// Returns whether an open operation is eligible: not done, not pure, and the first of its signature to complete.
-    fn is_eligible(&self, at: &Configuration<B>, rank: u32, number: usize) -> bool {
+    fn is_eligible(&self, at: &Configuration<B>, rank: u32, index: usize) -> bool {
         let signature = self.window.signature[rank as usize];
-        let waits = |rank: u32| !at.done.has(self.window.slot[rank as usize] as usize);
-        let same = |rank: u32| self.window.signature[rank as usize] == signature;
-        waits(rank)
+        let is_waiting = |rank: u32| !at.done.has(self.window.slot[rank as usize] as usize);
+        let has_signature = |rank: u32| self.window.signature[rank as usize] == signature;
+        is_waiting(rank)
             && !self.pure[signature as usize]
-            && !(0..number).any(|each| self.window.open(each).is_some_and(|each| same(each) && waits(each)))
+            && !(0..index)
+                .any(|each| self.window.open(each).is_some_and(|each| has_signature(each) && is_waiting(each)))
     }
 
     /// Returns the operation's next successor state that is unreachable without the preceding pending operation.
     fn next_state(&mut self, frame: &mut Frame<B>, signature: u32) -> Result<Option<u32>, M::Error> {
-        self.without.clear();
-        if frame.at.before != NOTHING {
-            self.model.step(frame.at.before, signature, &mut self.without)?;
+        self.successors_without_pending.clear();
+        if frame.at.state_before_pending != NOTHING {
+            self.model.step(frame.at.state_before_pending, signature, &mut self.successors_without_pending)?;
         }
-        self.after.clear();
-        self.model.step(frame.at.state, signature, &mut self.after)?;
-        while let Some(&state) = self.after.get(frame.outcome) {
+        self.successors.clear();
+        self.model.step(frame.at.state, signature, &mut self.successors)?;
+        while let Some(&state) = self.successors.get(frame.outcome) {
             frame.outcome += 1;
-            if !self.without.contains(&state) {
+            if !self.successors_without_pending.contains(&state) {
                 return Ok(Some(state));
             }
         }

@@ -15,14 +15,14 @@ pub struct Sums<'a> {
     signatures: &'a [Shifts],
     /// The sums of all states, concatenated.
     states: Vec<i64>,
-    numbers: FxHashMap<Box<[i64]>, u32>,
+    codes: FxHashMap<Box<[i64]>, u32>,
     next: Vec<i64>,
 }
 
 impl<'a> Sums<'a> {
-    pub fn new(signatures: &'a [Shifts], count: usize) -> Self {
-        let next = vec![0; count];
-        Sums { signatures, states: next.clone(), numbers: FxHashMap::from_iter([(next[..].into(), 0)]), next }
+    pub fn new(signatures: &'a [Shifts], sum_count: usize) -> Self {
+        let next = vec![0; sum_count];
+        Sums { signatures, states: next.clone(), codes: FxHashMap::from_iter([(next[..].into(), 0)]), next }
     }
 }
 
@@ -30,26 +30,26 @@ impl Model for Sums<'_> {
     type Error = Infallible;
 
     #[inline]
-    fn step(&mut self, state: u32, signature: u32, after: &mut Vec<u32>) -> Result<(), Infallible> {
+    fn step(&mut self, state: u32, signature: u32, successors: &mut Vec<u32>) -> Result<(), Infallible> {
         let (shifts, is_pending, optional) = &self.signatures[signature as usize];
         let sums = &self.states[state as usize * self.next.len()..][..self.next.len()];
-        let fits = shifts
+        let is_in_bounds = shifts
             .iter()
-            .all(|&(at, _, least, most)| (least.unwrap_or(i64::MIN)..=most.unwrap_or(i64::MAX)).contains(&sums[at]));
-        let changes = fits && shifts.iter().any(|shift| shift.1 != 0);
-        if *optional || (!changes && (fits || *is_pending)) {
-            after.push(state);
+            .all(|&(at, _, lower, upper)| (lower.unwrap_or(i64::MIN)..=upper.unwrap_or(i64::MAX)).contains(&sums[at]));
+        let changes = is_in_bounds && shifts.iter().any(|shift| shift.1 != 0);
+        if *optional || (!changes && (is_in_bounds || *is_pending)) {
+            successors.push(state);
         }
         if changes {
             self.next.copy_from_slice(sums);
-            shifts.iter().for_each(|&(at, added, ..)| self.next[at] += i64::from(added));
-            let number = self.numbers.get(&self.next[..]).copied().unwrap_or_else(|| {
-                let number = self.numbers.len() as u32;
+            shifts.iter().for_each(|&(at, delta, ..)| self.next[at] += i64::from(delta));
+            let code = self.codes.get(&self.next[..]).copied().unwrap_or_else(|| {
+                let code = self.codes.len() as u32;
                 self.states.extend(&self.next);
-                self.numbers.insert(self.next[..].into(), number);
-                number
+                self.codes.insert(self.next[..].into(), code);
+                code
             });
-            after.push(number);
+            successors.push(code);
         }
         Ok(())
     }

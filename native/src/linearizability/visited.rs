@@ -3,7 +3,7 @@
 use std::collections::hash_map::Entry;
 use std::hash::Hash;
 
-use super::used::{Map, Used};
+use super::multisets::{Map, Multisets};
 
 /// The flag of an entry with several multisets. The lower bits are then an index into `several`.
 const SEVERAL: u32 = 1 << 31;
@@ -19,30 +19,32 @@ impl<K: Eq + Hash> Visited<K> {
     }
 
     /// Returns whether the configuration was reached with a sub-multiset of `used`.
-    pub fn covers(&self, key: &K, used: u32, table: &Used) -> bool {
+    pub fn covers(&self, key: &K, used: u32, table: &Multisets) -> bool {
         match self.entries.get(key) {
             None => false,
-            Some(&entry) if entry < SEVERAL => table.within(entry, used),
-            Some(&entry) => self.several[(entry - SEVERAL) as usize].iter().any(|&few| table.within(few, used)),
+            Some(&entry) if entry < SEVERAL => table.is_subset(entry, used),
+            Some(&entry) => {
+                self.several[(entry - SEVERAL) as usize].iter().any(|&earlier| table.is_subset(earlier, used))
+            }
         }
     }
 
     /// Records that the configuration was reached with `used`, and drops the multisets that this dominates.
-    pub fn remember(&mut self, key: K, used: u32, table: &Used) {
+    pub fn insert(&mut self, key: K, used: u32, table: &Multisets) {
         match self.entries.entry(key) {
             Entry::Vacant(vacant) => {
                 vacant.insert(used);
             }
-            Entry::Occupied(mut found) => {
-                let entry = *found.get();
+            Entry::Occupied(mut occupied) => {
+                let entry = *occupied.get();
                 if entry >= SEVERAL {
-                    let collections = &mut self.several[(entry - SEVERAL) as usize];
-                    collections.retain(|&each| !table.within(used, each));
-                    collections.push(used);
-                } else if table.within(used, entry) {
-                    found.insert(used);
+                    let multisets = &mut self.several[(entry - SEVERAL) as usize];
+                    multisets.retain(|&each| !table.is_subset(used, each));
+                    multisets.push(used);
+                } else if table.is_subset(used, entry) {
+                    occupied.insert(used);
                 } else {
-                    found.insert(SEVERAL + self.several.len() as u32);
+                    occupied.insert(SEVERAL + self.several.len() as u32);
                     self.several.push(vec![entry, used]);
                 }
             }

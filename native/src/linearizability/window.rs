@@ -1,4 +1,4 @@
-//! The operations that are open at a level: invoked before that level's completion and not completed earlier.
+//! The operations that are open at a level. `search.rs` defines level, rank, slot and open.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ pub struct Window {
     pub operation: Vec<u32>,
     pub signature: Vec<u32>,
     pub slot: Vec<u32>,
-    until: Vec<i64>,
+    completion: Vec<i64>,
     /// The number of slots.
     pub width: usize,
     pub pending: Vec<Pending>,
@@ -34,22 +34,22 @@ impl Window {
         let mut operation: Vec<u32> =
             (0..subhistory.signature.len() as u32).filter(|&at| subhistory.ended[at as usize] != NEVER).collect();
         operation.sort_unstable_by_key(|&at| subhistory.ended[at as usize]);
-        let until: Vec<i64> = operation.iter().map(|&at| subhistory.ended[at as usize]).collect();
+        let completion: Vec<i64> = operation.iter().map(|&at| subhistory.ended[at as usize]).collect();
         let mut entering: Vec<u32> = (0..operation.len() as u32).collect();
         entering.sort_unstable_by_key(|&rank| subhistory.began[operation[rank as usize] as usize]);
         let mut window = Window {
             signature: operation.iter().map(|&at| subhistory.signature[at as usize]).collect(),
             slot: vec![0; operation.len()],
-            until,
+            completion,
             width: 0,
-            pending: pending(subhistory),
+            pending: group_pending(subhistory),
             entering,
             entering_from: Vec::with_capacity(operation.len() + 1),
             level: 0,
             open: Vec::new(),
             operation,
         };
-        window.lay_out(subhistory);
+        window.assign_slots(subhistory);
         if !window.operation.is_empty() {
             window.enter();
         }
@@ -57,13 +57,13 @@ impl Window {
     }
 
     /// Computes the level at which each operation enters, and assigns the slots.
-    fn lay_out(&mut self, subhistory: &Subhistory) {
+    fn assign_slots(&mut self, subhistory: &Subhistory) {
         let mut free: Vec<u32> = Vec::new();
         let mut next = 0;
-        for (level, &until) in self.until.iter().enumerate() {
+        for (level, &completion) in self.completion.iter().enumerate() {
             self.entering_from.push(next as u32);
             while let Some(&rank) = self.entering.get(next) {
-                if subhistory.began[self.operation[rank as usize] as usize] > until {
+                if subhistory.began[self.operation[rank as usize] as usize] > completion {
                     break;
                 }
                 self.slot[rank as usize] = free.pop().unwrap_or_else(|| {
@@ -102,8 +102,8 @@ impl Window {
 
     /// Returns the rank of the open operation with this index in completion order.
     #[inline]
-    pub fn open(&self, number: usize) -> Option<u32> {
-        self.open.iter().rev().nth(number).copied()
+    pub fn open(&self, index: usize) -> Option<u32> {
+        self.open.iter().rev().nth(index).copied()
     }
 
     /// Returns the number of open operations, not counting pending ones.
@@ -113,8 +113,8 @@ impl Window {
 
     /// Returns how many of these pending operations were invoked before the current level's completion.
     pub fn available(&self, pending: &Pending) -> usize {
-        let until = self.until[self.level];
-        pending.began.partition_point(|&began| began < until)
+        let completion = self.completion[self.level];
+        pending.began.partition_point(|&began| began < completion)
     }
 
     fn enter(&mut self) {
@@ -131,19 +131,19 @@ impl Window {
 }
 
 /// Groups the pending operations by signature, in descending order of each signature's first invocation.
-fn pending(subhistory: &Subhistory) -> Vec<Pending> {
-    let mut found: Vec<Pending> = Vec::new();
-    let mut numbers: BTreeMap<u32, usize> = BTreeMap::new();
+fn group_pending(subhistory: &Subhistory) -> Vec<Pending> {
+    let mut groups: Vec<Pending> = Vec::new();
+    let mut group_of: BTreeMap<u32, usize> = BTreeMap::new();
     for (at, &signature) in subhistory.signature.iter().enumerate() {
         if subhistory.ended[at] == NEVER {
-            let number = *numbers.entry(signature).or_insert_with(|| {
-                found.push(Pending { signature, operations: Vec::new(), began: Vec::new() });
-                found.len() - 1
+            let index = *group_of.entry(signature).or_insert_with(|| {
+                groups.push(Pending { signature, operations: Vec::new(), began: Vec::new() });
+                groups.len() - 1
             });
-            found[number].operations.push(at as u32);
-            found[number].began.push(subhistory.began[at]);
+            groups[index].operations.push(at as u32);
+            groups[index].began.push(subhistory.began[at]);
         }
     }
-    found.reverse();
-    found
+    groups.reverse();
+    groups
 }

@@ -49,16 +49,16 @@ struct Chains<'a> {
 impl<'a> Chains<'a> {
     fn of(operations: &'a Operations, adder: &[u32]) -> Result<Self, Contradiction> {
         let (chain, level) = (vec![NEVER; operations.len()], vec![1; operations.len()]);
-        let mut found = Self { operations, chain, level, longest: vec![NEVER; operations.len() + 1] };
-        found.assign_gets(adder)?;
+        let mut this = Self { operations, chain, level, longest: vec![NEVER; operations.len() + 1] };
+        this.assign_gets(adder)?;
         for chain in 0..=operations.len() as u32 {
-            if let Some(longest) = found.longest_of(chain) {
-                found.assign_adders(chain, longest, adder)?;
+            if let Some(longest) = this.longest_of(chain) {
+                this.assign_adders(chain, longest, adder)?;
             }
         }
-        found.check_prefixes()?;
-        found.complete();
-        Ok(found)
+        this.check_prefixes()?;
+        this.assign_unobserved();
+        Ok(this)
     }
 
     fn gets(&self) -> impl Iterator<Item = usize> + 'a {
@@ -94,9 +94,9 @@ impl<'a> Chains<'a> {
         for (at, &element) in self.seen_by(longest).iter().enumerate() {
             let begins = at == 0 && chain as usize != START;
             match added_by(adder, element) {
-                Some(by) if (self.operations.kind[by] == PUT) == begins => {
-                    self.level[by] = 2 * at as u32 + 1;
-                    let before = std::mem::replace(&mut self.chain[by], chain);
+                Some(writer) if (self.operations.kind[writer] == PUT) == begins => {
+                    self.level[writer] = 2 * at as u32 + 1;
+                    let before = std::mem::replace(&mut self.chain[writer], chain);
                     if before != NEVER {
                         return Err(vec![longest, self.longest[before as usize]]);
                     }
@@ -122,7 +122,7 @@ impl<'a> Chains<'a> {
     }
 
     /// Gives each completed but unobserved put or append its own chain.
-    fn complete(&mut self) {
+    fn assign_unobserved(&mut self) {
         for each in (0..self.chain.len()).filter(|&each| !self.operations.is_pending(each)) {
             if self.chain[each] == NEVER {
                 self.chain[each] = each as u32 + 1;
@@ -164,9 +164,9 @@ impl<'a> Chains<'a> {
 
     /// Returns the operations that bound a chain's zone: the first to complete and the last to be invoked.
     fn extremes(&self, chain: usize) -> Contradiction {
-        let mine = || self.effective().filter(|&each| self.chain[each] as usize == chain);
-        let first = mine().min_by_key(|&each| self.operations.ended[each]).filter(|_| chain != START);
-        let last = mine().max_by_key(|&each| self.operations.began[each]);
+        let members = || self.effective().filter(|&each| self.chain[each] as usize == chain);
+        let first = members().min_by_key(|&each| self.operations.ended[each]).filter(|_| chain != START);
+        let last = members().max_by_key(|&each| self.operations.began[each]);
         self.with_evidence(&first.into_iter().chain(last).map(|each| each as u32).collect::<Vec<_>>())
     }
 
@@ -179,5 +179,5 @@ impl<'a> Chains<'a> {
 }
 
 fn added_by(adder: &[u32], element: u32) -> Option<usize> {
-    adder.get(element as usize).filter(|&&by| by != NEVER).map(|&by| by as usize)
+    adder.get(element as usize).filter(|&&writer| writer != NEVER).map(|&writer| writer as usize)
 }

@@ -27,7 +27,7 @@ impl Object for Counter {
 
 pub fn decide(operations: &Operations) -> Decision {
     let mut rank = vec![NEVER; operations.len()];
-    let mut least = vec![0; operations.len()]; // the count at each invocation, a lower bound for a read
+    let mut lower_bound = vec![0; operations.len()]; // the count at each invocation, a lower bound for a read
     let mut open = BinaryHeap::new();
     let mut count = 0;
     for event in events(operations) {
@@ -35,7 +35,7 @@ pub fn decide(operations: &Operations) -> Decision {
         let (number, ended) = (each as usize, operations.ended[each as usize]);
         match (event, operations.kind[number]) {
             (Event::Begins(_), ADD) => open.push(Reverse((ended, each))),
-            (Event::Begins(_), _) => least[number] = count,
+            (Event::Begins(_), _) => lower_bound[number] = count,
             (Event::Ends(_), ADD) if rank[number] != NEVER => {}
             (Event::Ends(_), kind) => {
                 let result = operations.result[number];
@@ -45,7 +45,7 @@ pub fn decide(operations: &Operations) -> Decision {
                     count += 1;
                     rank[next as usize] = 2 * count - 1;
                 }
-                if kind == LOOK && result < least[number] {
+                if kind == LOOK && result < lower_bound[number] {
                     return Decision::core(low_count_core(operations, each));
                 }
                 rank[number] = if kind == ADD { rank[number] } else { 2 * result };

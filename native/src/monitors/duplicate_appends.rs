@@ -23,15 +23,17 @@ pub fn decide(operations: &Operations) -> Decision {
     let matcher = Matcher::of(operations);
     let Some(ambiguous) = matcher.ambiguous() else { return Decision::Undecided };
     let mut relabeled = Operations { first: (0..operations.len() as u32).collect(), ..operations.clone() };
-    let (mut named, mut codes, mut guessed) = (Lists::default(), HashMap::new(), vec![false; operations.len()]);
+    let (mut relabeled_lists, mut codes, mut guessed) =
+        (Lists::default(), HashMap::new(), vec![false; operations.len()]);
     for get in (0..operations.len()).filter(|&each| operations.kind[each] == GET && !operations.is_pending(each)) {
         let result = operations.result[get];
         let (adders, is_guess) = matcher.seen_by(get, ambiguous.of(result));
         guessed[get] = is_guess;
-        relabeled.result[get] =
-            *codes.entry((result, adders)).or_insert_with_key(|(_, adders)| named.push(matcher.named(result, adders)));
+        relabeled.result[get] = *codes
+            .entry((result, adders))
+            .or_insert_with_key(|(_, adders)| relabeled_lists.push(matcher.relabel(result, adders)));
     }
-    relabeled.lists = Arc::new(named);
+    relabeled.lists = Arc::new(relabeled_lists);
     match chains::decide(&relabeled) {
         Decision::Core(core) if core.iter().any(|&each| guessed[each as usize]) => Decision::Undecided,
         Decision::Core(core) => Decision::core(core.iter().flat_map(|&each| matcher.proof(each)).collect()),
@@ -73,33 +75,33 @@ impl<'a> Matcher<'a> {
 
     /// Returns the positions of duplicated elements in each result, or None if one exceeds `DUPLICATES_MAX`.
     fn ambiguous(&self) -> Option<Lists> {
-        let mut found = Lists::default();
+        let mut positions = Lists::default();
         for result in 0..self.operations.lists.len() as u32 {
-            let many = |element: &u32| self.adders_of(*element).len();
+            let adder_count = |element: &u32| self.adders_of(*element).len();
             let seen = self.operations.lists.of(result);
-            if seen.iter().any(|element| many(element) > DUPLICATES_MAX) {
+            if seen.iter().any(|element| adder_count(element) > DUPLICATES_MAX) {
                 return None;
             }
-            found.push((0..).zip(seen).filter(|(_, element)| many(element) > 1).map(|(at, _)| at));
+            positions.push((0..).zip(seen).filter(|(_, element)| adder_count(element) > 1).map(|(at, _)| at));
         }
-        Some(found)
+        Some(positions)
     }
 
     /// Matches the elements at `places` in a `GET` with their adders. Also returns whether the match was ambiguous.
-    fn seen_by(&self, get: usize, places: &[u32]) -> (Vec<u32>, bool) {
+    fn seen_by(&self, get: usize, positions: &[u32]) -> (Vec<u32>, bool) {
         let seen = self.operations.lists.of(self.operations.result[get]);
-        let (mut found, mut is_guess, mut taken) = (vec![], false, HashSet::new());
-        for &at in places {
-            let first = if places[0] == 0 { found.first() } else { self.adders_of(seen[0]).first() };
+        let (mut matched, mut is_guess, mut taken) = (vec![], false, HashSet::new());
+        for &at in positions {
+            let first = if positions[0] == 0 { matched.first() } else { self.adders_of(seen[0]).first() };
             let first = (at > 0).then(|| first.copied().unwrap_or(UNKNOWN));
             let adders = self.adders_of(seen[at as usize]).iter().copied();
             let mut adders: Vec<u32> = adders.filter(|&each| self.may_be_seen(get, each, first)).collect();
             let ended = |each: &u32| self.operations.ended[*each as usize];
             is_guess |= adders.len() > 1 && !(!self.has_puts && adders.is_sorted_by_key(ended));
             adders.sort_by_key(ended);
-            found.push(adders.into_iter().find(|&each| taken.insert(each)).unwrap_or(UNKNOWN));
+            matched.push(adders.into_iter().find(|&each| taken.insert(each)).unwrap_or(UNKNOWN));
         }
-        (found, is_guess)
+        (matched, is_guess)
     }
 
     /// Returns whether `get` can have observed `adder`: as the first element if `first` is None, else after `first`.
@@ -119,29 +121,29 @@ impl<'a> Matcher<'a> {
     }
 
     /// Returns a result with each element replaced by the operation that added it.
-    fn named(&self, result: u32, adders: &[u32]) -> Vec<u32> {
+    fn relabel(&self, result: u32, adders: &[u32]) -> Vec<u32> {
         let mut adders = adders.iter().copied();
-        let name = |&element: &u32| match *self.adders_of(element) {
+        let adder_of = |&element: &u32| match *self.adders_of(element) {
             [] => UNKNOWN,
             [only] => only,
             _ => adders.next().expect("each duplicate was matched"),
         };
-        self.operations.lists.of(result).iter().map(name).collect()
+        self.operations.lists.of(result).iter().map(adder_of).collect()
     }
 
     /// Returns an operation, and the operations that justify the match of its elements.
     fn proof(&self, operation: u32) -> Vec<u32> {
-        let mut found = vec![operation];
+        let mut proof = vec![operation];
         let number = operation as usize;
         if self.operations.kind[number] == GET {
             let seen = self.operations.lists.of(self.operations.result[number]);
             let duplicates = seen.iter().map(|&element| self.adders_of(element)).filter(|adders| adders.len() > 1);
-            found.extend(duplicates.flatten());
-            if found.len() > 1 {
+            proof.extend(duplicates.flatten());
+            if proof.len() > 1 {
                 let put = self.put[self.operations.began[number] as usize];
-                found.extend(Some(put).filter(|&each| each != NEVER));
+                proof.extend(Some(put).filter(|&each| each != NEVER));
             }
         }
-        found
+        proof
     }
 }

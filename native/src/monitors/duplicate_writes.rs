@@ -62,7 +62,7 @@ fn set_observed(operations: &mut Operations, each: usize, value: u32) {
 struct Writers<'a> {
     operations: &'a Operations,
     /// The completed writes grouped by value, in invocation order, and the offsets of the groups.
-    of: (Vec<u32>, Vec<u32>),
+    by_value: (Vec<u32>, Vec<u32>),
     /// The running maximum of the completions within each group.
     ended: Vec<u32>,
     /// The pending writes grouped by value, and the offsets of the groups.
@@ -74,26 +74,26 @@ struct Writers<'a> {
 impl<'a> Writers<'a> {
     fn of(operations: &'a Operations) -> Self {
         let numbers = || 0..operations.len();
-        let named =
+        let mentioned =
             numbers().flat_map(|each| [written_value(operations, each), observed_value(operations, each)]).flatten();
         let writes = numbers().filter_map(|each| Some((written_value(operations, each)? as usize, each as u32)));
         let is_pending = |&(_, each): &(usize, u32)| operations.is_pending(each as usize);
         let completed = writes.clone().filter(|write| !is_pending(write));
-        let values = named.max().unwrap_or(NULL) as usize + 1;
-        let (of, pending) =
+        let values = mentioned.max().unwrap_or(NULL) as usize + 1;
+        let (by_value, pending) =
             (counting_sort(completed.clone(), values), counting_sort(writes.filter(is_pending), values));
-        let mut ended: Vec<u32> = of.0.iter().map(|&each| operations.ended[each as usize]).collect();
-        for mine in of.1.windows(2) {
-            let mine = &mut ended[mine[0] as usize..mine[1] as usize];
-            (1..mine.len()).for_each(|at| mine[at] = mine[at].max(mine[at - 1]));
+        let mut ended: Vec<u32> = by_value.0.iter().map(|&each| operations.ended[each as usize]).collect();
+        for writers in by_value.1.windows(2) {
+            let writers = &mut ended[writers[0] as usize..writers[1] as usize];
+            (1..writers.len()).for_each(|at| writers[at] = writers[at].max(writers[at - 1]));
         }
         let mut last = vec![NEVER; operations.latest() as usize + 1];
         completed.for_each(|(_, each)| last[operations.ended[each as usize] as usize] = each);
-        for place in 1..last.len() {
-            let (before, here) = (last[place - 1], last[place]);
-            last[place] = if here == NEVER || before == NEVER { before.min(here) } else { before.max(here) };
+        for position in 1..last.len() {
+            let (before, here) = (last[position - 1], last[position]);
+            last[position] = if here == NEVER || before == NEVER { before.min(here) } else { before.max(here) };
         }
-        Self { operations, of, ended, pending, last }
+        Self { operations, by_value, ended, pending, last }
     }
 
     /// Relabels write i to write the value i + 1. Also returns the operations that have several possible writers.
@@ -123,14 +123,17 @@ impl<'a> Writers<'a> {
         let operations = self.operations;
         let last = self.last[operations.began[each] as usize];
         let since = if last == NEVER { 0 } else { operations.began[last as usize] };
-        let has_begun = |&writer: &u32| operations.began[writer as usize] < operations.ended[each];
-        let (mine, ended) = (group(&self.of, value), &self.ended[self.of.1[value as usize] as usize..]);
-        let near = (0..mine.partition_point(has_begun)).rev().take_while(|&at| ended[at] >= since).map(|at| mine[at]);
-        let near = near.filter(|&writer| operations.ended[writer as usize] >= since);
+        let is_invoked_in_time = |&writer: &u32| operations.began[writer as usize] < operations.ended[each];
+        let (writers, ended) = (group(&self.by_value, value), &self.ended[self.by_value.1[value as usize] as usize..]);
+        let recent = (0..writers.partition_point(is_invoked_in_time))
+            .rev()
+            .take_while(|&at| ended[at] >= since)
+            .map(|at| writers[at]);
+        let recent = recent.filter(|&writer| operations.ended[writer as usize] >= since);
         let start = Some(0).filter(|_| value == NULL && since == 0);
-        let pending = group(&self.pending, value).iter().copied().take_while(has_begun);
+        let pending = group(&self.pending, value).iter().copied().take_while(is_invoked_in_time);
         let others = |&writer: &u32| writer as usize != each;
-        let completed_writers = near.filter(others).map(|writer| writer + 1).chain(start);
+        let completed_writers = recent.filter(others).map(|writer| writer + 1).chain(start);
         completed_writers.chain(pending.filter(others).map(|writer| writer + 1)).take(MATCHINGS_MAX + 1).collect()
     }
 
@@ -143,8 +146,9 @@ impl<'a> Writers<'a> {
         let mut all = core.clone();
         for &each in &core {
             let Some(value) = observed_value(operations, each as usize) else { continue };
-            let has_begun = |&&writer: &&u32| operations.began[writer as usize] < operations.ended[each as usize];
-            all.extend(group(&self.of, value).iter().take_while(has_begun));
+            let is_invoked_in_time =
+                |&&writer: &&u32| operations.began[writer as usize] < operations.ended[each as usize];
+            all.extend(group(&self.by_value, value).iter().take_while(is_invoked_in_time));
             all.extend(Some(self.last[operations.began[each as usize] as usize]).filter(|&last| last != NEVER));
         }
         all

@@ -24,7 +24,7 @@ pub fn insert_failed_cas(operations: &Operations, mut others: Arrangement) -> Op
             Err(stuck) => stuck,
         };
         let span = |&each: &u32| (operations.began[each as usize], operations.ended[each as usize]);
-        if !others.timetable.fill(&stuck.iter().map(span).collect::<Vec<_>>()) {
+        if !others.schedule.fill(&stuck.iter().map(span).collect::<Vec<_>>()) {
             return None;
         }
     }
@@ -40,14 +40,14 @@ fn insert_into(operations: &Operations, order: Vec<u32>) -> Result<Vec<u32>, Vec
     let gaps = Gaps::of(operations, &order);
     let mut by_end = failed.clone();
     by_end.sort_unstable_by_key(|&each| operations.ended[each as usize]);
-    let (mut gap, mut ended, mut least) = (vec![0; operations.len()], by_end.into_iter().peekable(), 0);
+    let (mut gap, mut ended, mut gap_min) = (vec![0; operations.len()], by_end.into_iter().peekable(), 0);
     let (mut unexplained, mut stuck) = (vec![], vec![]);
     for &each in &failed {
         let (began, latest) = (operations.began[each as usize], gaps.latest[operations.ended[each as usize] as usize]);
         while let Some(before) = ended.next_if(|&before| operations.ended[before as usize] < began) {
-            least = least.max(gap[before as usize]);
+            gap_min = gap_min.max(gap[before as usize]);
         }
-        let since = least.max(gaps.earliest[began as usize]);
+        let since = gap_min.max(gaps.earliest[began as usize]);
         let mut at = gaps.first_without(operations.first[each as usize], since);
         if at > latest {
             at = since;
@@ -125,7 +125,7 @@ struct Gaps<'a> {
     operations: &'a Operations,
     order: &'a [u32],
     /// The register's value in each gap.
-    held: Vec<u32>,
+    values: Vec<u32>,
     /// For each gap, the next gap with a different value, or one past the last gap.
     change: Vec<u32>,
     /// For each real-time position, the first gap after all operations that had completed by then.
@@ -136,24 +136,24 @@ struct Gaps<'a> {
 
 impl<'a> Gaps<'a> {
     fn of(operations: &'a Operations, order: &'a [u32]) -> Self {
-        let (end, places) = (order.len() as u32, operations.latest() as usize + 1);
-        let (mut held, mut earliest, mut latest) = (vec![NULL], vec![0; places], vec![end; places]);
+        let (end, positions) = (order.len() as u32, operations.latest() as usize + 1);
+        let (mut values, mut earliest, mut latest) = (vec![NULL], vec![0; positions], vec![end; positions]);
         for (at, &each) in (0..).zip(order) {
-            held.push(written_value(operations, each as usize).unwrap_or(held[at as usize]));
+            values.push(written_value(operations, each as usize).unwrap_or(values[at as usize]));
             latest[operations.began[each as usize] as usize] = at;
             if !operations.is_pending(each as usize) {
                 earliest[operations.ended[each as usize] as usize] = at + 1;
             }
         }
-        for place in 1..places {
-            earliest[place] = earliest[place].max(earliest[place - 1]);
-            latest[places - 1 - place] = latest[places - 1 - place].min(latest[places - place]);
+        for position in 1..positions {
+            earliest[position] = earliest[position].max(earliest[position - 1]);
+            latest[positions - 1 - position] = latest[positions - 1 - position].min(latest[positions - position]);
         }
-        let mut change = vec![end + 1; held.len()];
+        let mut change = vec![end + 1; values.len()];
         for at in (0..order.len()).rev() {
-            change[at] = if held[at] == held[at + 1] { change[at + 1] } else { at as u32 + 1 };
+            change[at] = if values[at] == values[at + 1] { change[at + 1] } else { at as u32 + 1 };
         }
-        Self { operations, order, held, change, earliest, latest }
+        Self { operations, order, values, change, earliest, latest }
     }
 
     /// Returns the last gap before the value at `since` changes, or None if the next write needs that value.
@@ -165,7 +165,7 @@ impl<'a> Gaps<'a> {
 
     /// Returns the first gap, starting at `from`, in which the register does not hold `value`.
     fn first_without(&self, value: u32, from: u32) -> u32 {
-        if self.held[from as usize] == value {
+        if self.values[from as usize] == value {
             self.change[from as usize]
         } else {
             from

@@ -55,7 +55,7 @@ struct Sizes<'a> {
     /// For each element, the first of the smallest reads that contain it, or NEVER.
     seen: Vec<u32>,
     /// The size of the largest read.
-    most: u32,
+    size_max: u32,
 }
 
 impl<'a> Sizes<'a> {
@@ -64,7 +64,7 @@ impl<'a> Sizes<'a> {
         let count = adds().map(|each| operations.first[each] as usize + 1).max().unwrap_or(0);
         let mut adder = vec![NEVER; count];
         adds().for_each(|each| adder[operations.first[each] as usize] = each as u32);
-        Self { operations, adder, seen: vec![NEVER; count], most: 0 }
+        Self { operations, adder, seen: vec![NEVER; count], size_max: 0 }
     }
 
     fn completed(&self) -> impl Iterator<Item = usize> + 'a {
@@ -85,31 +85,33 @@ impl<'a> Sizes<'a> {
         }
         let mut looks: Vec<u32> = first.into_iter().filter(|&look| look != NEVER).collect();
         looks.sort_unstable_by_key(|&look| (self.size(look), look));
-        let (mut before, mut met) = (None, self.adder.clone()); // each element's last reader, or its adder
+        let (mut before, mut last_reader) = (None, self.adder.clone()); // each element's last reader, or its adder
         for look in looks {
-            let mut again = 0;
+            let mut shared = 0;
             for &element in self.operations.lists.of(self.operations.result[look as usize]) {
-                let known = met.get_mut(element as usize).filter(|last| ![NEVER, look].contains(last));
-                *known.ok_or_else(|| vec![look])? = look;
+                let entry = last_reader.get_mut(element as usize).filter(|last| ![NEVER, look].contains(last));
+                *entry.ok_or_else(|| vec![look])? = look;
                 match &mut self.seen[element as usize] {
                     seen if *seen == NEVER => *seen = look,
-                    _ => again += 1,
+                    _ => shared += 1,
                 }
             }
-            if again != self.most {
+            if shared != self.size_max {
                 return Err(before.into_iter().chain([look]).collect());
             }
-            (before, self.most) = (Some(look), self.size(look));
+            (before, self.size_max) = (Some(look), self.size(look));
         }
         Ok(())
     }
 
     fn order(&self) -> Result<Vec<u32>, Vec<u32>> {
-        order_by_rank(self.operations, &self.ranks(), 2 * self.most as usize + 2).map_err(|Inversion(first, second)| {
-            let unseen = [first, second].iter().all(|&each| self.operations.kind[each as usize] == ADD);
-            let witness = unseen.then(|| self.seen[self.operations.first[second as usize] as usize]);
-            [first, second].into_iter().chain(witness).collect()
-        })
+        order_by_rank(self.operations, &self.ranks(), 2 * self.size_max as usize + 2).map_err(
+            |Inversion(first, second)| {
+                let unseen = [first, second].iter().all(|&each| self.operations.kind[each as usize] == ADD);
+                let witness = unseen.then(|| self.seen[self.operations.first[second as usize] as usize]);
+                [first, second].into_iter().chain(witness).collect()
+            },
+        )
     }
 
     fn ranks(&self) -> Vec<u32> {
@@ -133,7 +135,7 @@ impl<'a> Sizes<'a> {
         }
         match self.seen[element] {
             NEVER if is_pending => NEVER,
-            NEVER => 2 * self.most + 1,
+            NEVER => 2 * self.size_max + 1,
             look if self.adder[element] == each => 2 * self.size(look) - 1,
             _ if is_pending => NEVER,
             look => reached.max(2 * self.size(look) - 1),

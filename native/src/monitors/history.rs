@@ -60,7 +60,7 @@ pub fn decide(history: &History, objects: usize, algorithm: Algorithm) -> Vec<Ve
 }
 
 fn verdict(history: &History, rows: &[u32], (decide, is_valid_order): Algorithm, codes: &mut Codes) -> Verdict {
-    let (operations, selected) = history.until(i64::MAX, rows, codes);
+    let (operations, selected) = history.prefix(i64::MAX, rows, codes);
     let to_rows = |numbers: Vec<u32>| numbers.into_iter().map(|each| selected[each as usize]).collect();
     match decide(&operations) {
         Decision::Order(order) if !is_valid_order(&operations, &order) => Verdict::InvalidOrder,
@@ -84,16 +84,16 @@ fn first_impossible(
 ) -> Verdict {
     let mut ends: Vec<u32> = rows.iter().copied().filter(|&row| history.ended[row as usize] >= 0).collect();
     ends.sort_unstable_by_key(|&row| history.ended[row as usize]);
-    let known = core.iter().map(|&row| history.ended[row as usize]).max().unwrap_or(i64::MAX);
-    let likely = ends.partition_point(|&row| history.ended[row as usize] < known);
+    let core_end = core.iter().map(|&row| history.ended[row as usize]).max().unwrap_or(i64::MAX);
+    let likely = ends.partition_point(|&row| history.ended[row as usize] < core_end);
     let (mut low, mut high, mut guesses) = (0, ends.len() - 1, [likely, likely.saturating_sub(1)].into_iter());
     while low < high {
         let guess = guesses.find(|guess| (low..high).contains(guess));
         let middle = guess.unwrap_or((low + high) / 2);
-        let (operations, selected) = history.until(history.ended[ends[middle] as usize], rows, codes);
+        let (operations, selected) = history.prefix(history.ended[ends[middle] as usize], rows, codes);
         match decide(&operations) {
-            Decision::Core(found) => {
-                (core, high) = (found.iter().map(|&each| selected[each as usize]).collect(), middle)
+            Decision::Core(smaller) => {
+                (core, high) = (smaller.iter().map(|&each| selected[each as usize]).collect(), middle)
             }
             Decision::Undecided if guess.is_some() => {}
             _ => low = middle + 1,
@@ -103,12 +103,12 @@ fn first_impossible(
 }
 
 impl History<'_> {
-    /// Returns the prefix of `rows` up to position `place` as operations, and the row of each operation.
-    fn until(&self, place: i64, rows: &[u32], codes: &mut Codes) -> (Operations, Vec<u32>) {
-        let ended = |row: u32| Some(self.ended[row as usize]).filter(|&end| end >= 0 && end <= place);
-        let counts =
-            |&row: &u32| self.began[row as usize] <= place && !(self.failed[row as usize] && ended(row).is_some());
-        let selected: Vec<u32> = rows.iter().copied().filter(counts).collect();
+    /// Returns the prefix of `rows` up to position `position` as operations, and the row of each operation.
+    fn prefix(&self, position: i64, rows: &[u32], codes: &mut Codes) -> (Operations, Vec<u32>) {
+        let ended = |row: u32| Some(self.ended[row as usize]).filter(|&end| end >= 0 && end <= position);
+        let is_included =
+            |&row: &u32| self.began[row as usize] <= position && !(self.failed[row as usize] && ended(row).is_some());
+        let selected: Vec<u32> = rows.iter().copied().filter(is_included).collect();
         codes.next_object();
         let mut operations = Operations {
             kind: selected.iter().map(|&row| self.kind[row as usize]).collect(),
@@ -120,32 +120,32 @@ impl History<'_> {
         let result = |&row: &u32| if ended(row).is_some() { codes.encode(self.result[row as usize]) } else { UNKNOWN };
         operations.result = selected.iter().map(result).collect();
         (operations.began, operations.ended) =
-            places(selected.iter().map(|&row| (self.began[row as usize], ended(row))));
+            renumber_positions(selected.iter().map(|&row| (self.began[row as usize], ended(row))));
         operations.lists = Arc::new(take(&mut codes.lists));
         (operations, selected)
     }
 }
 
 /// Renumbers invocations (ascending) and completions densely from 1. O(n log k) for k concurrent operations.
-fn places(spans: impl ExactSizeIterator<Item = (i64, Option<i64>)>) -> (Vec<u32>, Vec<u32>) {
+fn renumber_positions(spans: impl ExactSizeIterator<Item = (i64, Option<i64>)>) -> (Vec<u32>, Vec<u32>) {
     let (mut began, mut ended) = (Vec::with_capacity(spans.len()), vec![NEVER; spans.len()]);
-    let (mut open, mut place) = (BinaryHeap::new(), 0);
+    let (mut open, mut position) = (BinaryHeap::new(), 0);
     for (each, (begin, end)) in spans.enumerate() {
-        close(&mut open, begin, &mut place, &mut ended);
-        place += 1;
-        began.push(place);
+        assign_completions(&mut open, begin, &mut position, &mut ended);
+        position += 1;
+        began.push(position);
         open.extend(end.map(|end| Reverse((end, each))));
     }
-    close(&mut open, i64::MAX, &mut place, &mut ended);
+    assign_completions(&mut open, i64::MAX, &mut position, &mut ended);
     (began, ended)
 }
 
 /// Assigns the next positions to the operations that complete before `until`.
-fn close(open: &mut BinaryHeap<Reverse<(i64, usize)>>, until: i64, place: &mut u32, ended: &mut [u32]) {
+fn assign_completions(open: &mut BinaryHeap<Reverse<(i64, usize)>>, until: i64, position: &mut u32, ended: &mut [u32]) {
     while open.peek().is_some_and(|Reverse((end, _))| *end < until) {
         let Some(Reverse((_, each))) = open.pop() else { return };
-        *place += 1;
-        ended[each] = *place;
+        *position += 1;
+        ended[each] = *position;
     }
 }
 
@@ -156,14 +156,14 @@ struct Codes<'a> {
     of_lists: Vec<(u32, u32)>,
     object: u32,
     values: u32,
-    known: (&'a [i32], &'a [i64]),
+    source_lists: (&'a [i32], &'a [i64]),
     lists: Lists,
 }
 
 impl<'a> Codes<'a> {
     fn new(history: &History<'a>) -> Self {
         let (of_values, of_lists) = (vec![(0, 0); history.values], vec![(0, 0); history.lists.1.len() - 1]);
-        Self { of_values, of_lists, object: 0, values: 1, known: history.lists, lists: Lists::default() }
+        Self { of_values, of_lists, object: 0, values: 1, source_lists: history.lists, lists: Lists::default() }
     }
 
     /// Starts a new object, in which only null has a code.
@@ -176,7 +176,7 @@ impl<'a> Codes<'a> {
         if value < 0 {
             return (-1 - value) as u32;
         }
-        let Self { of_values, of_lists, object, values, known: (elements, starts), lists } = self;
+        let Self { of_values, of_lists, object, values, source_lists: (elements, starts), lists } = self;
         let count = of_values.len();
         let mut code = |value: i32| code_once(&mut of_values[value as usize], *object, || replace(values, *values + 1));
         let Some(list) = (value as usize).checked_sub(count) else { return code(value) };

@@ -46,10 +46,10 @@ impl<'a> Entries<'a> {
     fn of(operations: &'a Operations) -> Result<Self, Decision> {
         let appends = operations.kind.iter().filter(|&&kind| kind == APPEND).count();
         let lengths = |&each: &usize| entry_offset(operations, each).map_or(0, |offset| offset as usize + 1);
-        let most = (0..operations.len()).rev().max_by_key(lengths);
-        let count = most.map_or(0, |each| lengths(&each));
+        let highest = (0..operations.len()).rev().max_by_key(lengths);
+        let count = highest.map_or(0, |each| lengths(&each));
         if count > appends {
-            return Err(Decision::core(most.into_iter().map(|each| each as u32).collect()));
+            return Err(Decision::core(highest.into_iter().map(|each| each as u32).collect()));
         }
         let mut this = Self { operations, adder: vec![NEVER; count], reader: vec![NEVER; count], is_guess: false };
         this.assign_completed()?;
@@ -60,8 +60,8 @@ impl<'a> Entries<'a> {
 
     fn with_offsets(&self, kind: u8) -> impl Iterator<Item = (u32, usize)> + 'a {
         let operations = self.operations;
-        let mine = (0..operations.len()).filter(move |&each| operations.kind[each] == kind);
-        mine.filter_map(|each| Some((each as u32, entry_offset(operations, each)? as usize)))
+        let matching = (0..operations.len()).filter(move |&each| operations.kind[each] == kind);
+        matching.filter_map(|each| Some((each as u32, entry_offset(operations, each)? as usize)))
     }
 
     /// Assigns each completed append to the offset that it returned.
@@ -80,8 +80,8 @@ impl<'a> Entries<'a> {
         let Operations { first, result, .. } = self.operations;
         for (each, offset) in self.with_offsets(READ) {
             let (adder, reader) = (self.adder[offset], self.reader[offset]);
-            let known = [(adder, first), (reader, result)].into_iter().find(|&(by, _)| by != NEVER);
-            match known {
+            let source = [(adder, first), (reader, result)].into_iter().find(|&(by, _)| by != NEVER);
+            match source {
                 None => self.reader[offset] = each,
                 Some((by, values)) if values[by as usize] != result[each as usize] => {
                     return Err(Decision::core(vec![by, each]));
@@ -111,9 +111,9 @@ impl<'a> Entries<'a> {
         let mut values =
             (0..self.adder.len()).filter(was_read).map(|offset| operations.first[self.adder[offset] as usize]);
         self.is_guess = values.any(|value| !by_value[&value].is_empty());
-        let mut left = pending().filter(|&each| !taken[each]);
+        let mut unassigned = pending().filter(|&each| !taken[each]);
         for adder in self.adder.iter_mut().filter(|adder| **adder == NEVER) {
-            *adder = left.next().expect("there are at least as many appends as offsets") as u32;
+            *adder = unassigned.next().expect("there are at least as many appends as offsets") as u32;
         }
         Ok(())
     }
@@ -139,8 +139,8 @@ impl<'a> Entries<'a> {
                     if operations.kind[each as usize] == READ && !operations.is_pending(each as usize) =>
                 {
                     let number = each as usize;
-                    let least = entry_offset(operations, number).map_or(0, |offset| 2 * offset + 2);
-                    (rank[number], cause[number]) = (least, each).max(reached);
+                    let rank_min = entry_offset(operations, number).map_or(0, |offset| 2 * offset + 2);
+                    (rank[number], cause[number]) = (rank_min, each).max(reached);
                     if operations.result[number] == NULL && rank[number] > 2 * operations.first[number] {
                         return Err(Decision::core(vec![cause[number], each]));
                     }

@@ -157,12 +157,12 @@ pub trait Object: Default {
 /// Returns whether `order` contains each completed operation once, respects real time and matches all results.
 /// O(operations).
 pub fn is_valid_order<O: Object>(operations: &Operations, order: &[u32]) -> bool {
-    let mut left: Vec<bool> = vec![true; operations.len()];
+    let mut unplaced: Vec<bool> = vec![true; operations.len()];
     let (mut object, mut latest) = (O::default(), 0);
     order.iter().all(|&each| {
         let each = each as usize;
         let in_time = operations.ended[each] > latest;
         latest = latest.max(operations.began[each]);
-        std::mem::take(&mut left[each]) && in_time && object.replay(operations, each)
-    }) && (0..operations.len()).all(|each| !left[each] || operations.is_pending(each))
+        std::mem::take(&mut unplaced[each]) && in_time && object.replay(operations, each)
+    }) && (0..operations.len()).all(|each| !unplaced[each] || operations.is_pending(each))
 }

@@ -46,8 +46,8 @@ impl Object for Taken {
 
 pub fn decide(operations: &Operations) -> Decision {
     let permits = operations.size;
-    let mut found = Permits::new(operations, true);
-    let Err(stuck) = found.run(NEVER, |_| true) else { return Decision::Order(found.order()) };
+    let mut greedy = Permits::new(operations, true);
+    let Err(stuck) = greedy.run(NEVER, |_| true) else { return Decision::Order(greedy.order()) };
     if permits == 1 {
         return Decision::Core(core(operations, &stuck));
     }
@@ -66,20 +66,20 @@ struct Stuck {
 /// Returns a core: all operations of the missing kind, plus enough of the most recent others.
 fn core(operations: &Operations, stuck: &Stuck) -> Vec<u32> {
     let end = operations.ended[stuck.at as usize];
-    let begun = operations.began.partition_point(|&began| began < end);
-    let is_known = |each: u32, from: usize| {
+    let invoked = operations.began.partition_point(|&began| began < end);
+    let is_included = |each: u32, from: usize| {
         operations.kind[each as usize] == stuck.kind || each == stuck.at || each as usize >= from
     };
     let is_possible = |last| {
-        let is_known = |each| is_known(each, begun.saturating_sub(last));
-        Permits::new(operations, operations.size == 1).run(end, is_known).is_ok()
+        let is_included = |each| is_included(each, invoked.saturating_sub(last));
+        Permits::new(operations, operations.size == 1).run(end, is_included).is_ok()
     };
     let mut last = 1;
     while is_possible(last) {
         last *= 4;
     }
-    let from = begun.saturating_sub(last);
-    (0..begun as u32).filter(|&each| !operations.is_pending(each as usize) && is_known(each, from)).collect()
+    let from = invoked.saturating_sub(last);
+    (0..invoked as u32).filter(|&each| !operations.is_pending(each as usize) && is_included(each, from)).collect()
 }
 
 struct Permits<'a> {
@@ -102,13 +102,13 @@ impl<'a> Permits<'a> {
         Self { operations, taken: 0, changes: 0, open, past: [(0, 0); 2], rank, looks }
     }
 
-    /// Processes the events up to position `until`. Operations that are not `is_known` are treated as pending.
-    fn run(&mut self, until: u32, is_known: impl Fn(u32) -> bool) -> Result<(), Stuck> {
-        for (place, event) in (1..=until).zip(events(self.operations)) {
+    /// Processes the events up to position `until`. Operations that are not `is_included` are treated as pending.
+    fn run(&mut self, until: u32, is_included: impl Fn(u32) -> bool) -> Result<(), Stuck> {
+        for (position, event) in (1..=until).zip(events(self.operations)) {
             match event {
-                Event::Begins(each) => self.begin(each, is_known(each)),
-                Event::Ends(each) if is_known(each) => {
-                    self.end(each, place).map_err(|kind| Stuck { kind, at: each })?
+                Event::Begins(each) => self.begin(each, is_included(each)),
+                Event::Ends(each) if is_included(each) => {
+                    self.end(each, position).map_err(|kind| Stuck { kind, at: each })?
                 }
                 Event::Ends(_) => {}
             }
@@ -116,31 +116,31 @@ impl<'a> Permits<'a> {
         Ok(())
     }
 
-    fn begin(&mut self, each: u32, is_known: bool) {
+    fn begin(&mut self, each: u32, is_included: bool) {
         let number = each as usize;
-        if self.operations.kind[number] != LOOK && (!is_known || self.operations.result[number] != 0) {
-            let ended = if is_known { self.operations.ended[number] } else { NEVER };
+        if self.operations.kind[number] != LOOK && (!is_included || self.operations.result[number] != 0) {
+            let ended = if is_included { self.operations.ended[number] } else { NEVER };
             self.open[self.operations.kind[number] as usize].push(Reverse((ended, each)));
         }
     }
 
     /// Applies a completing operation and any changes that it needs. Fails with the missing kind.
-    fn end(&mut self, each: u32, place: u32) -> Result<(), u8> {
+    fn end(&mut self, each: u32, position: u32) -> Result<(), u8> {
         let (kind, has_changed) = (self.operations.kind[each as usize], self.operations.result[each as usize] != 0);
         if kind == LOOK || !has_changed {
-            return self.look(each, (kind == TAKE) != has_changed, place);
+            return self.look(each, (kind == TAKE) != has_changed, position);
         }
         if self.rank[each as usize] == NEVER {
             if self.taken == self.extreme(kind == TAKE) {
-                self.change(1 - kind, place)?;
+                self.change(1 - kind, position)?;
             }
-            self.change(kind, place)?;
+            self.change(kind, position)?;
         }
         Ok(())
     }
 
-    fn extreme(&self, all: bool) -> u32 {
-        if all {
+    fn extreme(&self, is_full: bool) -> u32 {
+        if is_full {
             self.operations.size
         } else {
             0
@@ -148,17 +148,17 @@ impl<'a> Permits<'a> {
     }
 
     /// Places an operation that observed all permits taken, or none.
-    fn look(&mut self, each: u32, all: bool, place: u32) -> Result<(), u8> {
+    fn look(&mut self, each: u32, is_full: bool, position: u32) -> Result<(), u8> {
         if !self.looks {
             return Ok(());
         }
-        let (latest, changes) = self.past[usize::from(all)];
-        if self.taken != self.extreme(all) && latest > self.operations.began[each as usize] {
+        let (latest, changes) = self.past[usize::from(is_full)];
+        if self.taken != self.extreme(is_full) && latest > self.operations.began[each as usize] {
             self.rank[each as usize] = 2 * changes;
             return Ok(());
         }
-        while self.taken != self.extreme(all) {
-            self.change(if all { TAKE } else { GIVE }, place)?;
+        while self.taken != self.extreme(is_full) {
+            self.change(if is_full { TAKE } else { GIVE }, position)?;
         }
         self.rank[each as usize] = 2 * self.changes;
         Ok(())
@@ -169,10 +169,10 @@ impl<'a> Permits<'a> {
         order.unwrap_or_else(|_| unreachable!("each operation took effect while it was open"))
     }
 
-    fn change(&mut self, kind: u8, place: u32) -> Result<(), u8> {
+    fn change(&mut self, kind: u8, position: u32) -> Result<(), u8> {
         let Reverse((_, each)) = self.open[kind as usize].pop().ok_or(kind)?;
         if self.taken == 0 || self.taken == self.operations.size {
-            self.past[usize::from(self.taken > 0)] = (place, self.changes);
+            self.past[usize::from(self.taken > 0)] = (position, self.changes);
         }
         self.rank[each as usize] = 2 * self.changes + 1;
         self.changes += 1;

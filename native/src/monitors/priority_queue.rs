@@ -22,14 +22,14 @@ fn order(contents: &Contents) -> Result<Vec<u32>, Conflict> {
     let mut free = FreeMoments::new(contents.moments.never());
     let moments = free_moments(contents, &mut free, ranks())?;
     let mut nested = NestedOrder::new(contents, empty_moments(contents, &mut free)?);
-    let (mut row, mut marks) = (vec![], vec![]);
+    let (mut timed, mut marks) = (vec![], vec![]);
     for rank in ranks().rev() {
         for &each in rank {
             let element = &contents.elements[each as usize];
-            row.push((element.added.first, element.adder));
-            row.extend(contents.observations(each).map(|(observer, _)| (moments[observer as usize], observer)));
-            nested.place(element, &mut row);
-            marks.extend(row.drain(..).skip(1).map(|(moment, _)| moment));
+            timed.push((element.added.first, element.adder));
+            timed.extend(contents.observations(each).map(|(observer, _)| (moments[observer as usize], observer)));
+            nested.place(element, &mut timed);
+            marks.extend(timed.drain(..).skip(1).map(|(moment, _)| moment));
         }
         marks.drain(..).for_each(|moment| nested.mark(moment));
     }
@@ -62,7 +62,7 @@ fn free_moments<'a>(
             }
         }
         for element in rank.iter().map(|&each| &contents.elements[each as usize]) {
-            free.close(element.added.last, element.taken.first);
+            free.block(element.added.last, element.taken.first);
         }
     }
     Ok(moments)
@@ -71,14 +71,14 @@ fn free_moments<'a>(
 /// Returns each element's deadline: it must be removed before an element of higher rank is observed.
 fn deadlines(contents: &Contents) -> Vec<u32> {
     let (ranked, starts) = group_by_rank(contents);
-    let (mut earliest_end, mut due) = (EarliestEnd::of(contents), vec![0; contents.elements.len()]);
+    let (mut earliest_end, mut deadline_of) = (EarliestEnd::of(contents), vec![0; contents.elements.len()]);
     for rank in starts.windows(2).rev().map(|range| &ranked[range[0] as usize..range[1] as usize]) {
         for &each in rank {
-            due[each as usize] = earliest_end.after(contents.elements[each as usize].added.last);
+            deadline_of[each as usize] = earliest_end.after(contents.elements[each as usize].added.last);
         }
         for (_, window) in rank.iter().flat_map(|&each| contents.observations(each)) {
             earliest_end.add(window.first, window.last);
         }
     }
-    due
+    deadline_of
 }

@@ -1,8 +1,9 @@
-//! Linearizability monitor for a FIFO queue.
+//! Linearizability monitor for a FIFO queue. `containers::moments` defines moments and windows.
 //!
-//! Two elements conflict if one was certainly enqueued first but the other was certainly at the front first. The
-//! history is linearizable if no two elements conflict and every empty result fits. An element stays at the front from
-//! its first observation to its last, so observations of other elements must fall before or after that interval.
+//! Two elements conflict if one was certainly enqueued first but the other was certainly at the front (the head of the
+//! queue) first. The history is linearizable if no two elements conflict and every empty result fits. An element stays
+//! at the front from its first observation to its last, so observations of other elements must fall before or after
+//! that interval.
 //!
 //! Precondition: each element is added at most once.
 //!
@@ -38,10 +39,10 @@ pub fn decide(operations: &Operations) -> Decision {
 fn order(contents: &Contents) -> Result<Vec<u32>, Conflict> {
     let fronts = Fronts::of(contents)?;
     let added: Vec<Window> = contents.elements.iter().map(|element| element.added).collect();
-    let row =
+    let fifo_order =
         merge_orders([&added, &fronts.windows]).map_err(|[first, second]| fronts.conflict(contents, first, second))?;
     let empty_takes = EmptyTakes::of(contents)?;
-    Ok(linearize(contents, &empty_takes, &row))
+    Ok(linearize(contents, &empty_takes, &fifo_order))
 }
 
 /// The time at which each element is at the front.
@@ -49,27 +50,27 @@ struct Fronts {
     /// In half moments. An element that stays at the front gets the half moment after its first observation.
     windows: Vec<Window>,
     /// The element that is certainly at the front both before and after each moment.
-    holder: Vec<u32>,
+    front_at: Vec<u32>,
 }
 
 impl Fronts {
     fn of(contents: &Contents) -> Result<Self, Conflict> {
-        let holder = holders(contents)?;
-        let held = |moment: u32| holder.get(moment as usize).filter(|&&each| each != NEVER);
-        let held = |moment: u32| held(moment).map(|&each| &contents.elements[each as usize]);
+        let front_at = front_elements(contents)?;
+        let front_element = |moment: u32| front_at.get(moment as usize).filter(|&&each| each != NEVER);
+        let front_element = |moment: u32| front_element(moment).map(|&each| &contents.elements[each as usize]);
         let window = |element: &Element| {
-            let (shown, gone) = (element.seen, element.taken.first);
-            if shown < gone {
-                return Window { first: 2 * shown + 1, last: 2 * shown + 1 };
+            let (observed_by, earliest_removal) = (element.seen, element.taken.first);
+            if observed_by < earliest_removal {
+                return Window { first: 2 * observed_by + 1, last: 2 * observed_by + 1 };
             }
-            let first = held(gone).map_or(gone, |other| other.taken.first);
-            Window { first: 2 * first, last: 2 * held(shown).map_or(shown, |other| other.seen) }
+            let first = front_element(earliest_removal).map_or(earliest_removal, |other| other.taken.first);
+            Window { first: 2 * first, last: 2 * front_element(observed_by).map_or(observed_by, |other| other.seen) }
         };
         let windows: Vec<Window> = contents.elements.iter().map(window).collect();
         match windows.iter().position(|window| window.first > window.last) {
-            None => Ok(Self { windows, holder }),
+            None => Ok(Self { windows, front_at }),
             Some(each) => {
-                let other = holder[contents.elements[each].seen as usize];
+                let other = front_at[contents.elements[each].seen as usize];
                 Err(Conflict::between(contents, [each as u32, other]))
             }
         }
@@ -77,39 +78,40 @@ impl Fronts {
 
     /// Returns the conflict of two elements, including the element at the front when `second` was observed.
     fn conflict(&self, contents: &Contents, first: u32, second: u32) -> Conflict {
-        let between = self.holder[contents.elements[second as usize].seen as usize];
+        let between = self.front_at[contents.elements[second as usize].seen as usize];
         Conflict::between(contents, [first, second].into_iter().chain(Some(between).filter(|&each| each != NEVER)))
     }
 }
 
 /// Returns the element at the front both before and after each moment. Fails if two elements would have to be.
-fn holders(contents: &Contents) -> Result<Vec<u32>, Conflict> {
-    let mut holder = vec![NEVER; contents.moments.never() as usize];
+fn front_elements(contents: &Contents) -> Result<Vec<u32>, Conflict> {
+    let mut front_at = vec![NEVER; contents.moments.never() as usize];
     for (each, element) in (0..).zip(&contents.elements) {
         if element.seen < element.taken.first {
-            holder[element.seen as usize] = each; // only the start for now; extended below
+            front_at[element.seen as usize] = each; // only the start for now; extended below
         }
     }
     let mut current = NEVER;
-    for (moment, here) in (0..).zip(&mut holder) {
-        let is_over = current == NEVER || contents.elements[current as usize].taken.first <= moment;
-        let next = std::mem::replace(here, if is_over { NEVER } else { current });
-        if next != NEVER && !is_over {
+    for (moment, here) in (0..).zip(&mut front_at) {
+        let has_left = current == NEVER || contents.elements[current as usize].taken.first <= moment;
+        let next = std::mem::replace(here, if has_left { NEVER } else { current });
+        if next != NEVER && !has_left {
             return Err(Conflict::between(contents, [current, next]));
         }
         current = if next == NEVER { current } else { next };
     }
-    Ok(holder)
+    Ok(front_at)
 }
 
-/// Returns the linearization in which the elements pass through the queue in the order of `row`.
-fn linearize(contents: &Contents, empty_takes: &EmptyTakes, row: &[u32]) -> Vec<u32> {
-    let parts = row.iter().map(|&each| (empty_takes.part(contents.elements[each as usize].taken.first) as usize, each));
-    let (row, starts) = crate::counting_sort::counting_sort(parts, empty_takes.parts());
+/// Returns the linearization in which the elements pass through the queue in the order of `fifo_order`.
+fn linearize(contents: &Contents, empty_takes: &EmptyTakes, fifo_order: &[u32]) -> Vec<u32> {
+    let parts =
+        fifo_order.iter().map(|&each| (empty_takes.part(contents.elements[each as usize].taken.first) as usize, each));
+    let (fifo_order, starts) = crate::counting_sort::counting_sort(parts, empty_takes.parts());
     let (mut back, mut front) = (0, 0); // the latest step at each end of the queue
-    let (mut adds, mut observations) = (Vec::with_capacity(row.len()), Vec::with_capacity(row.len()));
+    let (mut adds, mut observations) = (Vec::with_capacity(fifo_order.len()), Vec::with_capacity(fifo_order.len()));
     for (part, range) in (0..).zip(starts.windows(2)) {
-        for &each in &row[range[0] as usize..range[1] as usize] {
+        for &each in &fifo_order[range[0] as usize..range[1] as usize] {
             let element = &contents.elements[each as usize];
             back = empty_takes.step(part, element.added.first).max(back);
             adds.push((back, element.adder));
@@ -129,10 +131,10 @@ fn deadlines(contents: &Contents) -> Vec<u32> {
         later.add(element.added.first, element.seen);
         contents.observations(each).for_each(|(_, window)| others.add(window.first, window.last));
     }
-    let due = |(each, element): (u32, &Element)| {
+    let deadline = |(each, element): (u32, &Element)| {
         let last_look = contents.observations(each).last().map(|(_, window)| window.first.max(element.seen));
         let in_front = last_look.map_or(contents.moments.never(), |moment| others.after(moment));
         later.after(element.added.last).min(in_front)
     };
-    (0..).zip(&contents.elements).map(due).collect()
+    (0..).zip(&contents.elements).map(deadline).collect()
 }

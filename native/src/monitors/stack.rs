@@ -43,20 +43,20 @@ fn order(contents: &Contents) -> Result<Vec<u32>, Conflict> {
     let elements = 0..contents.elements.len() as u32;
     let (lasting, brief): (Vec<u32>, Vec<u32>) = elements.partition(|&each| lasts(contents, each));
     let mut pile = Pile::new(contents, &lasting);
-    for some in pile.order(&lasting).map_err(|stuck| Conflict::between(contents, stuck))?.chunks(FETCH_BATCH_SIZE) {
-        let fetched: Vec<Element> = some.iter().map(|&each| contents.elements[each as usize]).collect();
-        for (&each, element) in some.iter().zip(&fetched) {
-            let mut row = row(element, contents.looks(each as usize), &pile.moments);
-            nested.place(element, &mut row);
-            row.into_iter().for_each(|(moment, _)| nested.mark(moment));
+    for batch in pile.order(&lasting).map_err(|stuck| Conflict::between(contents, stuck))?.chunks(FETCH_BATCH_SIZE) {
+        let fetched: Vec<Element> = batch.iter().map(|&each| contents.elements[each as usize]).collect();
+        for (&each, element) in batch.iter().zip(&fetched) {
+            let mut timed_operations = timed_operations(element, contents.looks(each as usize), &pile.moments);
+            nested.place(element, &mut timed_operations);
+            timed_operations.into_iter().for_each(|(moment, _)| nested.mark(moment));
         }
     }
     for each in brief {
         let element = &contents.elements[each as usize];
         let observations = contents.observations(each).map(|(observer, _)| observer);
-        let mut row: Vec<(u32, u32)> =
+        let mut timed_operations: Vec<(u32, u32)> =
             [element.adder].into_iter().chain(observations).map(|each| (element.taken.first, each)).collect();
-        nested.place(element, &mut row);
+        nested.place(element, &mut timed_operations);
     }
     Ok(nested.order())
 }
@@ -69,19 +69,19 @@ fn lasts(contents: &Contents, element: u32) -> bool {
 
 /// Returns (moment, operation) for each operation on an element, in order. The moments ascend: two inverted moments
 /// would lie in both windows, so the pile would have given both operations the same one.
-fn row(&Element { adder, taker, .. }: &Element, looks: &[u32], moments: &[u32]) -> Vec<(u32, u32)> {
+fn timed_operations(&Element { adder, taker, .. }: &Element, looks: &[u32], moments: &[u32]) -> Vec<(u32, u32)> {
     let at = |&each: &u32| (moments[each as usize], each);
-    let mut row: Vec<(u32, u32)> = looks.iter().map(at).collect();
-    row.sort_unstable();
-    row.insert(0, at(&adder));
-    row.extend(Some(taker).filter(|&taker| taker != NEVER).iter().map(at));
-    row
+    let mut timed_operations: Vec<(u32, u32)> = looks.iter().map(at).collect();
+    timed_operations.sort_unstable();
+    timed_operations.insert(0, at(&adder));
+    timed_operations.extend(Some(taker).filter(|&taker| taker != NEVER).iter().map(at));
+    timed_operations
 }
 
 /// Returns each element's latest possible deadline: it must be popped before an element below it is observed.
 fn deadlines(contents: &Contents) -> Vec<u32> {
     let index = DeadlineIndex::of(contents);
-    let due = |(each, element): (u32, &Element)| {
+    let deadline = |(each, element): (u32, &Element)| {
         let latest = |moments: Vec<u32>| moments.into_iter().max().unwrap_or(0);
         if element.taker == NEVER {
             index.after(contents, each).map(latest).min().unwrap_or(0)
@@ -89,13 +89,13 @@ fn deadlines(contents: &Contents) -> Vec<u32> {
             0
         }
     };
-    (0..).zip(&contents.elements).map(due).collect()
+    (0..).zip(&contents.elements).map(deadline).collect()
 }
 
-/// Returns the observations that set the deadlines in `dues`, for every moment at which a push can have happened.
-fn evidence(contents: &Contents, dues: &[(u32, u32)]) -> Vec<u32> {
+/// Returns the observations that set the deadlines in `deadlines`, for every moment at which a push can have happened.
+fn evidence(contents: &Contents, deadlines: &[(u32, u32)]) -> Vec<u32> {
     let index = DeadlineIndex::of(contents);
-    let moments = dues.iter().flat_map(|&(_, each)| index.after(contents, each)).flatten();
+    let moments = deadlines.iter().flat_map(|&(_, each)| index.after(contents, each)).flatten();
     moments.filter_map(|moment| contents.moments.ends.get(moment as usize).copied()).collect()
 }
 
@@ -116,8 +116,8 @@ impl DeadlineIndex {
         let last_look = looks.clone().last().map_or(0, |last| last.first); // until then, peeks may return it
         let next = move |moment: u32| if moment < last_look { &self.taken } else { &self.seen }[moment as usize];
         let added = contents.elements[element as usize].added;
-        let came = (added.first..=added.last).map(|moment| self.seen[moment as usize]).collect();
-        [came].into_iter().chain(looks.map(move |look| (look.first..=look.last).map(next).collect()))
+        let of_push = (added.first..=added.last).map(|moment| self.seen[moment as usize]).collect();
+        [of_push].into_iter().chain(looks.map(move |look| (look.first..=look.last).map(next).collect()))
     }
 }
 
@@ -130,11 +130,11 @@ fn next_observation(contents: &Contents, looks: bool) -> Vec<u32> {
     });
     let by_end = empty_takes.chain(observations).map(|(from, window)| (window.last as usize, (from, window.first)));
     let (by_end, starts) = counting_sort(by_end, never as usize);
-    let (mut found, mut free) = (vec![never; never as usize], FreeMoments::new(never));
+    let (mut result, mut free) = (vec![never; never as usize], FreeMoments::new(never));
     for (last, range) in (0..).zip(starts.windows(2)) {
         for &(from, before) in &by_end[range[0] as usize..range[1] as usize] {
-            free.take(from, before, |moment| found[moment as usize] = last);
+            free.take(from, before, |moment| result[moment as usize] = last);
         }
     }
-    found
+    result
 }

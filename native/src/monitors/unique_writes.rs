@@ -12,7 +12,7 @@ use std::ops::Range;
 
 use super::arrangement::Arrangement;
 use super::register_ops::{observed_value, written_value, SWAP};
-use super::zones::{Timetable, Zone, ZoneConflict};
+use super::zones::{Zone, ZoneConflict, ZoneSchedule};
 use super::{failed_cas, Operations, NEVER, NULL};
 use crate::counting_sort::counting_sort;
 
@@ -51,18 +51,18 @@ impl<'a> UniqueWrites<'a> {
         self.find_evidence()?;
         self.link()?;
         let (rank, starts) = self.chains()?;
-        let place = |each: u32| self.place(each, &rank).map(|place| (place, each));
-        let (members, first) = counting_sort((0..self.operations.len() as u32).filter_map(place), 2 * rank.len());
+        let level_of = |each: u32| self.level_of(each, &rank).map(|level_of| (level_of, each));
+        let (members, first) = counting_sort((0..self.operations.len() as u32).filter_map(level_of), 2 * rank.len());
         let bounds = starts.windows(2).map(|chain| first[2 * chain[0] as usize]..first[2 * chain[1] as usize]);
         let chains: Vec<Range<u32>> = bounds.filter(|chain| !chain.is_empty()).collect();
         let members_of = |chain: &Range<u32>| &members[chain.start as usize..chain.end as usize];
         let mut zones = Vec::with_capacity(chains.len());
         for chain in chains.iter().map(members_of) {
-            let was_there = self.place(chain[0], &rank) < Some(2 * starts[1] as usize);
-            zones.push(self.zone(chain, &rank, if was_there { 0 } else { NEVER })?);
+            let is_initial = self.level_of(chain[0], &rank) < Some(2 * starts[1] as usize);
+            zones.push(self.zone(chain, &rank, if is_initial { 0 } else { NEVER })?);
         }
-        match Timetable::of(zones, self.operations.latest()) {
-            Ok(timetable) => Ok(Arrangement { members, chains, timetable }),
+        match ZoneSchedule::of(zones, self.operations.latest()) {
+            Ok(schedule) => Ok(Arrangement { members, chains, schedule }),
             Err(ZoneConflict(one, other)) => {
                 Err([one, other].into_iter().flat_map(|at| self.zone_evidence(members_of(&chains[at]))).collect())
             }
@@ -134,12 +134,12 @@ impl<'a> UniqueWrites<'a> {
     /// Returns the evidence for a cycle of values that each replaced the previous one.
     fn cycle_evidence(&self, value: u32) -> Contradiction {
         let next = |&each: &u32| Some(self.next[each as usize]).filter(|&next| next != value);
-        let around = std::iter::successors(Some(value), next);
-        around.map(|value| self.evidence[value as usize]).collect()
+        let cycle = std::iter::successors(Some(value), next);
+        cycle.map(|value| self.evidence[value as usize]).collect()
     }
 
     /// Returns an operation's level: a value's writer comes before its readers. None if it took no effect.
-    fn place(&self, each: u32, rank: &[u32]) -> Option<usize> {
+    fn level_of(&self, each: u32, rank: &[u32]) -> Option<usize> {
         if let Some(value) = written_value(self.operations, each as usize) {
             return Some(2 * rank[value as usize] as usize).filter(|_| self.evidence[value as usize] != NEVER);
         }
@@ -154,7 +154,7 @@ impl<'a> UniqueWrites<'a> {
         let (mut latest, mut latest_here) = (NEVER, NEVER); // last invoked: of lower levels, and of all
         for &each in chain {
             let (began, ended) = (self.operations.began[each as usize], self.operations.ended[each as usize]);
-            if std::mem::replace(&mut level, self.place(each, rank)) != self.place(each, rank) {
+            if std::mem::replace(&mut level, self.level_of(each, rank)) != self.level_of(each, rank) {
                 latest = latest_here;
             }
             if latest != NEVER && ended < self.operations.began[latest as usize] {
@@ -175,17 +175,17 @@ impl<'a> UniqueWrites<'a> {
         let values_of = |each: usize| {
             [written_value(self.operations, each), observed_value(self.operations, each)].into_iter().flatten()
         };
-        let mut waiting: Vec<u32> = core.iter().flat_map(|&each| values_of(each as usize)).collect();
-        let mut belongs = vec![false; self.writer.len()];
-        while let Some(value) = waiting.pop() {
-            if !std::mem::replace(&mut belongs[value as usize], true) {
-                waiting.extend(Some(self.next[value as usize]).filter(|&next| next != NEVER));
+        let mut worklist: Vec<u32> = core.iter().flat_map(|&each| values_of(each as usize)).collect();
+        let mut is_in_chains = vec![false; self.writer.len()];
+        while let Some(value) = worklist.pop() {
+            if !std::mem::replace(&mut is_in_chains[value as usize], true) {
+                worklist.extend(Some(self.next[value as usize]).filter(|&next| next != NEVER));
                 let writer = Some(self.writer[value as usize]).filter(|&writer| writer != NEVER);
-                waiting.extend(writer.into_iter().flat_map(|writer| values_of(writer as usize)));
+                worklist.extend(writer.into_iter().flat_map(|writer| values_of(writer as usize)));
             }
         }
-        let would = |&each: &u32| belongs.get(self.operations.second[each as usize] as usize) == Some(&true);
-        core.extend(failed.into_iter().filter(would));
+        let would_write = |&each: &u32| is_in_chains.get(self.operations.second[each as usize] as usize) == Some(&true);
+        core.extend(failed.into_iter().filter(would_write));
         core
     }
 
@@ -195,11 +195,11 @@ impl<'a> UniqueWrites<'a> {
         self.proof(&[*first_end.expect("not empty"), *chain.iter().max().expect("not empty")], chain)
     }
 
-    /// Returns `some`, the evidence that the pending ones among them took effect, and the swaps that link the chain.
-    fn proof(&self, some: &[u32], chain: &[u32]) -> Contradiction {
+    /// Returns `selected`, the evidence that the pending ones among them took effect, and the swaps that link the chain.
+    fn proof(&self, selected: &[u32], chain: &[u32]) -> Contradiction {
         let evidence =
             |&each: &u32| written_value(self.operations, each as usize).map(|value| self.evidence[value as usize]);
         let swaps = chain.iter().filter(|&&each| self.operations.kind[each as usize] == SWAP);
-        some.iter().copied().chain(some.iter().filter_map(evidence)).chain(swaps.copied()).collect()
+        selected.iter().copied().chain(selected.iter().filter_map(evidence)).chain(swaps.copied()).collect()
     }
 }

@@ -15,7 +15,7 @@
 use super::NEVER;
 use crate::counting_sort::counting_sort;
 
-/// The number of most recently invoked zones that `Timetable::fill` considers for a move.
+/// The number of most recently invoked zones that `ZoneSchedule::fill` considers for a move.
 const MOVE_CANDIDATES_MAX: usize = 64;
 
 /// The earliest completion and the latest invocation of a group of operations.
@@ -46,11 +46,12 @@ impl Zone {
 ///
 /// `latest` is the position of the last event.
 pub fn order_zones(zones: Vec<Zone>, latest: u32) -> Result<Vec<u32>, ZoneConflict> {
-    Timetable::of(zones, latest).map(|timetable| timetable.order())
+    ZoneSchedule::of(zones, latest).map(|schedule| schedule.order())
 }
 
-/// The moment at which each zone takes effect (a forward zone: starts). It is the earliest one, unless moved.
-pub struct Timetable {
+/// The moment at which each zone takes effect, or for a forward zone the moment at which it starts. It is the earliest
+/// possible moment, unless `fill` has moved the zone.
+pub struct ZoneSchedule {
     zones: Vec<Zone>,
     moments: Vec<u32>,
     /// For each position, the last forward zone that starts at or before it.
@@ -58,7 +59,7 @@ pub struct Timetable {
     was_moved: Vec<bool>,
 }
 
-impl Timetable {
+impl ZoneSchedule {
     pub fn of(zones: Vec<Zone>, latest: u32) -> Result<Self, ZoneConflict> {
         let forward = forward(&zones, latest)?;
         let mut this = Self { moments: vec![], forward, was_moved: vec![false; zones.len()], zones };
@@ -84,42 +85,42 @@ impl Timetable {
         let (by_beginning, starts) = counting_sort(by_beginning, self.forward.len());
         let mut has_moved = false;
         for &(began, ended) in spans {
-            let begun = &by_beginning[..starts[ended as usize] as usize];
+            let invoked = &by_beginning[..starts[ended as usize] as usize];
             let moment = |number: u32| self.next_free(self.zones[number as usize].last_beginning.max(began));
             let fits = |&&number: &&u32| {
                 !self.was_moved[number as usize] && moment(number) < ended.min(self.zones[number as usize].first_end)
             };
-            if let Some(&found) = begun.iter().rev().take(MOVE_CANDIDATES_MAX).find(fits) {
-                (self.moments[found as usize], self.was_moved[found as usize]) = (moment(found), true);
+            if let Some(&chosen) = invoked.iter().rev().take(MOVE_CANDIDATES_MAX).find(fits) {
+                (self.moments[chosen as usize], self.was_moved[chosen as usize]) = (moment(chosen), true);
                 has_moved = true;
             }
         }
         has_moved
     }
 
-    /// Returns the first position from `place` on that is not inside a forward zone.
-    fn next_free(&self, place: u32) -> u32 {
-        match self.forward[place as usize] {
-            NEVER => place,
-            around => self.zones[around as usize].last_beginning.max(place),
+    /// Returns the first position from `position` on that is not inside a forward zone.
+    fn next_free(&self, position: u32) -> u32 {
+        match self.forward[position as usize] {
+            NEVER => position,
+            enclosing => self.zones[enclosing as usize].last_beginning.max(position),
         }
     }
 }
 
 /// Returns for each position the last forward zone that starts at or before it. Fails if two of them overlap.
 fn forward(zones: &[Zone], latest: u32) -> Result<Vec<u32>, ZoneConflict> {
-    let mut found = vec![NEVER; latest as usize + 1];
+    let mut chosen = vec![NEVER; latest as usize + 1];
     (0..)
         .zip(zones)
         .filter(|(_, zone)| zone.is_forward())
-        .for_each(|(number, zone)| found[zone.first_end as usize] = number);
-    let mut now = NEVER;
-    for (place, here) in (0..).zip(&mut found) {
-        if *here != NEVER && now != NEVER && zones[now as usize].last_beginning > place {
-            return Err(ZoneConflict(now as usize, *here as usize));
+        .for_each(|(number, zone)| chosen[zone.first_end as usize] = number);
+    let mut current = NEVER;
+    for (position, here) in (0..).zip(&mut chosen) {
+        if *here != NEVER && current != NEVER && zones[current as usize].last_beginning > position {
+            return Err(ZoneConflict(current as usize, *here as usize));
         }
-        now = if *here == NEVER { now } else { *here };
-        *here = now;
+        current = if *here == NEVER { current } else { *here };
+        *here = current;
     }
-    Ok(found)
+    Ok(chosen)
 }

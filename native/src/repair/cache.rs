@@ -31,10 +31,16 @@ impl<'a> Cache<'a> {
         capacity: usize,
         poll: Poll<E>,
     ) -> Result<Self, E> {
-        let is_use: Vec<bool> = facts.iter().map(|own| (own[0][0], own[0][2]) != (FINDS, start)).collect();
+        let is_use: Vec<bool> = facts
+            .iter()
+            .map(|operation_facts| (operation_facts[0][0], operation_facts[0][2]) != (FINDS, start))
+            .collect();
         let users = (0..).zip(facts).filter(|&(each, _)| is_use[each as usize]);
-        let users =
-            OperationIndex::new(users.flat_map(|(each, own)| [(ALL, each), (own[0][1], each)]).collect(), spans, poll)?;
+        let users = OperationIndex::new(
+            users.flat_map(|(each, operation_facts)| [(ALL, each), (operation_facts[0][1], each)]).collect(),
+            spans,
+            poll,
+        )?;
         Ok(Cache { cells, facts, is_use, users, capacity, uses: vec![], last: FxHashMap::default() })
     }
 
@@ -55,18 +61,18 @@ impl<'a> Cache<'a> {
             return true;
         }
         let times = (candidate.began(user), candidate.ended(each));
-        clause.defer(candidate, user, each);
+        clause.add_not_before(candidate, user, each);
         if is_use {
             for &other in others.values() {
-                clause.defer(candidate, other, each);
-                clause.swap(candidate, other, user);
+                clause.add_not_before(candidate, other, each);
+                clause.add_before(candidate, other, user);
             }
         } else {
             clause.proof.push(NONE);
         }
-        for other in self.users.open(if is_use { self.cell(each) } else { ALL }, times, candidate, clause) {
+        for other in self.users.open_during(if is_use { self.cell(each) } else { ALL }, times, candidate, clause) {
             if is_use || !(others.contains_key(&self.cell(other)) || self.cell(other) == self.cell(each)) {
-                clause.between(candidate, user, other, each);
+                clause.add_between(candidate, user, other, each);
             }
         }
         false

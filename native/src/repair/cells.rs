@@ -66,8 +66,8 @@ impl<'a> Cells<'a> {
         poll: Poll<E>,
     ) -> Result<Self, E> {
         let (mut keyed, mut writes) = (vec![], FxHashMap::default());
-        for (each, &own) in (0..).zip(facts) {
-            for &[kind, cell, value] in own {
+        for (each, &operation_facts) in (0..).zip(facts) {
+            for &[kind, cell, value] in operation_facts {
                 writes.entry(cell).or_insert_with(|| vec![(NONE, start, None)]);
                 if kind >= LEAVES {
                     keyed.extend([(key(kind, cell, value), each), (key(MISSES, cell, 0), each)]);
@@ -111,8 +111,8 @@ impl<'a> Cells<'a> {
         }
     }
 
-    /// Adds constraints that put the reader before the rival, or a writer of one of `keys` between them by time
-    /// `until`.
+    /// Adds constraints that put the reader before the rival (the write that hides the wanted value), or a writer of
+    /// one of `keys` between them by time `until`.
     fn separate(
         &self,
         rival: u32,
@@ -123,13 +123,13 @@ impl<'a> Cells<'a> {
     ) {
         let mut times = (0, candidate.ended(reader).min(until));
         if rival != NONE {
-            clause.defer(candidate, rival, reader);
+            clause.add_not_before(candidate, rival, reader);
             times.0 = candidate.began(rival);
         }
         for key in keys {
-            for writer in self.writers.open(key, times, candidate, clause) {
+            for writer in self.writers.open_during(key, times, candidate, clause) {
                 clause.extra_cost = self.extra_cost(writer, candidate);
-                clause.between(candidate, rival, writer, reader);
+                clause.add_between(candidate, rival, writer, reader);
             }
         }
         clause.extra_cost = 0;
@@ -151,20 +151,20 @@ impl Object for Cells<'_> {
     fn apply(&mut self, each: u32, candidate: &CandidateOrder, clause: &mut Clause) -> bool {
         for &[kind, cell, value] in self.facts[each as usize] {
             let writes = self.writes.get_mut(&cell).expect("every cell is known");
-            let held = writes[writes.len() - 1].1;
+            let current = writes[writes.len() - 1].1;
             match kind {
-                FINDS if held != value && held != ANY => {
+                FINDS if current != value && current != ANY => {
                     self.require_value(each, cell, value, candidate, clause);
                     return false;
                 }
-                MISSES if held == value => {
+                MISSES if current == value => {
                     self.require_other_value(each, cell, candidate, clause);
                     return false;
                 }
                 LEAVES => writes.push((each, value, None)),
                 APPENDS => {
-                    let unknown = if held == ANY { ANY } else { OTHER };
-                    writes.push((each, *self.joins.whole.get(&(held, value)).unwrap_or(&unknown), Some(value)));
+                    let unknown = if current == ANY { ANY } else { OTHER };
+                    writes.push((each, *self.joins.whole.get(&(current, value)).unwrap_or(&unknown), Some(value)));
                 }
                 _ => {}
             }

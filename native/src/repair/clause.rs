@@ -43,7 +43,7 @@ impl Clause {
     }
 
     /// Adds "`first` before `second`", if real time allows it.
-    pub fn swap(&mut self, candidate: &CandidateOrder, first: u32, second: u32) {
+    pub fn add_before(&mut self, candidate: &CandidateOrder, first: u32, second: u32) {
         self.proof.extend([first, second]);
         if candidate.ended(second) >= candidate.began(first) {
             self.constraints.push((self.extra_cost + cost(candidate, first, second), first, second));
@@ -51,41 +51,41 @@ impl Clause {
     }
 
     /// Adds a constraint that makes `each` take effect before `before`.
-    pub fn bring(&mut self, candidate: &CandidateOrder, each: u32, before: u32) {
-        let is_off = candidate.place(each) < candidate.place(before);
-        self.swap(candidate, each, if is_off { each + candidate.count } else { before });
+    pub fn add_effective_before(&mut self, candidate: &CandidateOrder, each: u32, before: u32) {
+        let is_canceled = candidate.position(each) < candidate.position(before);
+        self.add_before(candidate, each, if is_canceled { each + candidate.count } else { before });
     }
 
     /// Adds a constraint that moves `each` between two operations. `after` is NONE for the start of the order.
-    pub fn between(&mut self, candidate: &CandidateOrder, after: u32, each: u32, before: u32) {
-        if after != NONE && candidate.place(each) < candidate.place(after) {
-            self.swap(candidate, after, each);
+    pub fn add_between(&mut self, candidate: &CandidateOrder, after: u32, each: u32, before: u32) {
+        if after != NONE && candidate.position(each) < candidate.position(after) {
+            self.add_before(candidate, after, each);
         } else if each != after && each != before {
-            self.bring(candidate, each, before);
+            self.add_effective_before(candidate, each, before);
         }
     }
 
-    /// Adds constraints that keep `each` from taking effect before `behind`.
-    pub fn defer(&mut self, candidate: &CandidateOrder, each: u32, behind: u32) {
-        self.swap(candidate, behind, each);
-        self.cancel(candidate, each);
+    /// Adds constraints that keep `each` from taking effect before `successors`.
+    pub fn add_not_before(&mut self, candidate: &CandidateOrder, each: u32, successors: u32) {
+        self.add_before(candidate, successors, each);
+        self.add_no_effect(candidate, each);
     }
 
     /// Adds the constraint that `each` has no effect, if it is optional.
-    pub fn cancel(&mut self, candidate: &CandidateOrder, each: u32) {
+    pub fn add_no_effect(&mut self, candidate: &CandidateOrder, each: u32) {
         if candidate.optional[each as usize] {
-            self.swap(candidate, each + candidate.count, each);
+            self.add_before(candidate, each + candidate.count, each);
         }
     }
 }
 
 fn cost(candidate: &CandidateOrder, first: u32, second: u32) -> u64 {
-    let (is_new, is_pending) = (candidate.place(first) == NONE, candidate.ended(first) == NONE);
-    let back = candidate.order.len() as u64 - u64::from(candidate.place(second));
+    let (is_new, is_pending) = (candidate.position(first) == NONE, candidate.ended(first) == NONE);
+    let back = candidate.order.len() as u64 - u64::from(candidate.position(second));
     let far = if candidate.ended(second) == NONE || (is_pending && !is_new) {
         back * HIGH_COST / candidate.concurrency
     } else {
-        back.min(u64::from(candidate.place(first) - candidate.place(second)))
+        back.min(u64::from(candidate.position(first) - candidate.position(second)))
     };
     let early = u64::from(candidate.began(first).saturating_sub(candidate.now())) / candidate.concurrency * HIGH_COST;
     let entry = match (is_new, is_pending) {

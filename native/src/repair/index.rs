@@ -21,7 +21,7 @@ pub struct OperationIndex {
     /// The running maximum of the completion times within each key.
     latest: Vec<u32>,
     /// For each key of pending operations, the entry before which all are in the order.
-    spent: RefCell<FxHashMap<i64, usize>>,
+    next_unused: RefCell<FxHashMap<i64, usize>>,
 }
 
 impl OperationIndex {
@@ -33,26 +33,26 @@ impl OperationIndex {
         let mut entries: Vec<_> = keyed.into_iter().map(entry).collect();
         sort(&mut entries, poll)?;
         let mut latest = Vec::with_capacity(entries.len());
-        for some in entries.chunk_by(|one, other| one.0 == other.0) {
+        for group in entries.chunk_by(|one, other| one.0 == other.0) {
             let mut last = 0;
-            for &(_, _, each) in some {
+            for &(_, _, each) in group {
                 last = last.max(spans[each as usize].1);
                 latest.push(last);
             }
         }
-        Ok(OperationIndex { entries, latest, spent: RefCell::default() })
+        Ok(OperationIndex { entries, latest, next_unused: RefCell::default() })
     }
 
     /// Returns the operations of `key` that were open during the interval. If truncated, marks the clause as heuristic.
-    pub fn open(
+    pub fn open_during(
         &self,
         key: i64,
         (since, until): (u32, u32),
         candidate: &CandidateOrder,
         clause: &mut Clause,
     ) -> Vec<u32> {
-        let mut found = vec![];
-        for (key, most) in [(2 * key, COMPLETED_MAX), (2 * key + 1, PENDING_MAX)] {
+        let mut matches = vec![];
+        for (key, limit) in [(2 * key, COMPLETED_MAX), (2 * key + 1, PENDING_MAX)] {
             let near = until.min(candidate.now());
             let middle = self.entries.partition_point(|&(other, began, _)| (other, began) <= (key, near));
             let mut later = (middle..self.entries.len())
@@ -63,22 +63,22 @@ impl OperationIndex {
                 .take_while(|&at| self.entries[at].0 == key && self.latest[at] >= since)
                 .map(|at| self.entries[at].2)
                 .filter(|&each| candidate.ended(each) >= since);
-            found.extend(earlier.by_ref().take(most).chain(later.by_ref().take(PENDING_MAX)));
+            matches.extend(earlier.by_ref().take(limit).chain(later.by_ref().take(PENDING_MAX)));
             if earlier.chain(later).next().is_some() {
                 clause.proof.push(NONE);
-                if most == PENDING_MAX {
-                    found.extend(self.spare(key, middle, candidate));
+                if limit == PENDING_MAX {
+                    matches.extend(self.oldest_unused(key, middle, candidate));
                 }
             }
         }
-        found
+        matches
     }
 
     /// Returns the oldest pending operation of `key`, before entry `until`, that is not in the order.
-    fn spare(&self, key: i64, until: usize, candidate: &CandidateOrder) -> Option<u32> {
-        let mut spent = self.spent.borrow_mut();
-        let at = spent.entry(key).or_insert_with(|| self.entries.partition_point(|entry| entry.0 < key));
-        while *at < until && candidate.place(self.entries[*at].2) != NONE {
+    fn oldest_unused(&self, key: i64, until: usize, candidate: &CandidateOrder) -> Option<u32> {
+        let mut next_unused = self.next_unused.borrow_mut();
+        let at = next_unused.entry(key).or_insert_with(|| self.entries.partition_point(|entry| entry.0 < key));
+        while *at < until && candidate.position(self.entries[*at].2) != NONE {
             *at += 1;
         }
         (*at < until).then(|| self.entries[*at].2)
@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_sort_is_one_and_can_be_stopped() {
+    fn a_long_sort_is_correct_and_interruptible() {
         let mut entries: Vec<usize> = (0..5 * SORT_CHUNK_MAX).map(|at| at * 7919 % 10_007).collect();
         assert_eq!(sort(&mut entries, &mut || Err("enough")), Err("enough"));
         assert_eq!(sort(&mut entries, &mut || Ok::<(), ()>(())), Ok(()));

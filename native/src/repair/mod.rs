@@ -1,5 +1,7 @@
-//! Conflict-driven order repair. The Python version (`checkers/linearizability/repair/`) is the reference and explains
-//! why the algorithm is sound. Both take the same steps.
+//! Conflict-driven order repair.
+//!
+//! The Python version (`checkers/linearizability/repair/`) is the reference. It defines clauses and precedences, and
+//! explains why the algorithm is sound. Both versions take the same steps.
 
 mod cache;
 mod cells;
@@ -80,8 +82,8 @@ pub fn repair<E>(subhistory: &Subhistory, facts: &Facts, kind: &Kind, poll: Poll
     let optional: Vec<bool> =
         subhistory.signature.iter().map(|&signature| facts.optional[signature as usize]).collect();
     let facts: Vec<&[Fact]> = subhistory.signature.iter().map(of).collect();
-    let place = |&at: &i64| u32::try_from(at).unwrap_or(NONE);
-    let mut spans: Vec<_> = subhistory.began.iter().map(place).zip(subhistory.ended.iter().map(place)).collect();
+    let position = |&at: &i64| u32::try_from(at).unwrap_or(NONE);
+    let mut spans: Vec<_> = subhistory.began.iter().map(position).zip(subhistory.ended.iter().map(position)).collect();
     match kind {
         Kind::Cells { start, capacity, joins } => {
             let cells = cells::Cells::new(&facts, &spans, *start, joins, poll)?;

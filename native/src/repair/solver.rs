@@ -39,13 +39,13 @@ pub struct Solver<O> {
 
 impl<O: Object> Solver<O> {
     pub fn new(object: O, candidate: CandidateOrder) -> Self {
-        let precedences = Precedences::new(candidate.places.len());
+        let precedences = Precedences::new(candidate.positions.len());
         let (learned_clauses, watched, unchecked, chosen) = Default::default();
         Solver { object, candidate, precedences, applied: 0, learned_clauses, watched, unchecked, conflicts: 0, chosen }
     }
 
     pub fn run<E>(mut self, steps_max: u64, poll: Poll<E>) -> Result<RepairResult, E> {
-        let (mut forgotten, mut polled, mut stuck) = (0, 0, None);
+        let (mut last_reset, mut polled, mut stuck) = (0, 0, None);
         let mut limit = steps_max / STALL_DIVISOR;
         loop {
             if self.steps() >= polled + 256 {
@@ -55,11 +55,11 @@ impl<O: Object> Solver<O> {
             if let Some(clause) = self.violated_clause().or_else(|| self.apply()) {
                 let fixed = if self.steps() < limit { self.fix(clause) } else { Err(vec![]) };
                 if let Err(proof) = fixed {
-                    return Ok(self.outcome(stuck, proof));
+                    return Ok(self.build_result(stuck, proof));
                 }
-            } else if let Some(&next) = self.candidate.due.get(self.candidate.passed) {
-                if self.applied >= forgotten + FORGET_INTERVAL {
-                    forgotten = self.applied;
+            } else if let Some(&next) = self.candidate.by_completion.get(self.candidate.passed) {
+                if self.applied >= last_reset + FORGET_INTERVAL {
+                    last_reset = self.applied;
                     self.precedences.retract(0);
                     (self.learned_clauses, self.watched, self.chosen) = Default::default();
                 }
@@ -67,7 +67,7 @@ impl<O: Object> Solver<O> {
                 (stuck, self.conflicts) = (Some(next), 0);
                 self.candidate.advance();
             } else {
-                return Ok(self.outcome(None, vec![]));
+                return Ok(self.build_result(None, vec![]));
             }
         }
     }
@@ -76,7 +76,7 @@ impl<O: Object> Solver<O> {
         self.precedences.work / WORK_PER_STEP
     }
 
-    fn outcome(self, stuck: Option<u32>, proof: Vec<u32>) -> RepairResult {
+    fn build_result(self, stuck: Option<u32>, proof: Vec<u32>) -> RepairResult {
         let applied =
             self.candidate.order[..self.applied].iter().copied().filter(|&each| self.candidate.takes_effect(each));
         let proof = proof.into_iter().filter(|&each| each != NONE);
@@ -91,7 +91,7 @@ impl<O: Object> Solver<O> {
             self.precedences.work += 1;
             if self.candidate.takes_effect(each) && !self.object.apply(each, &self.candidate, &mut clause) {
                 clause.proof.push(each);
-                clause.cancel(&self.candidate, each);
+                clause.add_no_effect(&self.candidate, each);
                 for constraint in &mut clause.constraints {
                     constraint.0 += REUSE_PENALTY * self.chosen.get(&(constraint.1, constraint.2)).unwrap_or(&0);
                 }
@@ -111,7 +111,7 @@ impl<O: Object> Solver<O> {
             let satisfied = learned
                 .constraints
                 .iter()
-                .find(|constraint| self.candidate.place(constraint.1) < self.candidate.place(constraint.2));
+                .find(|constraint| self.candidate.position(constraint.1) < self.candidate.position(constraint.2));
             let Some(&(_, _, second)) = satisfied else { return Some(learned.clone()) };
             self.watched.entry(second).or_default().push(number);
             self.unchecked.pop();
@@ -123,24 +123,24 @@ impl<O: Object> Solver<O> {
     /// decision.
     fn fix(&mut self, mut clause: Clause) -> Result<(), Vec<u32>> {
         self.precedences.work += WORK_PER_STEP / 8 + clause.constraints.len() as u64;
-        let tried = self.affordable(&clause.constraints);
+        let tried = self.count_affordable(&clause.constraints);
         let mut reasons = vec![];
-        let mut is_free = |constraint: &Constraint| {
+        let mut is_feasible = |constraint: &Constraint| {
             !self.precedences.must_precede(constraint.2, constraint.1, &self.candidate, &mut reasons)
         };
-        let mut left = clause.constraints.drain(..tried);
-        let found = left.find(|constraint| is_free(constraint));
-        let is_choice = left.any(|constraint| constraint.0 >= HIGH_COST || is_free(&constraint));
-        drop(left);
+        let mut remaining = clause.constraints.drain(..tried);
+        let found = remaining.find(|constraint| is_feasible(constraint));
+        let is_choice = remaining.any(|constraint| constraint.0 >= HIGH_COST || is_feasible(&constraint));
+        drop(remaining);
         let Some((_, first, second)) = found else { return self.learn(reasons, clause) };
         if is_choice {
-            self.precedences.choose(first, second);
+            self.precedences.decide(first, second);
             *self.chosen.entry((first, second)).or_default() += 1;
         } else {
-            self.precedences.conclude(first, second, reasons, clause);
+            self.precedences.imply(first, second, reasons, clause);
         }
-        let place = self.candidate.place(second) as usize;
-        while self.applied > place {
+        let position = self.candidate.position(second) as usize;
+        while self.applied > position {
             self.applied -= 1;
             let each = self.candidate.order[self.applied];
             if self.candidate.takes_effect(each) {
@@ -149,19 +149,22 @@ impl<O: Object> Solver<O> {
         }
         self.candidate.admit(first);
         let moved = self.precedences.bring_forward(first, second, &mut self.candidate);
-        for each in &self.candidate.order[place..place + moved] {
+        for each in &self.candidate.order[position..position + moved] {
             self.unchecked.extend(self.watched.remove(each).unwrap_or_default());
         }
         Ok(())
     }
 
     /// Returns how many of these constraints to try. The rest are deferred until all of those fail.
-    fn affordable(&self, constraints: &[Constraint]) -> usize {
-        let Some(&(least, ..)) = constraints.first().filter(|_| self.conflicts < NEAR_CONFLICTS_MAX) else {
+    fn count_affordable(&self, constraints: &[Constraint]) -> usize {
+        let Some(&(lowest_cost, ..)) = constraints.first().filter(|_| self.conflicts < NEAR_CONFLICTS_MAX) else {
             return constraints.len();
         };
-        let bound =
-            if least < HIGH_COST && self.conflicts < CHEAP_CONFLICTS_MAX { HIGH_COST } else { least + FAR_COST };
+        let bound = if lowest_cost < HIGH_COST && self.conflicts < CHEAP_CONFLICTS_MAX {
+            HIGH_COST
+        } else {
+            lowest_cost + FAR_COST
+        };
         constraints.partition_point(|constraint| constraint.0 < bound)
     }
 
@@ -174,7 +177,7 @@ impl<O: Object> Solver<O> {
         let is_satisfied = learned
             .constraints
             .iter()
-            .any(|constraint| self.candidate.place(constraint.1) < self.candidate.place(constraint.2));
+            .any(|constraint| self.candidate.position(constraint.1) < self.candidate.position(constraint.2));
         if is_satisfied || [CHEAP_CONFLICTS_MAX, NEAR_CONFLICTS_MAX].contains(&self.conflicts) {
             self.precedences.retract(0);
         } else if self.conflicts % RESTART_CONFLICTS == 0 {

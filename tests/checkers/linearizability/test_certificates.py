@@ -16,7 +16,7 @@ from upheld.checkers.linearizability.explain.shrink import Shrinker
 from upheld.checkers.linearizability.facts import facts_of
 from upheld.checkers.linearizability.prepare import prepare
 from upheld.checkers.linearizability.repair import strategy as repair
-from upheld.checkers.linearizability.replay import follows
+from upheld.checkers.linearizability.replay import is_valid_replay
 from upheld.checkers.linearizability.result import StrategyResult
 from upheld.checkers.linearizability.search import algorithm as search
 from upheld.checkers.linearizability.transitions import outcomes
@@ -98,7 +98,7 @@ def test_a_story_that_begins_with_a_read_is_refuted_from_what_that_found(monkeyp
 
 def test_bounds_that_blame_a_right_read(monkeypatch) -> None:
     monkeypatch.setattr(bounds, "SHORT_OPERATIONS_MAX", 0)
-    monkeypatch.setattr(bounds._Sums, "_too_high", lambda *_: (3, 1))
+    monkeypatch.setattr(bounds._Sums, "_find_too_high", lambda *_: (3, 1))
     with pytest.raises(Contradiction, match="the updates around that read add up to it"):
         Linearizable("counter").check(counted(5, 7))
 
@@ -126,6 +126,6 @@ def test_facts_follow_each_other_as_the_model_has_it(name, size) -> None:
             states = [model.initial()]
             for signature in signatures:
                 states = [after for state in states for after in outcomes(model, state, case.signatures[signature])]
-            assert follows(facts, np.array(signatures)) == bool(states)
+            assert is_valid_replay(facts, np.array(signatures)) == bool(states)
             met.add(bool(states))
     assert met == {True, False}

@@ -2,6 +2,10 @@
 
 `monitor` holds the common algorithm, and the other modules its data structures. The package mirrors
 `native/src/monitors/containers/`.
+
+- A *moment* is the instant just before a completion, and a *window* is a range of moments (see `moments`).
+- An *add* inserts an element, a *take* removes one, and a *look* is a peek (see `contents`).
+- An element's *deadline* is the moment by which other results require it to be removed.
 """
 
 from .both_orders import merge_orders

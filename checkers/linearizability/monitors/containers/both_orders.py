@@ -16,16 +16,16 @@ def merge_orders(orders: Sequence[Sequence[Window]]) -> tuple[list[int], tuple[i
     by_first = [sorted(range(count), key=lambda each: windows[each].first) for windows in orders]
     by_last = [sorted(range(count), key=lambda each: windows[each].last) for windows in orders]
     free_in, is_done = [0] * count, [False] * count
-    begun, ended = [0, 0], [0, 0]
+    started, ended = [0, 0], [0, 0]
     order: list[int] = []  # also the queue of items that are ready
     for done in range(count):
         for side, windows in enumerate(orders):
             while is_done[by_last[side][ended[side]]]:
                 ended[side] += 1
             next_end = windows[by_last[side][ended[side]]].last
-            while begun[side] < count and windows[by_first[side][begun[side]]].first <= next_end:
-                each = by_first[side][begun[side]]
-                begun[side] += 1
+            while started[side] < count and windows[by_first[side][started[side]]].first <= next_end:
+                each = by_first[side][started[side]]
+                started[side] += 1
                 free_in[each] += 1
                 if free_in[each] == len(orders):
                     order.append(each)

@@ -23,12 +23,12 @@ class Conflict(Exception):  # a result, not an error
     def covered(cls, among: Iterable[Element], operation: int, window: Window) -> Conflict:
         """Return the conflict of `operation` with elements of `among` whose lifetimes together cover its window."""
         by_end = sorted(among, key=lambda element: element.added.last)
-        moment, came, cover = window.first, 0, list[Element]()
+        moment, added_count, cover = window.first, 0, list[Element]()
         while moment <= window.last:
-            before = came
-            while came < len(by_end) and by_end[came].added.last < moment:
-                came += 1
-            longest = max(reversed([*by_end[before:came], *cover[-1:]]), key=lambda element: element.taken.first)
+            before = added_count
+            while added_count < len(by_end) and by_end[added_count].added.last < moment:
+                added_count += 1
+            longest = max(reversed([*by_end[before:added_count], *cover[-1:]]), key=lambda element: element.taken.first)
             moment = longest.taken.first
             cover.append(longest)
         return cls([*(element.adder for element in cover), operation])

@@ -35,7 +35,8 @@ class Element(msgspec.Struct):
         adder: The operation that added it.
         taker: The operation that removed it, or None if none is known.
         rank: Its priority. A priority queue returns lower ranks first.
-        added, taken: The windows in which it can have been added and removed.
+        added: The window in which it can have been added.
+        taken: The window in which it can have been removed.
         seen: The moment by which a take or peek has certainly observed it.
         looks: The peeks that returned it, in invocation order.
     """

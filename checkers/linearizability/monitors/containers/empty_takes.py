@@ -20,15 +20,15 @@ def empty_moments(contents: Contents, free: FreeMoments) -> list[tuple[int, int]
         Conflict: The container was certainly not empty during one of them.
     """
     for element in contents.elements:
-        free.close(element.added.last, element.taken.first)
-    found = []
+        free.block(element.added.last, element.taken.first)
+    placed = []
     for each in contents.empty_takes:
         window = contents.moments.windows[each]
         moment = free.next(window.first)
         if moment > window.last:
             raise Conflict.covered(contents.elements, each, window)
-        found.append((moment, each))
-    return found
+        placed.append((moment, each))
+    return placed
 
 
 class EmptyTakes:
@@ -43,9 +43,9 @@ class EmptyTakes:
         self._before = list(accumulate(marked))
         self._steps = [(self.step(self.part(moment), moment), each) for moment, each in chosen]
 
-    def part(self, gone: int) -> int:
-        """Return the part of an element whose earliest removal is at moment `gone`."""
-        return self._before[gone]
+    def part(self, moment: int) -> int:
+        """Return the part of an element whose earliest removal is at `moment`."""
+        return self._before[moment]
 
     def step(self, part: int, moment: int) -> int:
         """Return the step of `moment` within `part`, or the part's first step if that is later."""

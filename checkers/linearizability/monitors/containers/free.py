@@ -19,12 +19,12 @@ class FreeMoments:
             moment = following[moment]
         return moment
 
-    def close(self, after: int, before: int) -> None:
+    def block(self, after: int, before: int) -> None:
         """Block the moments strictly between `after` and `before`."""
-        for _ in self.taken(after + 1, before):
+        for _ in self.take_range(after + 1, before):
             pass
 
-    def taken(self, first: int, before: int) -> Iterator[int]:
+    def take_range(self, first: int, before: int) -> Iterator[int]:
         """Yield and block each free moment in `range(first, before)`."""
         moment = self.next(first)
         while moment < before:

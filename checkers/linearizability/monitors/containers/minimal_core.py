@@ -13,9 +13,9 @@ def minimal_core(items: Sequence[Item], is_refuted: Callable[[Sequence[Item]], b
 
     Tries contiguous halves first, because conflicting items are usually close together.
     """
-    left: Sequence[Item] | None = items
-    while left is not None:
-        items, left = left, next((half for half in _halves(left) if is_refuted(half)), None)
+    smaller: Sequence[Item] | None = items
+    while smaller is not None:
+        items, smaller = smaller, next((half for half in _halves(smaller) if is_refuted(half)), None)
     core: list[Item] = []
     while items and not is_refuted(core):
         too_few, enough = 0, len(items)

@@ -35,9 +35,9 @@ class Discipline(NamedTuple):
     evidence: Callable[[Contents, Sequence[tuple[int, int]]], Iterable[int]]
 
 
-def completing_operations(contents: Contents, dues: Sequence[tuple[int, int]]) -> Iterable[int]:
+def completing_operations(contents: Contents, deadlines: Sequence[tuple[int, int]]) -> Iterable[int]:
     """Return the operation that completes at each deadline, for containers in which one operation imposes it."""
-    return [contents.moments.ends[due] for due, _ in dues]
+    return [contents.moments.ends[deadline] for deadline, _ in deadlines]
 
 
 def decide(discipline: Discipline, operations: Operations) -> Linearization | Core | None:
@@ -45,8 +45,8 @@ def decide(discipline: Discipline, operations: Operations) -> Linearization | Co
     try:
         contents = Contents(operations)
         order = _order(discipline, contents)
-    except ElementConflict as found:
-        return found.core
+    except ElementConflict as error:
+        return error.core
     except DuplicateElement:
         return None
     except Conflict as conflict:
@@ -68,14 +68,14 @@ def _order(discipline: Discipline, contents: Contents) -> list[int] | None:
 
 def _assign_pending_takes(discipline: Discipline, contents: Contents) -> None:
     """Assign pending takes to the elements that must be removed, the earliest take to the earliest deadline."""
-    moments, due = contents.moments, discipline.deadlines(contents)
+    moments, deadline_of = contents.moments, discipline.deadlines(contents)
     remaining = (each for each, element in enumerate(contents.elements) if element.taker is None)
-    dues = sorted((due[each], each) for each in remaining if due[each] < moments.last)
-    for at, (moment, _) in enumerate(dues):
+    deadlines = sorted((deadline_of[each], each) for each in remaining if deadline_of[each] < moments.last)
+    for at, (moment, _) in enumerate(deadlines):
         if at == len(contents.pending_takes) or moments.windows[contents.pending_takes[at]].first > moment:
-            late = dues[: at + 1]
+            late = deadlines[: at + 1]
             raise Conflict([*(contents.elements[each].adder for _, each in late), *discipline.evidence(contents, late)])
-    for (_, each), taker in zip(dues, contents.pending_takes, strict=False):
+    for (_, each), taker in zip(deadlines, contents.pending_takes, strict=False):
         contents.take(contents.elements[each], taker, moments.windows[taker])
 
 
@@ -101,10 +101,10 @@ def _minimize(discipline: Discipline, operations: Operations, contents: Contents
     elements = sorted({each for each in map(contents.element_index, conflict.operations) if each is not None})
     groups = [contents.operations_on(contents.elements[each]) for each in elements]
     groups += [[each] for each in conflict.operations if contents.element_index(each) is None]
-    core = list(chain(*minimal_core(groups, lambda some: is_refuted(chain(*some)))))
+    core = list(chain(*minimal_core(groups, lambda subset: is_refuted(chain(*subset)))))
     looks = [each for each in core if operations.kind[each] == LOOK]
     others = [each for each in core if operations.kind[each] != LOOK]
-    looks = minimal_core(looks, lambda some: is_refuted([*some, *others]))
+    looks = minimal_core(looks, lambda subset: is_refuted([*subset, *others]))
     return Core(sorted({*looks, *others}))
 
 

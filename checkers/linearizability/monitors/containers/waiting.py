@@ -21,8 +21,8 @@ class WindowTree:
 
     def take(self, among: range, moment: int) -> int | None:
         """Remove and return the first window in `among` that contains `moment`. The range must be sorted by start."""
-        begun = bisect_right(self._first, moment, among.start, among.stop)
-        if begun == among.start:
+        started = bisect_right(self._first, moment, among.start, among.stop)
+        if started == among.start:
             return None
         node = self._size + among.start
         while self._last[node] < moment:
@@ -33,11 +33,11 @@ class WindowTree:
             node += 1
         while node < self._size:
             node = 2 * node + (self._last[2 * node] < moment)
-        found = node - self._size
-        if found >= begun:
+        index = node - self._size
+        if index >= started:
             return None
         self._last[node] = -1
         while node > 1:
             node //= 2
             self._last[node] = max(self._last[2 * node], self._last[2 * node + 1])
-        return found
+        return index

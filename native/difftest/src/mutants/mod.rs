@@ -38,21 +38,23 @@ pub fn main() {
 
 /// Writes one file per mutant, with a number for each history that encodes its seed and property.
 fn survey(properties: &[Property], folder: &Path, mutants: usize, histories: u64) {
-    let mut noted = vec![vec![]; mutants];
+    let mut cases_by_mutant = vec![vec![]; mutants];
     for (number, property) in (0..).zip(properties) {
         let mut wanted: Vec<_> = (0..mutants).map(|mutant| (mutant, histories.div_ceil(SAMPLE_DIVISOR))).collect();
         for seed in 0..property.cases(histories) {
             property.case(seed).verdicts();
-            for (mutant, left) in wanted.iter_mut().filter(|(mutant, left)| REACHED[*mutant].load(Relaxed) && *left > 0)
+            for (mutant, remaining) in
+                wanted.iter_mut().filter(|(mutant, remaining)| REACHED[*mutant].load(Relaxed) && *remaining > 0)
             {
                 REACHED[*mutant].store(false, Relaxed);
-                noted[*mutant].push(u32::try_from(seed * properties.len() as u64 + number).expect("fits into 32 bits"));
-                *left -= 1;
+                cases_by_mutant[*mutant]
+                    .push(u32::try_from(seed * properties.len() as u64 + number).expect("fits into 32 bits"));
+                *remaining -= 1;
             }
         }
         REACHED.iter().for_each(|reached| reached.store(false, Relaxed));
     }
-    for (mutant, mut cases) in noted.into_iter().enumerate() {
+    for (mutant, mut cases) in cases_by_mutant.into_iter().enumerate() {
         cases.sort_unstable(); // interleaves the properties
         let bytes: Vec<u8> = cases.into_iter().flat_map(u32::to_le_bytes).collect();
         fs::write(folder.join(mutant.to_string()), bytes).expect("the folder is writable");
@@ -72,22 +74,22 @@ fn outcome(properties: &[Property], folder: &Path, mutant: usize) -> String {
             continue;
         }
         end_after(0);
-        let place = format!("{}, seed {seed}", property.name);
+        let location = format!("{}, seed {seed}", property.name);
         if let Some(error) = case.find_error(&changed) {
             return format!(
-                "{} {place}: {error}",
+                "{} {location}: {error}",
                 if case.find_error(&original).is_some() { "original" } else { "wrong" }
             );
         }
         let gives_up = original.iter().zip(&changed).any(|(one, other)| one != other && *other == Verdict::Undecided);
-        if gives_up { &mut undecided } else { &mut evidence }.push(place);
+        if gives_up { &mut undecided } else { &mut evidence }.push(location);
         if undecided.len() + evidence.len() == DIFFERENCES_MAX {
             break;
         }
     }
     match (undecided.first(), evidence.first()) {
-        (Some(place), _) => format!("undecided {place}"),
-        (_, Some(place)) => format!("evidence {place}"),
+        (Some(location), _) => format!("undecided {location}"),
+        (_, Some(location)) => format!("evidence {location}"),
         _ => format!("survives {} histories on which its expression differs", bytes.len() / 4),
     }
 }
@@ -96,9 +98,9 @@ fn outcome(properties: &[Property], folder: &Path, mutant: usize) -> String {
 fn as_mutant<Output>(mutant: usize, work: impl Fn() -> Output) -> Output {
     ENABLED.store(mutant, Relaxed);
     end_after(CPU_TIME_MAX_MICROSECONDS);
-    let found = work();
+    let output = work();
     ENABLED.store(ORIGINAL, Relaxed);
-    found
+    output
 }
 
 fn limit_memory() {

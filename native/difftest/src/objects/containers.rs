@@ -17,11 +17,11 @@ pub enum Container {
 
 impl Container {
     /// Returns the indices of the elements that a take may return.
-    fn next(&self, waiting: &[u32]) -> Range<usize> {
+    fn next(&self, elements: &[u32]) -> Range<usize> {
         match self {
             Self::Queue => 0..1,
-            Self::Stack => waiting.len() - 1..waiting.len(),
-            _ => 0..waiting.partition_point(|&each| self.rank(each) == self.rank(waiting[0])),
+            Self::Stack => elements.len() - 1..elements.len(),
+            _ => 0..elements.partition_point(|&each| self.rank(each) == self.rank(elements[0])),
         }
     }
 
@@ -64,10 +64,10 @@ impl Object for Container {
         } else {
             TAKE
         };
-        let is_odd = fresh == 4 && rng.chance(1); // null, or a possible duplicate
+        let is_unusual = fresh == 4 && rng.chance(1); // null, or a possible duplicate
         let first = if kind != ADD {
             0
-        } else if is_odd {
+        } else if is_unusual {
             rng.below(fresh)
         } else {
             fresh
@@ -83,7 +83,7 @@ impl Object for Container {
         }
     }
 
-    fn encodings(&self, _deed: u8) -> [Encoding; 3] {
+    fn encodings(&self, _kind: u8) -> [Encoding; 3] {
         [Encoding::Value, Encoding::Number, Encoding::Value]
     }
 

@@ -15,21 +15,21 @@ pub struct Register {
 impl Object for Register {
     type State = u32;
 
-    fn outcomes(&self, &held: &u32, call: Call) -> Vec<(u32, u32)> {
+    fn outcomes(&self, &value: &u32, call: Call) -> Vec<(u32, u32)> {
         vec![match call.kind {
-            READ => (held, held),
+            READ => (value, value),
             WRITE => (call.first, 0),
-            SWAP => (call.first, held),
-            _ if held == call.first => (call.second, 1),
-            _ => (held, 0),
+            SWAP => (call.first, value),
+            _ if value == call.first => (call.second, 1),
+            _ => (value, 0),
         }]
     }
 
-    fn draw(&self, rng: &mut Rng, &held: &u32, fresh: u32) -> Call {
+    fn draw(&self, rng: &mut Rng, &value: &u32, fresh: u32) -> Call {
         let new = if self.values < 10 { rng.below(self.values + 1) } else { fresh };
         let kinds = [&[READ, READ, WRITE, WRITE], self.kinds].concat();
         match kinds[rng.below(kinds.len() as u32) as usize] {
-            CAS if rng.chance(70) => Call { kind: CAS, first: held, second: new },
+            CAS if rng.chance(70) => Call { kind: CAS, first: value, second: new },
             CAS => Call { kind: CAS, first: rng.below(6), second: new },
             READ => Call { kind: READ, first: 0, second: 0 },
             kind => Call { kind, first: new, second: 0 },

@@ -13,8 +13,8 @@ impl Object for UniqueIds {
     type State = u32;
 
     /// A call may also have no effect, in which case it never returns.
-    fn outcomes(&self, &given: &u32, _: Call) -> Vec<(u32, u32)> {
-        (0..IDS).filter(|id| given >> id & 1 == 0).map(|id| (given | 1 << id, id)).chain([(given, IDS)]).collect()
+    fn outcomes(&self, &issued: &u32, _: Call) -> Vec<(u32, u32)> {
+        (0..IDS).filter(|id| issued >> id & 1 == 0).map(|id| (issued | 1 << id, id)).chain([(issued, IDS)]).collect()
     }
 
     fn blocks(&self, result: u32) -> bool {

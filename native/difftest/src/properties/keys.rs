@@ -32,13 +32,13 @@ impl<O: Object> Keys<O> {
         let (keys, mut rows) = (1 + rng.below(3) as usize, vec![]);
         for key in 0..keys {
             let (all, _) = generate(&object, rng, SMALL);
-            let place = |place: u32| EVENT_SPACING * (place - 1) + key as u32;
+            let position = |position: u32| EVENT_SPACING * (position - 1) + key as u32;
             for each in 0..all.len() {
-                let (began, has_failed) = (place(all.began[each]), all.is_pending(each) && rng.chance(40));
+                let (began, has_failed) = (position(all.began[each]), all.is_pending(each) && rng.chance(40));
                 let ended = match all.ended[each] {
                     NEVER if has_failed => began + EVENT_SPACING * rng.below(10) + (keys * (each + 1)) as u32,
                     NEVER => NEVER,
-                    ended => place(ended),
+                    ended => position(ended),
                 };
                 let result = Some(all.result[each]).filter(|&result| result != UNKNOWN);
                 rows.push(Row {
@@ -52,17 +52,17 @@ impl<O: Object> Keys<O> {
         Self { object, algorithm, keys, rows }
     }
 
-    /// Returns an object's history before position `place`, and the indices that `rows` have in it.
-    fn before(&self, place: u32, key: usize, rows: &[u32]) -> (Operations, Vec<u32>) {
-        let (mut known, mut numbers) = (vec![], vec![NEVER; self.rows.len()]);
+    /// Returns an object's history before position `position`, and the indices that `rows` have in it.
+    fn before(&self, position: u32, key: usize, rows: &[u32]) -> (Operations, Vec<u32>) {
+        let (mut prefix, mut numbers) = (vec![], vec![NEVER; self.rows.len()]);
         for (row, number) in self.rows.iter().zip(&mut numbers) {
             let Operation { began, ended, .. } = row.operation;
-            if row.key == key && began < place && !(row.has_failed && ended < place) {
-                *number = known.len() as u32;
-                known.push(Operation { ended: if ended < place { ended } else { NEVER }, ..row.operation });
+            if row.key == key && began < position && !(row.has_failed && ended < position) {
+                *number = prefix.len() as u32;
+                prefix.push(Operation { ended: if ended < position { ended } else { NEVER }, ..row.operation });
             }
         }
-        (columns(&self.object, known), rows.iter().map(|&row| numbers[row as usize]).collect())
+        (columns(&self.object, prefix), rows.iter().map(|&row| numbers[row as usize]).collect())
     }
 
     fn verdict_error(&self, key: usize, verdict: &Verdict) -> Option<&'static str> {
@@ -78,19 +78,20 @@ impl<O: Object> Keys<O> {
     }
 
     fn event_error(&self, key: usize, event: &Row, core: &[u32]) -> Option<&'static str> {
-        let place = event.operation.ended;
-        if event.key != key || place == NEVER {
+        let position = event.operation.ended;
+        if event.key != key || position == NEVER {
             return Some("the object has no such event");
         }
-        let had_begun = |&row: &u32| self.rows[row as usize].operation.began < place;
-        let core: &Vec<u32> = &core.iter().copied().filter(had_begun).collect();
-        let ((operations, core), (earlier, _)) = (self.before(place + 1, key, core), self.before(place, key, &[]));
+        let was_invoked = |&row: &u32| self.rows[row as usize].operation.began < position;
+        let core: &Vec<u32> = &core.iter().copied().filter(was_invoked).collect();
+        let ((operations, core), (earlier, _)) =
+            (self.before(position + 1, key, core), self.before(position, key, &[]));
         if has_order(&self.object, &operations) {
             return Some("the event is possible");
         }
         let ends = self.rows.iter().filter(|row| row.key == key).map(|row| row.operation.ended);
         let is_open = |end: u32| self.algorithm.0(&self.before(end + 1, key, &[]).0) == Decision::Undecided;
-        if !has_order(&self.object, &earlier) && !ends.filter(|&end| end < place).max().is_some_and(is_open) {
+        if !has_order(&self.object, &earlier) && !ends.filter(|&end| end < position).max().is_some_and(is_open) {
             return Some("an earlier event is impossible");
         }
         core_error(&self.object, &operations, &core)

@@ -52,7 +52,7 @@ impl Property {
 
 /// Returns the properties of the monitor named `algorithm` on this object.
 pub fn monitor<O: Object + Clone + 'static>(name: &str, algorithm: &str, object: O) -> Vec<Property> {
-    let algorithm = named(algorithm);
+    let algorithm = find_algorithm(algorithm);
     let decisions = |property: &str, rarity, shape| {
         let object = object.clone();
         Property::new(format!("{name}/{property}"), rarity, move |rng| {
@@ -77,14 +77,14 @@ pub fn never_refuted<O: Object + Clone + 'static>(
     object: O,
     draw: fn(&mut Rng) -> Vec<Operation>,
 ) -> Property {
-    let algorithm = named(algorithm);
+    let algorithm = find_algorithm(algorithm);
     Property::new(name.into(), 200, move |rng| {
         let operations = columns(&object, draw(rng));
         Decisions { object: object.clone(), algorithm, operations, is_linearizable: true }
     })
 }
 
-fn named(algorithm: &str) -> Algorithm {
+fn find_algorithm(algorithm: &str) -> Algorithm {
     ALGORITHMS.iter().find(|each| each.0 == algorithm).expect("the monitor exists").1
 }
 

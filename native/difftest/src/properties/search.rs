@@ -55,10 +55,10 @@ impl<O: Object<State = u32>> Case for Search<O> {
             steps_max: u64::MAX,
         };
         let pure: Vec<bool> = all().map(|each| self.is_pure(each)).collect();
-        let Ok(found) = search(&subhistory, &pure, &mut &*self, &[self.object.start()], &mut || Ok(()));
-        vec![match (found.order, found.stuck) {
-            (Some(order), _) if found.decided => Verdict::Order(order),
-            (None, Some(event)) if found.decided => Verdict::Refuted { event, core: vec![] },
+        let Ok(result) = search(&subhistory, &pure, &mut &*self, &[self.object.start()], &mut || Ok(()));
+        vec![match (result.order, result.stuck) {
+            (Some(order), _) if result.decided => Verdict::Order(order),
+            (None, Some(event)) if result.decided => Verdict::Refuted { event, core: vec![] },
             _ => Verdict::Undecided,
         }]
     }

@@ -14,7 +14,7 @@ use crate::repair::Poll;
 struct Checkpoint {
     passed: usize,
     open: Vec<u32>,
-    begun: usize,
+    invoked: usize,
     candidates: Vec<CacheCandidate>,
     trail: usize,
 }
@@ -38,22 +38,22 @@ pub fn search<E>(rows: &[CacheCall], capacity: usize, steps_max: u64, poll: Poll
 
 impl Beam<'_> {
     fn run<E>(mut self, poll: Poll<E>) -> Result<BeamResult, E> {
-        let (ends, gap) = (ends(self.at.rows), 4 + self.at.capacity + self.scorer.span as usize / 8);
-        while self.passed < ends.len() {
-            if self.backtracking.is_over() {
-                let stuck = Some(ends[self.backtracking.furthest].1);
+        let (deadlines, gap) = (deadlines(self.at.rows), 4 + self.at.capacity + self.scorer.span as usize / 8);
+        while self.passed < deadlines.len() {
+            if self.backtracking.is_out_of_steps() {
+                let stuck = Some(deadlines[self.backtracking.furthest].1);
                 return Ok(BeamResult { moves: vec![], steps: self.backtracking.steps(), stuck });
             }
             if self.passed % gap == 0 {
                 self.checkpoint();
             }
-            self.candidates = self.passing(ends[self.passed].0, poll)?;
-            self.candidates.iter_mut().for_each(|candidate| candidate.settle(&self.at, &mut self.trail));
+            self.candidates = self.advance_to(deadlines[self.passed].0, poll)?;
+            self.candidates.iter_mut().for_each(|candidate| candidate.commit_moves(&self.at, &mut self.trail));
             self.passed += 1;
             if self.candidates.is_empty() {
-                self.go_back();
+                self.backtrack();
             } else {
-                self.backtracking.reach(self.passed);
+                self.backtracking.record_progress(self.passed);
             }
         }
         let (mut moves, mut link) = (vec![], self.candidates[0].trail);
@@ -71,21 +71,21 @@ impl Beam<'_> {
         self.backtracking.checkpoint(Checkpoint {
             passed: self.passed,
             open,
-            begun: self.at.begun,
+            invoked: self.at.invoked,
             candidates,
             trail: self.trail.len(),
         });
     }
 
-    fn go_back(&mut self) {
-        let checkpoint = self.backtracking.back();
-        (self.passed, self.at.open, self.at.begun, self.candidates) =
-            (checkpoint.passed, checkpoint.open, checkpoint.begun, checkpoint.candidates);
+    fn backtrack(&mut self) {
+        let checkpoint = self.backtracking.backtrack();
+        (self.passed, self.at.open, self.at.invoked, self.candidates) =
+            (checkpoint.passed, checkpoint.open, checkpoint.invoked, checkpoint.candidates);
         self.trail.truncate(checkpoint.trail);
     }
 
     /// Returns the best candidates that meet all deadlines at `now`. Each round adds one move to the unfinished ones.
-    fn passing<E>(&mut self, now: u32, poll: Poll<E>) -> Result<Vec<CacheCandidate>, E> {
+    fn advance_to<E>(&mut self, now: u32, poll: Poll<E>) -> Result<Vec<CacheCandidate>, E> {
         let (mut candidates, puts) = (take(&mut self.candidates), self.at.advance(now));
         let (at, backtracking) = (&self.at, &mut self.backtracking);
         candidates.iter_mut().for_each(|candidate| candidate.unplaced.extend(puts.clone()));
@@ -95,62 +95,63 @@ impl Beam<'_> {
         }
         self.scorer.look_ahead(now, backtracking.failures);
         let (width, mut spare_rounds) = (1 << backtracking.doublings(), 1 + backtracking.doublings() as i32 / 2);
-        let (mut passing, mut seen) = (vec![], FxHashSet::default());
+        let (mut finished, mut seen) = (vec![], FxHashSet::default());
         for _ in 0..8 + 2 * at.capacity {
-            let mut busy = vec![];
+            let mut unfinished = vec![];
             for mut candidate in candidates.drain(..) {
                 backtracking.spend(
                     8 + at.capacity + at.open.len() / 4 + (at.capacity * at.capacity + at.pending_put_keys.len()) / 32,
                     poll,
                 )?;
-                candidate.score = self.scorer.of(&candidate, at);
+                candidate.score = self.scorer.score(&candidate, at);
                 if !candidate.meets_deadlines(at) {
-                    busy.push(candidate);
+                    unfinished.push(candidate);
                 } else {
-                    busy.extend(candidate.has_expiring_move(at).then(|| candidate.clone()));
-                    passing.push(candidate);
+                    unfinished.extend(candidate.has_expiring_move(at).then(|| candidate.clone()));
+                    finished.push(candidate);
                 }
             }
-            keep_best(&mut passing, width);
-            if let Some(worst) = passing.get(width - 1).filter(|_| !seen.is_empty()) {
-                busy.retain(|candidate| candidate.score < worst.score);
+            keep_best(&mut finished, width);
+            if let Some(worst) = finished.get(width - 1).filter(|_| !seen.is_empty()) {
+                unfinished.retain(|candidate| candidate.score < worst.score);
             }
-            busy.retain(|candidate| !seen.contains(&candidate.identity()));
-            keep_best(&mut busy, width);
-            spare_rounds -= i32::from(!passing.is_empty());
-            if busy.is_empty() || spare_rounds < 0 {
+            unfinished.retain(|candidate| !seen.contains(&candidate.identity()));
+            keep_best(&mut unfinished, width);
+            spare_rounds -= i32::from(!finished.is_empty());
+            if unfinished.is_empty() || spare_rounds < 0 {
                 break;
             }
-            seen.extend(busy.iter().map(CacheCandidate::identity));
-            busy.iter().for_each(|candidate| candidate.moves(at, width, &mut candidates));
+            seen.extend(unfinished.iter().map(CacheCandidate::identity));
+            unfinished.iter().for_each(|candidate| candidate.moves(at, width, &mut candidates));
         }
-        Ok(passing)
+        Ok(finished)
     }
 }
 
 /// Returns the distinct deadlines, each with the last operation that is due then.
-fn ends(rows: &[CacheCall]) -> Vec<(u32, u32)> {
-    let due = (0..).zip(rows).filter(|(_, row)| matches!(row.role, PUT | HIT | MISS));
-    let mut ends: Vec<(u32, u32)> = due.map(|(each, row)| (row.due, each)).collect();
-    ends.sort_unstable_by_key(|&(due, each)| (due, !each));
-    ends.dedup_by_key(|end| end.0);
-    ends
+fn deadlines(rows: &[CacheCall]) -> Vec<(u32, u32)> {
+    let deadline = (0..).zip(rows).filter(|(_, row)| matches!(row.role, PUT | HIT | MISS));
+    let mut deadlines: Vec<(u32, u32)> = deadline.map(|(each, row)| (row.deadline, each)).collect();
+    deadlines.sort_unstable_by_key(|&(deadline, each)| (deadline, !each));
+    deadlines.dedup_by_key(|end| end.0);
+    deadlines
 }
 
-/// Keeps the `width` best distinct candidates. Those that repeat an `obligations` are included only if space remains.
+/// Keeps the `width` best distinct candidates. One with the same obligations as a better one is kept only if there is
+/// space.
 fn keep_best(candidates: &mut Vec<CacheCandidate>, width: usize) {
     candidates.sort_by_key(|candidate| candidate.score);
     if width == 1 {
         return candidates.truncate(1);
     }
-    let (mut seen_obligations, mut identities, mut alike) = (FxHashSet::default(), FxHashSet::default(), vec![]);
+    let (mut seen_obligations, mut identities, mut similar) = (FxHashSet::default(), FxHashSet::default(), vec![]);
     for candidate in take(candidates) {
         if candidates.len() < width && identities.insert(candidate.identity()) {
-            (if seen_obligations.insert(candidate.obligations()) { &mut *candidates } else { &mut alike })
+            (if seen_obligations.insert(candidate.obligations()) { &mut *candidates } else { &mut similar })
                 .push(candidate);
         }
     }
-    candidates.append(&mut alike);
+    candidates.append(&mut similar);
     candidates.truncate(width);
     candidates.sort_by_key(|candidate| candidate.score);
 }

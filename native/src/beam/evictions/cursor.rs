@@ -23,21 +23,21 @@ pub struct Cursor<'a> {
     /// The puts and hits that are open at `now`, sorted by deadline.
     pub open: Vec<u32>,
     /// The number of operations invoked so far.
-    pub begun: usize,
+    pub invoked: usize,
 }
 
 impl<'a> Cursor<'a> {
     pub fn new(rows: &'a [CacheCall], capacity: usize) -> Self {
         let keys = rows.iter().map(|row| row.key as usize + 1).max().unwrap_or(0);
         let of = |role| rows.iter().filter(move |row| row.role == role);
-        let hits = Upcoming::new(of(HIT).map(|row| (row.source as usize, (row.began, row.due))), rows.len());
-        let misses = Upcoming::new(of(MISS).map(|row| (row.key as usize, (row.began, row.due))), keys);
+        let hits = Upcoming::new(of(HIT).map(|row| (row.source as usize, (row.began, row.deadline))), rows.len());
+        let misses = Upcoming::new(of(MISS).map(|row| (row.key as usize, (row.began, row.deadline))), keys);
         let mut pending = vec![vec![]; 2 * keys];
         for (each, row) in (0..).zip(rows).filter(|(_, row)| matches!(row.role, PENDING_PUT | PENDING_GET)) {
             pending[pool(row.key, row.role)].push(each);
         }
         let pending_put_keys = (0..keys as u32).filter(|&key| !pending[pool(key, PENDING_PUT)].is_empty()).collect();
-        Self { rows, capacity, keys, hits, misses, pending, pending_put_keys, now: 0, open: vec![], begun: 0 }
+        Self { rows, capacity, keys, hits, misses, pending, pending_put_keys, now: 0, open: vec![], invoked: 0 }
     }
 
     pub fn row(&self, each: u32) -> &CacheCall {
@@ -46,16 +46,16 @@ impl<'a> Cursor<'a> {
 
     /// Advances to time `now`, and returns the puts that were invoked in the meantime.
     pub fn advance(&mut self, now: u32) -> impl Iterator<Item = u32> + Clone + 'a {
-        let (rows, before) = (self.rows, self.begun);
+        let (rows, before) = (self.rows, self.invoked);
         self.now = now;
-        self.open.retain(|&each| rows[each as usize].due >= now);
-        while let Some(row) = rows.get(self.begun).filter(|row| row.began < now) {
+        self.open.retain(|&each| rows[each as usize].deadline >= now);
+        while let Some(row) = rows.get(self.invoked).filter(|row| row.began < now) {
             if matches!(row.role, PUT | HIT) {
-                let place = self.open.partition_point(|&each| rows[each as usize].due <= row.due);
-                self.open.insert(place, self.begun as u32);
+                let index = self.open.partition_point(|&each| rows[each as usize].deadline <= row.deadline);
+                self.open.insert(index, self.invoked as u32);
             }
-            self.begun += 1;
+            self.invoked += 1;
         }
-        (before as u32..self.begun as u32).filter(move |&each| rows[each as usize].role == PUT)
+        (before as u32..self.invoked as u32).filter(move |&each| rows[each as usize].role == PUT)
     }
 }

@@ -32,13 +32,13 @@ pub struct CacheCall {
     source: u32,
     began: u32,
     /// The time by which the operation and, for a put, all its hits have been invoked.
-    whole: u32,
+    last_invoked: u32,
     /// The completion time. For a put, the earliest completion among itself and its hits.
-    due: u32,
+    deadline: u32,
 }
 
 impl From<[u32; 6]> for CacheCall {
-    fn from([role, key, source, began, whole, due]: [u32; 6]) -> Self {
-        Self { role, key, source, began, whole, due }
+    fn from([role, key, source, began, last_invoked, deadline]: [u32; 6]) -> Self {
+        Self { role, key, source, began, last_invoked, deadline }
     }
 }

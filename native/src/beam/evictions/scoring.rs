@@ -33,7 +33,7 @@ fn key_set(keys: impl IntoIterator<Item = u32>) -> Keys {
 struct Horizon(Vec<(u32, Keys)>);
 
 impl Horizon {
-    fn renew(&mut self, times: impl Iterator<Item = u32>) {
+    fn rebuild(&mut self, times: impl Iterator<Item = u32>) {
         self.0.clear();
         self.0.extend((0..).zip(times).map(|(key, time)| (time, key_set([key]))));
         self.0.sort_unstable_by_key(|each| each.0);
@@ -54,6 +54,7 @@ pub struct Scorer {
     uses: Upcoming,
     next: Vec<(u32, u32)>,
     now: u32,
+    /// The keys that may be used, and those that must be used, by each future time.
     may: Horizon,
     must: Horizon,
 }
@@ -61,9 +62,9 @@ pub struct Scorer {
 impl Scorer {
     pub fn new(at: &Cursor) -> Self {
         let using = at.rows.iter().filter(|row| matches!(row.role, PUT | HIT));
-        let sum: u64 = using.clone().map(|row| u64::from(row.due - row.began)).sum();
+        let sum: u64 = using.clone().map(|row| u64::from(row.deadline - row.began)).sum();
         let (span, keys) = (1 + sum / (1 + using.clone().count() as u64), at.keys.min(Keys::BITS as usize));
-        let uses = Upcoming::new(using.map(|row| ((row.key % Keys::BITS) as usize, (row.began, row.due))), keys);
+        let uses = Upcoming::new(using.map(|row| ((row.key % Keys::BITS) as usize, (row.began, row.deadline))), keys);
         let (may, must) = Default::default();
         Self { span, failures: 0, uses, next: vec![(0, 0); keys], now: 0, may, must }
     }
@@ -74,29 +75,29 @@ impl Scorer {
             *next = self.uses.after(key, now);
         }
         (self.now, self.failures) = (now, failures);
-        self.may.renew(self.next.iter().map(|next| next.0));
-        self.must.renew(self.next.iter().map(|next| next.1));
+        self.may.rebuild(self.next.iter().map(|next| next.0));
+        self.must.rebuild(self.next.iter().map(|next| next.1));
     }
 
     /// Returns the score of a candidate.
-    pub fn of(&self, candidate: &CacheCandidate, at: &Cursor) -> i64 {
-        let mut score = self.of_entries(candidate, at);
-        for row in candidate.used.iter().map(|&each| at.row(each)).filter(|row| row.due != NEVER) {
+    pub fn score(&self, candidate: &CacheCandidate, at: &Cursor) -> i64 {
+        let mut score = self.score_entries(candidate, at);
+        for row in candidate.used.iter().map(|&each| at.row(each)).filter(|row| row.deadline != NEVER) {
             let weight = if row.role == PUT { EARLY_PUT_WEIGHT } else { EARLY_HIT_WEIGHT };
-            score += weight * (ONE - self.urgency(row.due)) * self.multiplier(row.began);
+            score += weight * (ONE - self.urgency(row.deadline)) * self.multiplier(row.began);
         }
         for row in candidate.unplaced.iter().map(|&put| at.row(put)) {
-            score += UNPLACED_WEIGHT * self.urgency(row.due) * self.multiplier(row.due);
+            score += UNPLACED_WEIGHT * self.urgency(row.deadline) * self.multiplier(row.deadline);
         }
         candidate.cost + score / DEFAULT_MULTIPLIER
     }
 
     /// Scores the entries. An entry is evicted once `capacity` other keys were used, so its fate depends on how many keys
     /// must and may be used before its deadlines.
-    fn of_entries(&self, candidate: &CacheCandidate, at: &Cursor) -> i64 {
+    fn score_entries(&self, candidate: &CacheCandidate, at: &Cursor) -> i64 {
         let (mut score, mut newer, capacity) = (0, 0, at.capacity as i64);
         let usable = key_set(at.open.iter().filter(|&&each| candidate.can_do(at, each)).map(|&each| at.row(each).key));
-        let unplaced = candidate.unplaced.iter().map(|&put| (at.row(put).key, at.row(put).due));
+        let unplaced = candidate.unplaced.iter().map(|&put| (at.row(put).key, at.row(put).deadline));
         let wanted = candidate.entries.iter().filter(|entry| entry.wanted_from < at.now).map(|entry| entry.key);
         let waiting = key_set(unplaced.clone().map(|(key, _)| key).chain(wanted));
         let unplaced = unplaced.chain(candidate.entries.iter().map(|entry| (entry.key, entry.wanted_by)));
@@ -104,26 +105,28 @@ impl Scorer {
             newer |= key_set([entry.key]);
             let mut early = if entry.wanted_by == NEVER { 0 } else { ONE * WANTED_WEIGHT * (1 + 4 * depth / capacity) };
             if (at.now + 1..NEVER).contains(&entry.wanted_from) {
-                let sure =
-                    newer | key_set(unplaced.clone().filter(|&(_, due)| due < entry.wanted_from).map(|(key, _)| key));
-                let (least, most) = self.used_by(entry.wanted_from, sure, usable);
+                let certain = newer
+                    | key_set(
+                        unplaced.clone().filter(|&(_, deadline)| deadline < entry.wanted_from).map(|(key, _)| key),
+                    );
+                let (least, most) = self.used_by(entry.wanted_from, certain, usable);
                 early += chance(capacity - least, most - capacity);
             }
-            let mut late = EVICTION_WEIGHT * self.urgency(entry.gone_by);
-            if entry.gone_by != NEVER && at.row(entry.put).whole < at.now {
-                let sure = if entry.wanted_by == NEVER { newer | waiting } else { key_set([entry.key]) };
-                let (least, most) = self.used_by(entry.gone_by, sure, usable);
+            let mut late = EVICTION_WEIGHT * self.urgency(entry.evict_by);
+            if entry.evict_by != NEVER && at.row(entry.put).last_invoked < at.now {
+                let certain = if entry.wanted_by == NEVER { newer | waiting } else { key_set([entry.key]) };
+                let (least, most) = self.used_by(entry.evict_by, certain, usable);
                 late += chance(most - capacity - 1, capacity + 1 - least);
             }
-            score += early * self.multiplier(entry.wanted_by) + late * self.multiplier(entry.gone_by);
+            score += early * self.multiplier(entry.wanted_by) + late * self.multiplier(entry.evict_by);
         }
         score
     }
 
     /// Returns the minimum and the maximum number of keys that are used before `time`.
-    fn used_by(&self, time: u32, sure: Keys, usable: Keys) -> (i64, i64) {
+    fn used_by(&self, time: u32, certain: Keys, usable: Keys) -> (i64, i64) {
         let count = |keys: Keys| i64::from(keys.count_ones());
-        (count(sure | self.must.before(time)), count(sure | usable | self.may.before(time)))
+        (count(certain | self.must.before(time)), count(certain | usable | self.may.before(time)))
     }
 
     fn urgency(&self, time: u32) -> i64 {

@@ -80,8 +80,8 @@ impl Beam<'_> {
             if now as usize > self.backtracking.furthest {
                 stuck = Some(due);
             }
-            self.backtracking.reach(now as usize);
-            if self.backtracking.is_over() {
+            self.backtracking.record_progress(now as usize);
+            if self.backtracking.is_out_of_steps() {
                 return Ok(BeamResult { moves: vec![], steps: self.backtracking.steps(), stuck });
             }
             if self.depth % gap == 0 {
@@ -91,11 +91,11 @@ impl Beam<'_> {
                     trail: self.trail.len(),
                 });
             }
-            self.candidates = self.best(now, poll)?;
+            self.candidates = self.select_best(now, poll)?;
             self.depth += 1;
             if self.candidates.is_empty() {
                 self.blame[due as usize] = (self.blame[due as usize] + BLAME_BONUS).min(BLAME_BONUS_MAX);
-                let checkpoint = self.backtracking.back();
+                let checkpoint = self.backtracking.backtrack();
                 (self.depth, self.candidates) = (checkpoint.depth, checkpoint.candidates);
                 self.trail.truncate(checkpoint.trail);
             }
@@ -103,34 +103,38 @@ impl Beam<'_> {
     }
 
     /// Returns the best candidates after one more update, with only one of those that have the same remaining work.
-    fn best<E>(&mut self, now: i64, poll: Poll<E>) -> Result<Vec<SumsCandidate>, E> {
+    fn select_best<E>(&mut self, now: i64, poll: Poll<E>) -> Result<Vec<SumsCandidate>, E> {
         let mut moves = self.moves(now, poll)?;
         moves.sort_by_key(|each| each.score);
-        let (mut found, mut seen_obligations, width) =
+        let (mut survivors, mut seen_obligations, width) =
             (vec![], FxHashSet::default(), 1 << self.backtracking.doublings());
-        let mut after = SumsCandidate::default();
+        let mut successor = SumsCandidate::default();
         for Move { cost, candidate, update, .. } in moves {
-            after.follow(&self.candidates[candidate], &self.ledger, update, &mut vec![]);
-            if width == 1 || seen_obligations.insert((after.begun, after.open.clone(), after.sums.clone())) {
-                found.push(SumsCandidate { cost, trail: self.trail.len() as u32, ..take(&mut after) });
+            successor.set_to_successor(&self.candidates[candidate], &self.ledger, update, &mut vec![]);
+            if width == 1
+                || seen_obligations.insert((successor.invoked, successor.open.clone(), successor.sums.clone()))
+            {
+                survivors.push(SumsCandidate { cost, trail: self.trail.len() as u32, ..take(&mut successor) });
                 self.trail.push((self.candidates[candidate].trail, update));
             }
-            if found.len() == width {
+            if survivors.len() == width {
                 break;
             }
         }
-        Ok(found)
+        Ok(survivors)
     }
 
     /// Returns the scored updates that are worth trying, for all candidates.
     fn moves<E>(&mut self, now: i64, poll: Poll<E>) -> Result<Vec<Move>, E> {
         let (ledger, doublings) = (&self.ledger, self.backtracking.doublings());
-        let (mut moves, mut updates, mut after, mut satisfied) = (vec![], vec![], SumsCandidate::default(), vec![]);
+        let (mut moves, mut updates, mut successor, mut satisfied) = (vec![], vec![], SumsCandidate::default(), vec![]);
         for (number, candidate) in self.candidates.iter().enumerate() {
             let work = (8 + candidate.open.len()) * (4 + ledger.count) / 2;
             self.backtracking.spend(work, poll)?;
-            let are_rare =
-                candidate.spare.get(RECENT_KINDS - 1).is_none_or(|&each| ledger.began(each) <= now - 8 * ledger.span);
+            let are_rare = candidate
+                .unused_pending
+                .get(RECENT_KINDS - 1)
+                .is_none_or(|&each| ledger.began(each) <= now - 8 * ledger.span);
             let pending_max =
                 if are_rare && doublings < RARE_PENDING_DOUBLINGS { 0 } else { RECENT_KINDS + 2 * doublings as usize };
             let open = candidate.updates(ledger, pending_max, &mut updates);
@@ -140,17 +144,17 @@ impl Beam<'_> {
                 }
                 self.backtracking.spend(work, poll)?;
                 satisfied.clear();
-                after.follow(candidate, ledger, each, &mut satisfied);
+                successor.set_to_successor(candidate, ledger, each, &mut satisfied);
                 let helps =
-                    |&other: &u32| ledger.distance(other, &after.sums) < ledger.distance(other, &candidate.sums);
+                    |&other: &u32| ledger.distance(other, &successor.sums) < ledger.distance(other, &candidate.sums);
                 let is_timely = at < open + RECENT_KINDS || !satisfied.is_empty();
                 let is_useful =
                     at < open || (is_timely && (doublings >= BLIND_DOUBLINGS || candidate.open.iter().any(helps)));
-                if is_useful && after.idle <= 1 + doublings / 2 {
+                if is_useful && successor.idle_updates <= 1 + doublings / 2 {
                     let blame: i64 = satisfied.iter().chain([&each]).map(|&done| self.blame[done as usize]).sum();
-                    let cost = after.cost + self.move_cost(each, now) - blame;
-                    let is_distant = ledger.count > 1 && after.near != NEVER;
-                    let distant = if is_distant { DISTANCE_COST * after.near / ledger.unit } else { 0 };
+                    let cost = successor.cost + self.move_cost(each, now) - blame;
+                    let is_distant = ledger.count > 1 && successor.read_distance != NEVER;
+                    let distant = if is_distant { DISTANCE_COST * successor.read_distance / ledger.unit } else { 0 };
                     moves.push(Move { score: cost + distant, cost, candidate: number, update: each });
                 }
             }
@@ -176,11 +180,11 @@ impl Beam<'_> {
             updates.push(self.trail[link as usize].1);
             link = self.trail[link as usize].0;
         }
-        let (mut candidate, mut after) = (SumsCandidate::first(&self.ledger, &mut order), SumsCandidate::default());
+        let (mut candidate, mut successor) = (SumsCandidate::first(&self.ledger, &mut order), SumsCandidate::default());
         for each in updates.into_iter().rev() {
             order.push(each);
-            after.follow(&candidate, &self.ledger, each, &mut order);
-            swap(&mut candidate, &mut after);
+            successor.set_to_successor(&candidate, &self.ledger, each, &mut order);
+            swap(&mut candidate, &mut successor);
         }
         order
     }

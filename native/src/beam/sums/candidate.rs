@@ -11,7 +11,7 @@ const REJECTION_BONUS: i64 = 300;
 const SPARE_MAX: usize = 64;
 /// The trail link before the first update.
 pub const START: u32 = u32::MAX;
-/// The `idle` count of a candidate that can no longer satisfy some read.
+/// The `idle_updates` count of a candidate that can no longer satisfy some read.
 const DEAD: u32 = u32::MAX;
 
 #[derive(Clone, Default)]
@@ -20,65 +20,66 @@ pub struct SumsCandidate {
     /// The non-pending operations that may come next, in completion order.
     pub open: Vec<u32>,
     /// The pending updates that may come next, latest first.
-    pub spare: Vec<u32>,
+    pub unused_pending: Vec<u32>,
     /// The number of operations invoked so far.
-    pub begun: u32,
+    pub invoked: u32,
     /// The accumulated cost of all moves.
     pub cost: i64,
     /// The distance to the nearest open read when it last decreased, or NEVER if there was no read.
-    pub near: i64,
+    pub read_distance: i64,
     /// The number of updates since then that were applied while a read was due.
-    pub idle: u32,
+    pub idle_updates: u32,
     /// The position of the last update in the trail.
     pub trail: u32,
 }
 
 impl SumsCandidate {
     pub fn first(ledger: &SumsLedger, satisfied: &mut Vec<u32>) -> Self {
-        let mut first = Self { sums: vec![0; ledger.count], near: NEVER, trail: START, ..Self::default() };
-        first.settle(ledger, satisfied);
+        let mut first = Self { sums: vec![0; ledger.count], read_distance: NEVER, trail: START, ..Self::default() };
+        first.apply_pure_operations(ledger, satisfied);
         first
     }
 
     /// Collects one (kind, update) per kind, with at most `pending_max` pending ones last. Returns how many are not
     /// pending.
-    pub fn updates(&self, ledger: &SumsLedger, pending_max: usize, found: &mut Vec<(u32, u32)>) -> usize {
-        let add = |some: &[u32], most: usize, found: &mut Vec<(u32, u32)>| {
-            for (kind, each) in some.iter().filter_map(|&each| Some((ledger.kind(each)?, each))) {
-                if found.len() == most {
+    pub fn updates(&self, ledger: &SumsLedger, pending_max: usize, output: &mut Vec<(u32, u32)>) -> usize {
+        let add = |operations: &[u32], limit: usize, output: &mut Vec<(u32, u32)>| {
+            for (kind, each) in operations.iter().filter_map(|&each| Some((ledger.kind(each)?, each))) {
+                if output.len() == limit {
                     break;
                 }
-                if found.iter().all(|other| other.0 != kind) {
-                    found.push((kind, each));
+                if output.iter().all(|other| other.0 != kind) {
+                    output.push((kind, each));
                 }
             }
         };
-        found.clear();
-        add(&self.open, usize::MAX, found);
-        let complete = found.len();
-        add(&self.spare, complete + pending_max, found);
-        complete
+        output.clear();
+        add(&self.open, usize::MAX, output);
+        let completed = output.len();
+        add(&self.unused_pending, completed + pending_max, output);
+        completed
     }
 
     /// Sets `self` to `other` after `update`, and appends the reads that this satisfies.
-    pub fn follow(&mut self, other: &Self, ledger: &SumsLedger, update: u32, satisfied: &mut Vec<u32>) {
+    pub fn set_to_successor(&mut self, other: &Self, ledger: &SumsLedger, update: u32, satisfied: &mut Vec<u32>) {
         self.sums.clone_from(&other.sums);
-        ledger.postings(update).iter().for_each(|posting| self.sums[posting.place] += posting.added);
-        for (own, source) in [(&mut self.open, &other.open), (&mut self.spare, &other.spare)] {
+        ledger.postings(update).iter().for_each(|posting| self.sums[posting.sum_index] += posting.delta);
+        for (own, source) in [(&mut self.open, &other.open), (&mut self.unused_pending, &other.unused_pending)] {
             own.clone_from(source);
             if let Some(at) = own.iter().position(|&each| each == update) {
                 own.remove(at);
             }
         }
-        (self.begun, self.cost, self.near, self.idle) = (other.begun, other.cost, other.near, other.idle);
-        self.settle(ledger, satisfied);
+        (self.invoked, self.cost, self.read_distance, self.idle_updates) =
+            (other.invoked, other.cost, other.read_distance, other.idle_updates);
+        self.apply_pure_operations(ledger, satisfied);
     }
 
-    /// Linearizes every possible operation that changes nothing, admits new operations, and updates `near` and `idle`.
-    fn settle(&mut self, ledger: &SumsLedger, satisfied: &mut Vec<u32>) {
-        let (Self { sums, open, spare, begun, .. }, before) = (&mut *self, satisfied.len());
-        let (mut near, mut is_missed) = (NEVER, false);
-        let mut stays = |each: u32| {
+    /// Linearizes every possible operation that changes nothing, admits new operations, and updates `read_distance` and `idle_updates`.
+    fn apply_pure_operations(&mut self, ledger: &SumsLedger, satisfied: &mut Vec<u32>) {
+        let (Self { sums, open, unused_pending, invoked, .. }, before) = (&mut *self, satisfied.len());
+        let (mut read_distance, mut is_unreachable) = (NEVER, false);
+        let mut stays_open = |each: u32| {
             if ledger.kind(each).is_some() {
                 return true;
             }
@@ -88,33 +89,33 @@ impl SumsCandidate {
                 return false;
             }
             if ledger.is_exact(each) {
-                near = near.min(distance);
+                read_distance = read_distance.min(distance);
             }
-            is_missed = is_missed || ledger.is_missed(each, sums);
+            is_unreachable = is_unreachable || ledger.is_unreachable(each, sums);
             true
         };
-        open.retain(|&each| stays(each));
+        open.retain(|&each| stays_open(each));
         let count = ledger.subhistory.signature.len() as u32;
-        while *begun < count && open.first().is_none_or(|&due| ledger.began(*begun) < ledger.ended(due)) {
-            let (each, end) = (*begun, ledger.ended(*begun));
-            *begun += 1;
-            if end != NEVER && stays(each) {
+        while *invoked < count && open.first().is_none_or(|&due| ledger.began(*invoked) < ledger.ended(due)) {
+            let (each, end) = (*invoked, ledger.ended(*invoked));
+            *invoked += 1;
+            if end != NEVER && stays_open(each) {
                 open.insert(open.partition_point(|&other| ledger.ended(other) < end), each);
             } else if end == NEVER && ledger.kind(each).is_some() {
-                spare.truncate(SPARE_MAX - 1);
-                spare.insert(0, each);
+                unused_pending.truncate(SPARE_MAX - 1);
+                unused_pending.insert(0, each);
             }
         }
         let (satisfied, waits) = (&satisfied[before..], open.first().is_some_and(|&due| ledger.kind(due).is_none()));
         let read = if ledger.count > 1 { READ_BONUS } else { SINGLE_READ_BONUS };
         self.cost -=
             satisfied.iter().map(|&each| if ledger.is_exact(each) { read } else { REJECTION_BONUS }).sum::<i64>();
-        if is_missed {
-            self.idle = DEAD;
-        } else if satisfied.is_empty() && near >= self.near && waits {
-            self.idle = self.idle.saturating_add(1);
+        if is_unreachable {
+            self.idle_updates = DEAD;
+        } else if satisfied.is_empty() && read_distance >= self.read_distance && waits {
+            self.idle_updates = self.idle_updates.saturating_add(1);
         } else {
-            (self.near, self.idle) = (near, 0);
+            (self.read_distance, self.idle_updates) = (read_distance, 0);
         }
     }
 }

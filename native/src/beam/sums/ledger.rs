@@ -10,10 +10,10 @@ const FAR: i64 = 1 << 56;
 /// The amount that an operation adds to one sum, and the range in which that sum must lie beforehand.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Posting {
-    pub place: usize,
-    pub added: i64,
-    least: i64,
-    most: i64,
+    pub sum_index: usize,
+    pub delta: i64,
+    lower: i64,
+    upper: i64,
 }
 
 /// The postings of all signatures, concatenated.
@@ -27,17 +27,17 @@ pub struct Postings {
 
 impl Postings {
     pub fn new(signatures: &[Shifts], count: usize) -> Self {
-        let (mut all, mut starts, mut kinds, mut known) = (vec![], vec![0], vec![], FxHashMap::default());
+        let (mut all, mut starts, mut kinds, mut kind_ids) = (vec![], vec![0], vec![], FxHashMap::default());
         for (shifts, ..) in signatures {
-            all.extend(shifts.iter().map(|&(place, added, least, most)| Posting {
-                place,
-                added: added.into(),
-                least: least.unwrap_or(-FAR),
-                most: most.unwrap_or(FAR),
+            all.extend(shifts.iter().map(|&(sum_index, delta, lower, upper)| Posting {
+                sum_index,
+                delta: delta.into(),
+                lower: lower.unwrap_or(-FAR),
+                upper: upper.unwrap_or(FAR),
             }));
             starts.push(all.len());
-            let (adds, next) = (shifts.iter().any(|shift| shift.1 != 0), known.len() as u32);
-            kinds.push(adds.then(|| *known.entry(shifts).or_insert(next)));
+            let (adds, next) = (shifts.iter().any(|shift| shift.1 != 0), kind_ids.len() as u32);
+            kinds.push(adds.then(|| *kind_ids.entry(shifts).or_insert(next)));
         }
         Self { all, starts, kinds, count }
     }
@@ -60,19 +60,19 @@ impl<'a> SumsLedger<'a> {
     pub fn new(subhistory: &'a Subhistory, signatures: &'a Postings) -> Self {
         let (count, unmoved) = (signatures.count, vec![false; signatures.count]);
         let mut this = Self { subhistory, signatures, count, span: 0, unit: 0, rises: unmoved.clone(), falls: unmoved };
-        let (mut complete, mut updates) = (1, 1);
+        let (mut completed, mut updates) = (1, 1);
         for each in 0..subhistory.signature.len() as u32 {
             if this.ended(each) != NEVER {
-                (this.span, complete) = (this.span + this.ended(each) - this.began(each), complete + 1);
+                (this.span, completed) = (this.span + this.ended(each) - this.began(each), completed + 1);
             }
             updates += i64::from(this.kind(each).is_some());
-            for &Posting { place, added, .. } in this.postings(each) {
-                this.unit += added.abs();
-                this.rises[place] |= added > 0;
-                this.falls[place] |= added < 0;
+            for &Posting { sum_index, delta, .. } in this.postings(each) {
+                this.unit += delta.abs();
+                this.rises[sum_index] |= delta > 0;
+                this.falls[sum_index] |= delta < 0;
             }
         }
-        Self { span: 1 + this.span / complete, unit: 1 + this.unit / updates, ..this }
+        Self { span: 1 + this.span / completed, unit: 1 + this.unit / updates, ..this }
     }
 
     pub fn began(&self, each: u32) -> i64 {
@@ -95,19 +95,19 @@ impl<'a> SumsLedger<'a> {
     /// Returns how far the sums must change in total before the operation is possible.
     pub fn distance(&self, each: u32, sums: &[i64]) -> i64 {
         let distance =
-            |posting: &Posting| (posting.least - sums[posting.place]).max(sums[posting.place] - posting.most);
+            |posting: &Posting| (posting.lower - sums[posting.sum_index]).max(sums[posting.sum_index] - posting.upper);
         self.postings(each).iter().map(|posting| distance(posting).max(0)).sum()
     }
 
     /// Returns whether the operation reveals exact sums, as a read does, and not just a bound.
     pub fn is_exact(&self, each: u32) -> bool {
-        self.postings(each).iter().all(|posting| posting.least == posting.most)
+        self.postings(each).iter().all(|posting| posting.lower == posting.upper)
     }
 
     /// Returns whether the operation needs a sum to move in a direction in which no update moves it.
-    pub fn is_missed(&self, each: u32, sums: &[i64]) -> bool {
-        self.postings(each).iter().any(|&Posting { place, least, most, .. }| {
-            (sums[place] < least && !self.rises[place]) || (sums[place] > most && !self.falls[place])
+    pub fn is_unreachable(&self, each: u32, sums: &[i64]) -> bool {
+        self.postings(each).iter().any(|&Posting { sum_index, lower, upper, .. }| {
+            (sums[sum_index] < lower && !self.rises[sum_index]) || (sums[sum_index] > upper && !self.falls[sum_index])
         })
     }
 }

@@ -10,7 +10,7 @@ pub fn merge_orders(orders: [&[Window]; 2]) -> Result<Vec<u32>, [u32; 2]> {
     let by_first = orders.map(|windows| sorted(windows, |window| window.first));
     let by_last = orders.map(|windows| sorted(windows, |window| window.last));
     let (mut free_in, mut is_done) = (vec![0u8; count], vec![false; count]);
-    let (mut begun, mut ended) = ([0; 2], [0; 2]);
+    let (mut started, mut ended) = ([0; 2], [0; 2]);
     let mut order: Vec<u32> = Vec::with_capacity(count); // also the queue of items that are ready
     for done in 0..count {
         for side in 0..2 {
@@ -18,9 +18,9 @@ pub fn merge_orders(orders: [&[Window]; 2]) -> Result<Vec<u32>, [u32; 2]> {
                 ended[side] += 1;
             }
             let next_end = orders[side][by_last[side][ended[side]] as usize].last;
-            while begun[side] < count && orders[side][by_first[side][begun[side]] as usize].first <= next_end {
-                let each = by_first[side][begun[side]];
-                begun[side] += 1;
+            while started[side] < count && orders[side][by_first[side][started[side]] as usize].first <= next_end {
+                let each = by_first[side][started[side]];
+                started[side] += 1;
                 free_in[each as usize] += 1;
                 order.extend((free_in[each as usize] == 2).then_some(each));
             }

@@ -9,13 +9,13 @@ pub fn empty_moments(contents: &Contents, free: &mut FreeMoments) -> Result<Vec<
     if contents.empty_takes.is_empty() {
         return Ok(vec![]);
     }
-    contents.elements.iter().for_each(|element| free.close(element.added.last, element.taken.first));
-    let mut found = |&each: &u32| {
+    contents.elements.iter().for_each(|element| free.block(element.added.last, element.taken.first));
+    let mut place = |&each: &u32| {
         let window = contents.moments.windows[each as usize];
         let moment = Some(free.next(window.first)).filter(|&moment| moment <= window.last);
         moment.map(|moment| (moment, each)).ok_or_else(|| Conflict::covered(contents, each, window, |_| true))
     };
-    contents.empty_takes.iter().map(&mut found).collect()
+    contents.empty_takes.iter().map(&mut place).collect()
 }
 
 pub struct EmptyTakes {
@@ -46,9 +46,9 @@ impl EmptyTakes {
         self.moments.len() + 1
     }
 
-    /// Returns the part of an element whose earliest removal is at moment `gone`.
-    pub fn part(&self, gone: u32) -> u32 {
-        self.before[gone as usize]
+    /// Returns the part of an element whose earliest removal is at moment `moment`.
+    pub fn part(&self, moment: u32) -> u32 {
+        self.before[moment as usize]
     }
 
     /// Returns the step of `moment` within `part`, or the part's first step if that is later. Parts share no step.

@@ -19,7 +19,7 @@ impl FreeMoments {
     }
 
     /// Blocks the moments strictly between `after` and `before`.
-    pub fn close(&mut self, after: u32, before: u32) {
+    pub fn block(&mut self, after: u32, before: u32) {
         self.take(after + 1, before, |_| ());
     }
 

@@ -3,6 +3,8 @@
 //! Pending takes are first assigned greedily to the elements that must be removed, earliest deadline first. If that
 //! gives no linearization, the problem is relaxed so that pending takes may remove any number of elements. A conflict
 //! in the relaxed problem refutes the history; otherwise it is left undecided.
+//!
+//! `moments` defines moments and windows, and `contents` defines adds, takes and looks.
 
 mod both_orders;
 pub mod contents;
@@ -46,12 +48,15 @@ impl Conflict {
     pub fn covered(contents: &Contents, operation: u32, window: Window, among: impl Fn(&Element) -> bool) -> Self {
         let mut by_end: Vec<&Element> = contents.elements.iter().filter(|each| among(each)).collect();
         by_end.sort_by_key(|each| each.added.last);
-        let (mut moment, mut came, mut cover) = (window.first, 0, vec![]);
+        let (mut moment, mut added_count, mut cover) = (window.first, 0, vec![]);
         while moment <= window.last {
-            let coming = by_end[came..].iter().take_while(|each| each.added.last < moment).count();
-            let longest = by_end[came..came + coming].iter().chain(cover.last()).max_by_key(|each| each.taken.first);
+            let newly_added = by_end[added_count..].iter().take_while(|each| each.added.last < moment).count();
+            let longest = by_end[added_count..added_count + newly_added]
+                .iter()
+                .chain(cover.last())
+                .max_by_key(|each| each.taken.first);
             let longest = *longest.expect("the window is covered");
-            (moment, came) = (longest.taken.first, came + coming);
+            (moment, added_count) = (longest.taken.first, added_count + newly_added);
             cover.push(longest);
         }
         Self(cover.into_iter().map(|each| each.adder).chain([operation]).collect())
@@ -69,8 +74,8 @@ pub struct Discipline {
 }
 
 /// Returns the operation that completes at each deadline, for containers in which one operation imposes it.
-pub fn completing_operations(contents: &Contents, dues: &[(u32, u32)]) -> Vec<u32> {
-    dues.iter().map(|&(due, _)| contents.moments.ends[due as usize]).collect()
+pub fn completing_operations(contents: &Contents, deadlines_left: &[(u32, u32)]) -> Vec<u32> {
+    deadlines_left.iter().map(|&(deadline, _)| contents.moments.ends[deadline as usize]).collect()
 }
 
 pub fn decide(discipline: &Discipline, operations: &Operations) -> Decision {
@@ -100,19 +105,23 @@ fn order(discipline: &Discipline, contents: &mut Contents) -> Result<Option<Vec<
 
 /// Assigns pending takes to the elements that must be removed, the earliest take to the earliest deadline.
 fn assign_pending_takes(discipline: &Discipline, contents: &mut Contents) -> Result<(), Conflict> {
-    let (due, last) = ((discipline.deadlines)(contents), contents.moments.last());
+    let (deadline, last) = ((discipline.deadlines)(contents), contents.moments.last());
     let remaining = (0..).zip(&contents.elements).filter(|(_, element)| element.taker == NEVER);
-    let dues = remaining.map(|(each, _)| (due[each as usize], each));
-    let mut dues: Vec<(u32, u32)> = dues.filter(|&(due, _)| due < last).collect();
-    dues.sort_unstable();
+    let deadlines_left = remaining.map(|(each, _)| (deadline[each as usize], each));
+    let mut deadlines_left: Vec<(u32, u32)> = deadlines_left.filter(|&(deadline, _)| deadline < last).collect();
+    deadlines_left.sort_unstable();
     let begins = |each: u32| contents.moments.windows[each as usize].first;
-    let in_time = dues.iter().zip(&contents.pending_takes).take_while(|(&(due, _), &each)| begins(each) <= due).count();
-    if in_time < dues.len() {
-        let late = &dues[..=in_time];
+    let in_time = deadlines_left
+        .iter()
+        .zip(&contents.pending_takes)
+        .take_while(|(&(deadline, _), &each)| begins(each) <= deadline)
+        .count();
+    if in_time < deadlines_left.len() {
+        let late = &deadlines_left[..=in_time];
         let adders = late.iter().map(|&(_, element)| contents.elements[element as usize].adder);
         return Err(Conflict(adders.chain((discipline.evidence)(contents, late)).collect()));
     }
-    for (at, (_, element)) in dues.into_iter().enumerate() {
+    for (at, (_, element)) in deadlines_left.into_iter().enumerate() {
         let taker = contents.pending_takes[at];
         contents.take(element as usize, taker, contents.moments.windows[taker as usize]);
     }
@@ -138,16 +147,16 @@ fn minimize(discipline: &Discipline, operations: &Operations, contents: &Content
         part.dedup();
         Contents::of(&operations.only(&part)).is_ok_and(|mut contents| order(discipline, &mut contents).is_err())
     };
-    let about = |each: &u32| contents.element(operations, *each);
-    let mut elements: Vec<u32> = conflict.0.iter().filter_map(about).collect();
+    let element_of = |each: &u32| contents.element(operations, *each);
+    let mut elements: Vec<u32> = conflict.0.iter().filter_map(element_of).collect();
     elements.sort_unstable();
     elements.dedup();
     let groups = elements.into_iter().map(|each| contents.operations_on(each).collect());
-    let empty_takes = conflict.0.iter().filter(|each| about(each).is_none()).map(|&each| vec![each]);
+    let empty_takes = conflict.0.iter().filter(|each| element_of(each).is_none()).map(|&each| vec![each]);
     let core =
-        minimal_core(groups.chain(empty_takes).collect(), |some: &[Vec<u32>]| is_refuted(&some.concat())).concat();
+        minimal_core(groups.chain(empty_takes).collect(), |subset: &[Vec<u32>]| is_refuted(&subset.concat())).concat();
     let (looks, others): (Vec<u32>, Vec<u32>) =
         core.into_iter().partition(|&each| operations.kind[each as usize] == LOOK);
-    let looks = minimal_core(looks, |some| is_refuted(&[some, &others].concat()));
+    let looks = minimal_core(looks, |subset| is_refuted(&[subset, &others].concat()));
     Decision::core([looks, others].concat())
 }

@@ -28,12 +28,12 @@ impl Moments {
         }
         let ends: Vec<u32> = ending.into_iter().filter(|&each| each != NEVER).collect();
         let (mut first, last) = (0, ends.len() as u32);
-        let begun = |&began: &u32| {
+        let window_from = |&began: &u32| {
             let ended = |&&each: &&u32| operations.ended[each as usize] < began;
             first += ends[first as usize..].iter().take_while(ended).count() as u32;
             Window { first, last }
         };
-        let mut windows: Vec<Window> = operations.began.iter().map(begun).collect();
+        let mut windows: Vec<Window> = operations.began.iter().map(window_from).collect();
         (0..).zip(&ends).for_each(|(moment, &each)| windows[each as usize].last = moment);
         Self { windows, ends }
     }

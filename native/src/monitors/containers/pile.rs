@@ -11,7 +11,7 @@ use crate::monitors::NEVER;
 #[derive(Clone, Copy)]
 struct Entry {
     /// The number of its operations that have no moment yet.
-    left: u32,
+    unassigned: u32,
     /// It is certainly present strictly between these moments.
     after: u32,
     before: u32,
@@ -51,7 +51,7 @@ impl Pile {
             looks[each as usize] = begin as u32..operations.len() as u32;
         }
         let waiting = WindowTree::new(operations.iter().map(|&(window, _, _)| window));
-        let entries = |each: &Element| Entry { left: 0, after: each.added.last, before: each.taken.first };
+        let entries = |each: &Element| Entry { unassigned: 0, after: each.added.last, before: each.taken.first };
         let mut this = Self {
             depth: DepthTree::new(contents),
             operations: operations.into_iter().map(|(_, operation, element)| (operation, element)).collect(),
@@ -62,7 +62,9 @@ impl Pile {
             moments: vec![NEVER; contents.moments.windows.len()],
             alone: FxHashMap::default(),
         };
-        this.operations[this.all.clone()].iter().for_each(|&(_, element)| this.entries[element as usize].left += 1);
+        this.operations[this.all.clone()]
+            .iter()
+            .for_each(|&(_, element)| this.entries[element as usize].unassigned += 1);
         elements.iter().for_each(|&each| this.count(each, 1));
         this
     }
@@ -71,25 +73,25 @@ impl Pile {
     ///
     /// Each element is followed directly by those on top of it, which keeps the work local and in the CPU cache.
     pub fn order(&mut self, elements: &[u32]) -> Result<Vec<u32>, Vec<u32>> {
-        let (mut order, mut clear, mut free) = (Vec::with_capacity(elements.len()), vec![], vec![]);
+        let (mut order, mut clear, mut ready) = (Vec::with_capacity(elements.len()), vec![], vec![]);
         while order.len() < elements.len() {
             clear.reverse();
             self.depth.take_clear(&mut clear);
-            clear.drain(..).for_each(|stretch| self.assign(self.all.clone(), stretch, &mut free));
-            if free.is_empty() {
+            clear.drain(..).for_each(|stretch| self.assign(self.all.clone(), stretch, &mut ready));
+            if ready.is_empty() {
                 let Some((moment, element)) = self.depth.take_alone() else {
                     return Err(elements
                         .iter()
                         .copied()
-                        .filter(|&each| self.entries[each as usize].left > 0)
+                        .filter(|&each| self.entries[each as usize].unassigned > 0)
                         .collect());
                 };
                 let moment = Window { first: moment, last: moment };
                 self.alone.entry(element).or_default().push(moment);
                 let looks = &self.looks[element as usize];
-                self.assign(looks.start as usize..looks.end as usize, moment, &mut free);
+                self.assign(looks.start as usize..looks.end as usize, moment, &mut ready);
             }
-            if let Some(element) = free.pop() {
+            if let Some(element) = ready.pop() {
                 self.count(element, -1);
                 clear.extend(self.alone.remove(&element).into_iter().flatten());
                 order.push(element);
@@ -98,15 +100,15 @@ impl Pile {
         Ok(order)
     }
 
-    /// Assigns a moment in `stretch` to each operation in `among` that allows it. Adds finished elements to `free`.
-    fn assign(&mut self, mut among: Range<usize>, stretch: Window, free: &mut Vec<u32>) {
-        while let Some((found, moment)) = self.waiting.take(among.clone(), stretch) {
-            among.start = found + 1;
-            let (operation, element) = self.operations[found];
+    /// Assigns a moment in `stretch` to each operation in `among` that allows it. Adds finished elements to `ready`.
+    fn assign(&mut self, mut among: Range<usize>, stretch: Window, ready: &mut Vec<u32>) {
+        while let Some((index, moment)) = self.waiting.take(among.clone(), stretch) {
+            among.start = index + 1;
+            let (operation, element) = self.operations[index];
             if self.moments[operation as usize] == NEVER {
                 self.moments[operation as usize] = moment;
-                self.entries[element as usize].left -= 1;
-                free.extend((self.entries[element as usize].left == 0).then_some(element));
+                self.entries[element as usize].unassigned -= 1;
+                ready.extend((self.entries[element as usize].unassigned == 0).then_some(element));
             }
         }
     }

@@ -9,10 +9,10 @@ use crate::monitors::{Object, Operations, NULL, UNKNOWN};
 #[derive(Default)]
 pub struct Pool {
     /// By value code: the number of results that will still return it, and its rank (UNKNOWN if it is absent).
-    shown: Vec<u32>,
+    results_left: Vec<u32>,
     rank: Vec<u32>,
     /// By rank: the number of elements present, and how many of them are never observed again.
-    waiting: BTreeMap<u32, (u32, u32)>,
+    by_rank: BTreeMap<u32, (u32, u32)>,
 }
 
 impl Object for Pool {
@@ -23,14 +23,14 @@ impl Object for Pool {
 
     fn replay(&mut self, operations: &Operations, each: usize) -> bool {
         if self.rank.is_empty() {
-            self.learn(operations);
+            self.count_results(operations);
         }
         let (kind, result) = (operations.kind[each], operations.result[each]);
         if kind == ADD {
             self.add(operations.first[each] as usize, operations.second[each]);
             return operations.result_matches(each, Some(NULL));
         }
-        let Some(mut lowest) = self.waiting.first_entry() else { return operations.result_matches(each, Some(NULL)) };
+        let Some(mut lowest) = self.by_rank.first_entry() else { return operations.result_matches(each, Some(NULL)) };
         let (rank, (count, unseen)) = (*lowest.key(), lowest.get_mut());
         if operations.is_pending(each) {
             let takes = u32::from(kind == TAKE);
@@ -42,12 +42,12 @@ impl Object for Pool {
             if self.rank.get(result as usize) != Some(&rank) {
                 return false;
             }
-            self.shown[result as usize] -= 1;
+            self.results_left[result as usize] -= 1;
             if kind == TAKE {
                 *count -= 1;
                 self.rank[result as usize] = UNKNOWN;
             } else {
-                *unseen += u32::from(self.shown[result as usize] == 0);
+                *unseen += u32::from(self.results_left[result as usize] == 0);
             }
         }
         if *count == 0 {
@@ -58,17 +58,17 @@ impl Object for Pool {
 }
 
 impl Pool {
-    fn learn(&mut self, operations: &Operations) {
-        let known = || operations.result.iter().filter(|&&result| result != UNKNOWN);
-        let codes = operations.first.iter().chain(known()).max().map_or(1, |&code| code as usize + 1);
-        (self.shown, self.rank) = (vec![0; codes], vec![UNKNOWN; codes]);
-        known().for_each(|&result| self.shown[result as usize] += 1);
+    fn count_results(&mut self, operations: &Operations) {
+        let results = || operations.result.iter().filter(|&&result| result != UNKNOWN);
+        let codes = operations.first.iter().chain(results()).max().map_or(1, |&code| code as usize + 1);
+        (self.results_left, self.rank) = (vec![0; codes], vec![UNKNOWN; codes]);
+        results().for_each(|&result| self.results_left[result as usize] += 1);
     }
 
     fn add(&mut self, element: usize, rank: u32) {
         self.rank[element] = rank;
-        let (count, unseen) = self.waiting.entry(rank).or_default();
+        let (count, unseen) = self.by_rank.entry(rank).or_default();
         *count += 1;
-        *unseen += u32::from(self.shown[element] == 0);
+        *unseen += u32::from(self.results_left[element] == 0);
     }
 }

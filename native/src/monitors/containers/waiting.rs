@@ -40,8 +40,8 @@ impl WindowTree {
         while node < size {
             node = 2 * node + usize::from(self.last[2 * node] <= moment);
         }
-        let found = node - size;
-        if found >= among.end || self.first[found] > stretch.last {
+        let index = node - size;
+        if index >= among.end || self.first[index] > stretch.last {
             return None;
         }
         self.last[node] = 0;
@@ -52,6 +52,6 @@ impl WindowTree {
                 break;
             }
         }
-        Some((found, self.first[found].max(moment)))
+        Some((index, self.first[index].max(moment)))
     }
 }

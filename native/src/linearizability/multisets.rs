@@ -4,13 +4,13 @@ use std::collections::HashMap;
 use std::hash::{BuildHasherDefault, Hasher};
 
 /// A hash map for integer keys. It does not resist adversarial keys.
-pub type Map<K, V> = HashMap<K, V, BuildHasherDefault<Mix>>;
+pub type Map<K, V> = HashMap<K, V, BuildHasherDefault<MixHasher>>;
 
 /// A multiply-and-rotate hasher in the style of FxHash.
 #[derive(Default)]
-pub struct Mix(u64);
+pub struct MixHasher(u64);
 
-impl Hasher for Mix {
+impl Hasher for MixHasher {
     fn finish(&self) -> u64 {
         self.0
     }
@@ -45,50 +45,50 @@ pub const NONE_USED: u32 = 0;
 type Counts = Vec<(u32, u32)>;
 
 /// An intern table for multisets of signatures.
-pub struct Used {
-    collections: Vec<Counts>,
-    numbers: Map<Counts, u32>,
+pub struct Multisets {
+    multisets: Vec<Counts>,
+    codes: Map<Counts, u32>,
     extended: Map<(u32, u32), u32>,
 }
 
-impl Used {
+impl Multisets {
     pub fn new() -> Self {
-        let numbers = Map::from_iter([(Vec::new(), NONE_USED)]);
-        Used { collections: vec![Vec::new()], numbers, extended: Map::default() }
+        let codes = Map::from_iter([(Vec::new(), NONE_USED)]);
+        Multisets { multisets: vec![Vec::new()], codes, extended: Map::default() }
     }
 
     /// Returns the multiplicity of a signature in a multiset.
     pub fn count(&self, used: u32, signature: u32) -> usize {
-        let counts = &self.collections[used as usize];
+        let counts = &self.multisets[used as usize];
         counts.binary_search_by_key(&signature, |&(each, _)| each).map_or(0, |at| counts[at].1 as usize)
     }
 
     /// Returns the multiset with one more occurrence of a signature.
     pub fn with(&mut self, used: u32, signature: u32) -> u32 {
-        if let Some(&known) = self.extended.get(&(used, signature)) {
-            return known;
+        if let Some(&cached) = self.extended.get(&(used, signature)) {
+            return cached;
         }
-        let mut counts = self.collections[used as usize].clone();
+        let mut counts = self.multisets[used as usize].clone();
         match counts.binary_search_by_key(&signature, |&(each, _)| each) {
             Ok(at) => counts[at].1 += 1,
             Err(at) => counts.insert(at, (signature, 1)),
         }
-        let number = *self.numbers.entry(counts).or_insert_with_key(|counts| {
-            self.collections.push(counts.clone());
-            self.collections.len() as u32 - 1
+        let code = *self.codes.entry(counts).or_insert_with_key(|counts| {
+            self.multisets.push(counts.clone());
+            self.multisets.len() as u32 - 1
         });
-        self.extended.insert((used, signature), number);
-        number
+        self.extended.insert((used, signature), code);
+        code
     }
 
-    /// Returns whether `few` is a sub-multiset of `many`.
-    pub fn within(&self, few: u32, many: u32) -> bool {
-        if few == NONE_USED || few == many {
+    /// Returns whether `subset` is a sub-multiset of `superset`.
+    pub fn is_subset(&self, subset: u32, superset: u32) -> bool {
+        if subset == NONE_USED || subset == superset {
             return true;
         }
-        let mut rest = self.collections[many as usize].iter();
-        let found = &self.collections[few as usize];
-        found.iter().all(|&(signature, times)| {
+        let mut rest = self.multisets[superset as usize].iter();
+        let required = &self.multisets[subset as usize];
+        required.iter().all(|&(signature, times)| {
             rest.by_ref()
                 .find(|each| each.0 >= signature)
                 .is_some_and(|&(same, more)| same == signature && times <= more)
@@ -101,8 +101,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_collection_is_within_another_that_holds_each_form_as_often() {
-        let mut used = Used::new();
+    fn subsets_respect_multiplicities() {
+        let mut used = Multisets::new();
         let one = used.with(NONE_USED, 5);
         let other = used.with(NONE_USED, 3);
         let both = used.with(one, 3);
@@ -110,9 +110,12 @@ mod tests {
         let twice = used.with(both, 5);
         let more = used.with(twice, 9);
         assert!(
-            used.within(one, both) && used.within(other, both) && used.within(both, twice) && used.within(one, more)
+            used.is_subset(one, both)
+                && used.is_subset(other, both)
+                && used.is_subset(both, twice)
+                && used.is_subset(one, more)
         );
-        assert!(!used.within(one, other) && !used.within(twice, both) && !used.within(more, twice));
+        assert!(!used.is_subset(one, other) && !used.is_subset(twice, both) && !used.is_subset(more, twice));
         assert_eq!((used.count(twice, 5), used.count(twice, 3), used.count(one, 3)), (2, 1, 0));
     }
 }
