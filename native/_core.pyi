@@ -34,10 +34,10 @@ def repair_orders(
     joins: _Table,
     settings: tuple[int, int, int],
 ) -> list[tuple[npt.NDArray[np.uint32], int, int | None, list[int]]]: ...
-def sweep_cache(
+def beam_search_cache(
     schedule: npt.NDArray[np.uint32], capacity: int, steps_max: int
 ) -> tuple[npt.NDArray[np.uint32], int, int | None]: ...
-def sweep_sums(
+def beam_search_sums(
     subhistories: Sequence[_Columns],
     signatures: Sequence[tuple[Sequence[tuple[int, int, int | None, int | None]], bool, bool]],
     sum_count: int,
@@ -48,7 +48,7 @@ def search_model(
     starts: Sequence[int],
     step: Callable[[int, int], Sequence[int]],
 ) -> list[_SearchResult]: ...
-def decide_directly(
+def run_monitor(
     algorithm: str,
     objects: tuple[_Column32, int],
     kind: npt.NDArray[np.uint8],

@@ -92,7 +92,7 @@ class Linearizable:
         other = confirm_session_order(reinterpreted, decide(reinterpreted), decide)
         if type(other) is type(verdict) or (isinstance(other, Undecided) and not other.is_vacuous):
             return ()
-        consequence = f"the verdict is {'undecided, because no other result proves anything' if is_vacuous(other) else word(other)}"
+        consequence = f"the verdict is {'undecided, because no other result reveals the state' if is_vacuous(other) else word(other)}"
         if unknown:
             return (f'a null read is treated as "unknown"; if it means "absent", {consequence}',)
         return (f'a null read is treated as "absent"; with --nil-read unknown {consequence}',)

@@ -30,7 +30,7 @@ static MEMORY: huge_pages::HugePages = huge_pages::HugePages;
 #[pymodule]
 mod _core {
     #[pymodule_export]
-    use crate::bindings::beam::{sweep_cache, sweep_sums};
+    use crate::bindings::beam::{beam_search_cache, beam_search_sums};
     #[pymodule_export]
     use crate::bindings::causality::{causal_conflicts, Precedence};
     #[pymodule_export]
@@ -42,7 +42,7 @@ mod _core {
     #[pymodule_export]
     use crate::bindings::linearizability::{search_cells, search_model, search_sums};
     #[pymodule_export]
-    use crate::bindings::monitors::decide_directly;
+    use crate::bindings::monitors::run_monitor;
     #[pymodule_export]
     use crate::bindings::parts::split_texts;
     #[pymodule_export]

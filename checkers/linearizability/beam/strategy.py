@@ -57,7 +57,8 @@ def find_sums_orders(
     if (sums := _small_sums(signatures)) is None:
         return []
     return [
-        _to_result(*each) for each in core.sweep_sums([subhistory.for_core(steps) for subhistory, steps in jobs], *sums)
+        _to_result(*each)
+        for each in core.beam_search_sums([subhistory.for_core(steps) for subhistory, steps in jobs], *sums)
     ]
 
 
@@ -66,7 +67,7 @@ def find_cache_order(
 ) -> StrategyResult:
     """Run the beam search on a cache, given a linearization that is valid if the cache never evicts."""
     schedule = build_schedule(encoded, facts, np.asarray(relaxed_order, dtype=np.int64))
-    moves, steps, stuck_at = core.sweep_cache(schedule, facts.capacity, steps_max)
+    moves, steps, stuck_at = core.beam_search_cache(schedule, facts.capacity, steps_max)
     order = expand_moves(schedule, facts.capacity, moves).astype(np.uint32) if stuck_at is None else ()
     return _to_result(order, steps, stuck_at)
 

@@ -37,7 +37,7 @@ def _decide_share(columns: EncodedHistory, algorithm: str, count: int, share: in
     """Return the results for the objects whose index is `share` modulo `count`."""
     assert native.core is not None
     rows: Any = slice(None) if count == 1 else np.flatnonzero(columns.object % count == share)
-    results: list[Any] = native.core.decide_directly(
+    results: list[Any] = native.core.run_monitor(
         algorithm,
         (columns.object if count == 1 else columns.object[rows] // count, len(columns.keys[share::count])),
         columns.kind[rows],

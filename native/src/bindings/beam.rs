@@ -16,7 +16,7 @@ type Output<'py> = (Bound<'py, PyArray1<u32>>, u64, Option<u32>);
 /// Runs the beam search on the schedule of an LRU cache, with the GIL released. Returns flattened (operation, time)
 /// pairs.
 #[pyfunction]
-pub fn sweep_cache<'py>(
+pub fn beam_search_cache<'py>(
     py: Python<'py>,
     schedule: PyReadonlyArray2<'py, u32>,
     capacity: usize,
@@ -33,7 +33,7 @@ pub fn sweep_cache<'py>(
 /// Each object consists of `sum_count` running totals: one for a counter, or one per account for a bank. `signatures`
 /// gives the effect of each operation on them (see `Shifts`).
 #[pyfunction]
-pub fn sweep_sums<'py>(
+pub fn beam_search_sums<'py>(
     py: Python<'py>,
     subhistories: Vec<Columns<'py>>,
     signatures: Vec<Shifts>,

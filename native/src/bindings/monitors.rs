@@ -20,7 +20,7 @@ type MonitorResult<'py> = (Option<Bound<'py, PyArray1<u32>>>, Option<u32>);
 /// Each result is (order, None) if upheld, (core, event) if refuted, or (None, None) if undecided. It is None if the
 /// order failed validation, which indicates a bug in the monitor.
 #[pyfunction]
-pub fn decide_directly<'py>(
+pub fn run_monitor<'py>(
     py: Python<'py>,
     algorithm: &str,
     objects: (Integers32<'py>, usize),

@@ -87,7 +87,7 @@ impl<'a> Matcher<'a> {
         Some(positions)
     }
 
-    /// Matches the elements at `places` in a `GET` with their adders. Also returns whether the match was ambiguous.
+    /// Matches the elements at `positions` in a `GET` with their adders. Also returns whether the match was ambiguous.
     fn seen_by(&self, get: usize, positions: &[u32]) -> (Vec<u32>, bool) {
         let seen = self.operations.lists.of(self.operations.result[get]);
         let (mut matched, mut is_guess, mut taken) = (vec![], false, HashSet::new());
