@@ -55,17 +55,17 @@ class CorpusJob:
 
     def __call__(self, begin: int) -> CorpusEntry | None:
         """Return the files of the first failure from seed `begin` on, or None if there is none."""
-        found = self.search(begin)
-        if found.seed is None:
+        result = self.search(begin)
+        if result.seed is None:
             return None
-        group = self.search.groups[found.group]
+        group = self.search.groups[result.group]
         with tempfile.TemporaryDirectory() as folder:
-            shrunk = self.search.shrink_job(found, Store(Path(folder)))(found.seed)
+            shrunk = self.search.shrink_job(result, Store(Path(folder)))(result.seed)
             assert shrunk.folder is not None, "the run was saved to a store"
             plan = read_plan(shrunk.folder / "plan.json")
         # The entry outlives the code that it failed with, so drop the references to that code.
         plan = replace(plan, module="", expect=replace(plan.expect, source=""))
-        return CorpusEntry(write_plan(plan), with_origin(run_plan(plan, group.system), found.seed))
+        return CorpusEntry(write_plan(plan), with_origin(run_plan(plan, group.system), result.seed))
 
 
 def with_origin(run: Run, seed: int) -> bytes:
@@ -126,19 +126,19 @@ def write_corpus(
             key = f"{system} {name}"
             paths[key] = corpus / system / f"{name}.plan.json"
             jobs.append(Job(key, CorpusJob(search), STARTS[:1]))
-    found = set()
+    written_keys = set()
 
     def write(key: str, files: CorpusEntry | None) -> None:
         if files is not None:
             paths[key].parent.mkdir(parents=True, exist_ok=True)
             write_atomically(paths[key], files.plan)
             write_atomically(history_path_of(paths[key]), files.history)
-            found.add(key)
+            written_keys.add(key)
 
     run_jobs(engine, jobs, report, write)
-    written = [path for key, path in paths.items() if key in found]
-    before = {path for system in systems for path in (corpus / system).rglob("*.plan.json")}
-    return written, sorted(before - set(written))
+    written = [path for key, path in paths.items() if key in written_keys]
+    existing = {path for system in systems for path in (corpus / system).rglob("*.plan.json")}
+    return written, sorted(existing - set(written))
 
 
 def history_path_of(plan: Path) -> Path:

@@ -56,15 +56,15 @@ def dependencies(roots: Iterable[str], *, leaves: Iterable[str] = ()) -> dict[st
     The `leaves` are included too, but their imports are not followed. Imports inside functions count; those under
     `if TYPE_CHECKING` and calls of `import_module` do not.
     """
-    found = {name: _parse(path.read_bytes()) for name in leaves if (path := _path_of(name))}
-    waiting = list(roots)
-    while waiting:
-        name = waiting.pop()
-        if name not in found and not name.startswith(UNRELATED) and (path := _path_of(name)):
-            found[name] = _parse(path.read_bytes())
+    modules = {name: _parse(path.read_bytes()) for name in leaves if (path := _path_of(name))}
+    stack = list(roots)
+    while stack:
+        name = stack.pop()
+        if name not in modules and not name.startswith(UNRELATED) and (path := _path_of(name)):
+            modules[name] = _parse(path.read_bytes())
             package = name if path.stem == "__init__" else name.rpartition(".")[0]
-            waiting += (resolve_name(imported, package) for imported in found[name].imports)
-    return found
+            stack += (resolve_name(imported, package) for imported in modules[name].imports)
+    return modules
 
 
 def _path_of(name: str) -> Path | None:

@@ -61,7 +61,7 @@ def _load_group(
     """Load a system and the properties of claims given as (module, id). Works in any process."""
     system = load(origin).system
     assert system is not None, f"{origin} exported a system when it was loaded first"
-    return system, tuple(_property(claim_at(home, name), system.name, mutants) for home, name in claims)
+    return system, tuple(_property(claim_at(claim_origin, name), system.name, mutants) for claim_origin, name in claims)
 
 
 def claim_at(origin: str, name: str) -> Claim:

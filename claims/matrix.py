@@ -34,16 +34,18 @@ def kills_by_runs(group: RunGroup, required: frozenset[str], runs: int) -> tuple
     Returns:
         The system with its mutant, and the number of seeds that each killing claim needed.
     """
-    found: dict[str, int] = {}
+    seeds_needed: dict[str, int] = {}
     for seed in range(SEEDS_MAX):
-        left = [
-            each for each in group.properties if each.claim not in found and (seed < runs or each.claim in required)
+        remaining = [
+            each
+            for each in group.properties
+            if each.claim not in seeds_needed and (seed < runs or each.claim in required)
         ]
-        if not left:
+        if not remaining:
             break
         run = group.run(group.plan(seed))
-        found |= {each.claim: seed + 1 for each in left if isinstance(group.decide(each, run)[1], Refuted)}
-    return f"{group.system.name} {'+'.join(group.mutants)}", found
+        seeds_needed |= {each.claim: seed + 1 for each in remaining if isinstance(group.decide(each, run)[1], Refuted)}
+    return f"{group.system.name} {'+'.join(group.mutants)}", seeds_needed
 
 
 def kills_by_examination(
@@ -76,7 +78,7 @@ def kill_jobs(registry: Registry, systems: Sequence[str]) -> Iterator[Job]:
             required = frozenset(claim.id for claim in claims if mutation.mutant in claim.must_kill)
             for group in run_groups(claims, registry, Options(mutants=mutation.names)):
                 yield Job(group.name, partial(kills_by_runs, group, required), (min(RUNS_MAX, reference.runs),))
-            for claim in _examined(registry, system):
+            for claim in _killing_examinations(registry, system):
                 if mutation.mutant in claim.must_kill:
                     work = partial(
                         kills_by_examination, registry.origin_of_claim(claim.id), claim.id, system, mutation.names
@@ -88,13 +90,13 @@ def collect_kills(
     registry: Registry, systems: Sequence[str], results: Mapping[str, Mapping[int, Any]]
 ) -> dict[str, Kills]:
     """Return the kill matrix of each system, given the results of its `kill_jobs`."""
-    found: dict[str, dict[str, int]] = {}
+    by_mutant: dict[str, dict[str, int]] = {}
     for by_runs in results.values():
-        for mutant, claims_found in by_runs.values():
-            found.setdefault(mutant, {}).update(claims_found)
+        for mutant, seeds_needed in by_runs.values():
+            by_mutant.setdefault(mutant, {}).update(seeds_needed)
     return {
         system: {
-            mutant: {claim: seeds for claim in registry.claims if (seeds := found[f"{system} {mutant}"].get(claim))}
+            mutant: {claim: seeds for claim in registry.claims if (seeds := by_mutant[f"{system} {mutant}"].get(claim))}
             for mutant in ("+".join(each.names) for each in mutations(registry.system(system).variants["reference"]))
         }
         for system in systems
@@ -114,13 +116,13 @@ def store_kills(result: StoredKills, path: Path) -> None:
 
 def weaknesses(registry: Registry, system: str, kills: Kills) -> Iterator[str]:
     """Yield a message for each claim that misses a mutant that it must kill, or kills no mutant at all."""
-    for claim in (*refutable_claims(registry, system, "reference"), *_examined(registry, system)):
+    for claim in (*refutable_claims(registry, system, "reference"), *_killing_examinations(registry, system)):
         killed = {mutant.partition("+")[0] for mutant, claims in kills.items() if claim.id in claims}
         yield from (f"{claim.id} does not refute {mutant}" for mutant in claim.must_kill if mutant not in killed)
         if not killed and not claim.must_kill:
             yield f"{claim.id} refutes no mutant"
 
 
-def _examined(registry: Registry, system: str) -> list[Claim]:
+def _killing_examinations(registry: Registry, system: str) -> list[Claim]:
     """Return the examinations of a system that must kill some mutant."""
     return [claim for claim in registry.claims_of(system) if isinstance(claim.by, Examination) and claim.must_kill]

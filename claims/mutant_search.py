@@ -117,17 +117,17 @@ class MutantSearch:
                 return SearchResult(seed - begin + 1, time.process_time() - started, seed, failures, first)
         return SearchResult(self.seeds_max, time.process_time() - started)
 
-    def shrink_job(self, found: SearchResult, store: Store | None = None) -> Callable[[int], ShrunkFailure]:
-        """Return a job that shrinks the first failure of `found`. Call it with the failing seed."""
-        claim, kind = next(iter(found.failures.items()))
-        return partial(shrink_failure, self.groups[found.group], claim, kind, store)
+    def shrink_job(self, result: SearchResult, store: Store | None = None) -> Callable[[int], ShrunkFailure]:
+        """Return a job that shrinks the first failure of `result`. Call it with the failing seed."""
+        claim, kind = next(iter(result.failures.items()))
+        return partial(shrink_failure, self.groups[result.group], claim, kind, store)
 
 
 def groups_of(registry: Registry, system: str, mutants: Sequence[str]) -> tuple[RunGroup, ...]:
     """Return the run groups of the claims that must kill these mutants, or else of all refutable claims."""
     claims = refutable_claims(registry, system, "reference")
-    killed = [claim for claim in claims if set(claim.must_kill) & set(mutants)]
-    return tuple(run_groups(killed or claims, registry, Options(mutants=mutants)))
+    must_kill = [claim for claim in claims if set(claim.must_kill) & set(mutants)]
+    return tuple(run_groups(must_kill or claims, registry, Options(mutants=mutants)))
 
 
 def refutable_claims(registry: Registry, system: str, variant: str) -> list[Claim]:
@@ -155,11 +155,13 @@ class Calibration(msgspec.Struct, frozen=True, kw_only=True):
     Attributes:
         system: The name of the system.
         mutation: The mutant and its masks.
-        found, searches: The number of searches that detected it, and the number of all searches.
+        found: The number of searches that detected it.
+        searches: The number of all searches.
         seeds: The median number of seeds among the successful searches, or None if there were none.
         cpu_s: The median CPU seconds over all searches.
         claims: The claims that killed it, most frequent first.
-        operations, faults: The size of the shrunk plan of the first successful search, or None.
+        operations: The number of operations in the shrunk plan of the first successful search, or None.
+        faults: The number of faults in that plan, or None.
         alone: For a masked mutant, the results of searching without the masks.
     """
 
@@ -208,16 +210,16 @@ def calibrate(
         for names, limit in ((mutation.names[:1], min(seeds_max, UNMASKED_SEEDS_MAX)), (mutation.names, seeds_max))
     }
     results = run_jobs(engine, [Job(key, search, starts) for key, search in searches.items()], report)
-    found = {key: tuple(by_start[start] for start in starts) for key, by_start in results.items()}
+    by_key = {key: tuple(by_start[start] for start in starts) for key, by_start in results.items()}
     jobs = []
     for system, mutation in mutants:
         key = _key(system, mutation.names)
-        first = next((each for each in found[key] if each.seed is not None), None)
+        first = next((each for each in by_key[key] if each.seed is not None), None)
         if first is not None and first.seed is not None:
             jobs.append(Job(key, searches[key].shrink_job(first), (first.seed,)))
-    minimal = {key: by_seed.popitem()[1] for key, by_seed in run_jobs(engine, jobs, report).items()}
+    shrunk = {key: by_seed.popitem()[1] for key, by_seed in run_jobs(engine, jobs, report).items()}
     return [
-        _calibration(system, mutation, found, minimal.get(_key(system, mutation.names))) for system, mutation in mutants
+        _calibration(system, mutation, by_key, shrunk.get(_key(system, mutation.names))) for system, mutation in mutants
     ]
 
 
@@ -249,9 +251,9 @@ def _key(system: str, names: Sequence[str]) -> str:
 
 
 def _calibration(
-    system: str, mutation: Mutation, found: dict[str, tuple[SearchResult, ...]], minimal: ShrunkFailure | None
+    system: str, mutation: Mutation, by_key: dict[str, tuple[SearchResult, ...]], shrunk: ShrunkFailure | None
 ) -> Calibration:
-    searches = found[_key(system, mutation.names)]
+    searches = by_key[_key(system, mutation.names)]
     hits = [each for each in searches if each.seed is not None]
     kills = Counter(claim for each in hits for claim in each.failures)
     return Calibration(
@@ -262,7 +264,7 @@ def _calibration(
         seeds=median(each.tried for each in hits) if hits else None,
         cpu_s=median(each.cpu_s for each in searches),
         claims=tuple(claim for claim, _ in kills.most_common()),
-        operations=minimal.operations if minimal else None,
-        faults=minimal.faults if minimal else None,
-        alone=found[_key(system, (mutation.mutant,))] if mutation.masks else (),
+        operations=shrunk.operations if shrunk else None,
+        faults=shrunk.faults if shrunk else None,
+        alone=by_key[_key(system, (mutation.mutant,))] if mutation.masks else (),
     )

@@ -91,14 +91,14 @@ class Outcomes:
         campaigns = [each for each in self.campaigns if each.group.variant == variant and claim.id in each.tallies]
         campaign = next((each for each in campaigns if each.tallies[claim.id].failures), campaigns[-1])
         system, tally = campaign.group.system.name, campaign.tallies[claim.id]
-        decided, reason = self._decide(claim, campaign)
+        outcome, reason = self._decide(claim, campaign)
         failures = failures_of(claim.id, campaign, self.registry.named_by_user(system))
-        has_rate_bound = claim.kind == "always" and decided == "upheld"
+        has_rate_bound = claim.kind == "always" and outcome == "upheld"
         return _row(
             claim,
             system,
             variant,
-            verdict=decided,
+            verdict=outcome,
             reason=reason,
             runs=tally.runs,
             runs_undecided=tally.undecided,
@@ -120,15 +120,17 @@ class Outcomes:
         tally, from_corpus = campaign.tallies[claim.id], campaign.group.saved_plans
         if failed := tally.refuted.total():
             origin = "a corpus plan" if from_corpus else "a run" if failed == 1 else f"{failed:,} runs"
-            return _claim_verdict(
-                claim, "refuted"
-            ), f"{'witnessed' if claim.kind == 'sometimes' else 'refuted'} by {origin}"
+            verb = "witnessed" if claim.kind == "sometimes" else "refuted"
+            return _claim_verdict(claim, "refuted"), f"{verb} by {origin}"
         if reason := self._undecided_reason(claim, campaign):
             return "undecided", reason
         return "upheld", f"no violation in {_runs(tally)}{self._cut_short_note(campaign)}"
 
     def _needed(self, campaign: Campaign) -> int:
-        """Return the number of conclusive runs needed. With few seeds a share suffices, unless they were cut short."""
+        """Return the number of conclusive runs needed.
+
+        A campaign with few seeds needs only one run per `SEEDS_PER_RUN` seeds, unless it was cut short.
+        """
         seeds = len(campaign.seeds)
         return min(campaign.needed, seeds if self._cut_short(campaign) else -(-seeds // SEEDS_PER_RUN))
 
@@ -138,16 +140,16 @@ class Outcomes:
     def _undecided_reason(self, claim: Claim, campaign: Campaign) -> str:
         """Return why runs without a failure do not uphold the claim, or "" if they do."""
         tally = campaign.tallies[claim.id]
-        more = f"{self._cut_short_note(campaign)}{_ignored_note(tally)}"
+        notes = f"{self._cut_short_note(campaign)}{_ignored_note(tally)}"
         if claim.kind == "sometimes":
-            return f"no witness in {_runs(tally)}{more}"
+            return f"no witness in {_runs(tally)}{notes}"
         if tally.runs < (needed := self._needed(campaign)):
-            return f"only {_runs(tally)} of the {needed} needed{more}"
+            return f"only {_runs(tally)} of the {needed} needed{notes}"
         if campaign.unfired_kinds:
             return f"these faults never had an effect: {', '.join(campaign.unfired_kinds)}"
         if campaign.completed < self.share_min * campaign.taken:
             share = f"{100 * campaign.completed / campaign.taken:.1f}% of {campaign.taken:,} runs"
-            return f"only {share} completed the workload's minimum under faults; {100 * self.share_min:g}% required"
+            return f"only {share} completed enough operations during faults; {100 * self.share_min:g}% required"
         return ""
 
 

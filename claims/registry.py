@@ -133,8 +133,8 @@ class Registry:
             case Derived():
                 systems = {self.system_of(premise) for premise in self.premises_of(claim)}
                 return systems.pop() if len(systems) == 1 else ""
-        home = next(module for module in self.modules if claim in module.claims)
-        return home.system.name if home.system else ""
+        owner = next(module for module in self.modules if claim in module.claims)
+        return owner.system.name if owner.system else ""
 
     def is_about(self, claim: Claim, variant: str) -> bool:
         """Return whether the claim applies to this variant and its system has the variant."""
@@ -148,8 +148,8 @@ class Registry:
         Raises:
             UsageError: A premise does not exist; the message suggests similar ids.
         """
-        wanted = claim.by.claims if isinstance(claim.by, Derived) else ()
-        return tuple(self.claim(name) for each in wanted for name in fnmatch.filter(self.claims, each) or [each])
+        patterns = claim.by.claims if isinstance(claim.by, Derived) else ()
+        return tuple(self.claim(name) for each in patterns for name in fnmatch.filter(self.claims, each) or [each])
 
     def origin_of(self, system: str) -> str:
         """Return the module that defines this system."""
@@ -162,8 +162,8 @@ class Registry:
 
     def origin_of_claim(self, name: str) -> str:
         """Return the module that defines this claim."""
-        wanted = self.claim(name)
-        return next(module.origin for module in self.modules if wanted in module.claims)
+        claim = self.claim(name)
+        return next(module.origin for module in self.modules if claim in module.claims)
 
     def select(self, names: Iterable[str] = ()) -> tuple[Claim, ...]:
         """Return the claims selected by these ids, systems, chapters and modules, each once. No names select all.
@@ -192,8 +192,8 @@ class Registry:
         origin = origin_of_file(name) or name
         if origin in self._origins:
             return self._origins[origin].claims
-        known = [*self.claims, *self.systems, *self.chapters, *self._origins]
-        raise no_such("claim, system, chapter or module", name, known)
+        names = [*self.claims, *self.systems, *self.chapters, *self._origins]
+        raise no_such("claim, system, chapter or module", name, names)
 
 
 def behaves_as(variant: str) -> str:
@@ -217,9 +217,11 @@ def open_registry(names: Iterable[str] = ()) -> Registry:
         except UsageError as problem:
             message = f"skipping the plug-in {point.name}: {problem}"
             registry = Registry(registry.modules, (*registry.problems, message))
-    named = [origin_of_file(name) or name for name in names if not registry.knows(name)]
-    more = [load(origin) for origin in dict.fromkeys(named) if is_module(origin) and not registry.knows(origin)]
-    return Registry((*registry.modules, *more), registry.problems)
+    origins = [origin_of_file(name) or name for name in names if not registry.knows(name)]
+    user_modules = [
+        load(origin) for origin in dict.fromkeys(origins) if is_module(origin) and not registry.knows(origin)
+    ]
+    return Registry((*registry.modules, *user_modules), registry.problems)
 
 
 def load(origin: str) -> Module:
@@ -244,7 +246,7 @@ def load(origin: str) -> Module:
 
 def _plugins() -> list[EntryPoint]:
     """Return the third-party entry points, one per module."""
-    found = sorted(entry_points(group=GROUP), key=lambda point: (point.module, point.name), reverse=True)
+    points = sorted(entry_points(group=GROUP), key=lambda point: (point.module, point.name), reverse=True)
     return [
-        point for module, point in sorted({point.module: point for point in found}.items()) if module not in BUILT_IN
+        point for module, point in sorted({point.module: point for point in points}.items()) if module not in BUILT_IN
     ]

@@ -19,9 +19,14 @@ class FailureResult(msgspec.Struct, frozen=True, kw_only=True):
         anomaly: The anomaly kind.
         runs: The number of runs that failed this way. It exceeds 1 only with `--keep-going`.
         seed: The lowest failing seed, or None for a corpus plan that was not shrunk.
-        story, plan_operations, plan_faults, history, plan, digest, replay: The shrunk run, as in `ClaimResult`. Empty
-            if
-            the failure was not shrunk.
+        story: The explanation of the shrunk run. This and the following fields are as in `ClaimResult`, and are empty
+            if the failure was not shrunk.
+        plan_operations: The number of operations in the shrunk plan.
+        plan_faults: The number of faults in the shrunk plan.
+        history: The path of the saved history.
+        plan: The path of the saved plan.
+        digest: The digest of the shrunk run.
+        replay: The command that replays the shrunk run.
     """
 
     anomaly: str
@@ -40,24 +45,33 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
     """The result of one claim for one variant of a system.
 
     Attributes:
-        id, chapter, system, variant, kind, statement, source, required: As in the claim.
+        id: The id of the claim.
+        chapter: The chapter of the claim.
+        system: The name of the system, or "" if the claim is about several or none.
+        variant: The variant that was tested.
+        kind: `always`, `sometimes` or `eventually`.
+        statement: The claim, in one sentence.
+        source: Where the claim is stated.
+        required: Whether the reference must satisfy the claim.
         verdict: `upheld`, `refuted` or `undecided`. A *sometimes* claim with a witness is upheld.
         reason: Why it is undecided, or the basis of the verdict.
         runs: The number of conclusive runs: those that were decided and put the claim at risk.
-        runs_undecided, runs_vacuous: The numbers of inconclusive runs.
+        runs_undecided: The number of runs that the checker could not decide.
+        runs_vacuous: The number of runs that never put the claim at risk.
         at_risk: The sum of the antecedent over the conclusive runs.
         operations: The number of operations checked.
         series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs.
         faults: How often each fault kind fired.
         failure_rate_below: A 95% upper confidence bound on the failure rate under this distribution of plans. None
-            unless
-            an *always* claim is upheld.
+            unless an *always* claim is upheld.
         mutants_killed: The mutants that the claim kills according to the stored kill matrix, or None if there is none.
         anomaly: The anomaly kind.
         story: The explanation of the anomaly, or of the witness of a *sometimes* claim.
         seed: The lowest seed that produced it.
-        plan_operations, plan_faults: The size of the shrunk plan.
-        history, plan: Absolute paths in the store.
+        plan_operations: The number of operations in the shrunk plan.
+        plan_faults: The number of faults in the shrunk plan.
+        history: The absolute path of the saved history.
+        plan: The absolute path of the saved plan.
         digest: The digest of the shrunk run, or else of the first seed's run.
         replay: The command that replays the shrunk run.
         evidence: Further facts, which depend on the kind of claim.
@@ -102,12 +116,17 @@ class GroupResult(msgspec.Struct, frozen=True, kw_only=True):
     """Statistics of the runs of one group, independent of its claims.
 
     Attributes:
-        system, variant, mutants, workload, profile, settings: What was run.
+        system: The name of the system.
+        variant: The variant that was run.
+        mutants: The mutants that were applied.
+        workload: The name of the workload.
+        profile: The fault profile, or comma-separated fault kinds.
+        settings: The system parameters that override the defaults.
         runs: The number of runs made.
         asked: The number of runs requested.
         cut_short: Why the campaign stopped early, or "" if it did not.
-        completed: The number of runs that completed the workload's minimum under faults.
-        unproven: The number of other runs, by reason. Lost seeds are included by name.
+        completed: The number of runs that completed the workload's minimum number of operations during faults.
+        unproven: The number of other runs, by reason. A seed whose worker died or hung has its own entry.
         faults: How often each fault kind fired; 0 for kinds in the fault budget that never did.
         spared: Requested fault kinds that are outside the fault budget.
         findings: Exceptions raised in handlers, with their counts.
@@ -170,20 +189,20 @@ def failures_of(claim: str, campaign: Campaign, module: str) -> tuple[FailureRes
 
 
 def _failure(claim: str, campaign: Campaign, kind: str, module: str) -> FailureResult:
-    tally, minimal = campaign.tallies[claim], campaign.minimal.get((claim, kind))
-    if minimal is None:
+    tally, shrunk = campaign.tallies[claim], campaign.minimal.get((claim, kind))
+    if shrunk is None:
         seed = None if campaign.group.saved_plans else tally.failures[kind]
         return FailureResult(anomaly=kind, runs=tally.refuted[kind], seed=seed)
-    folder = minimal.folder
+    folder = shrunk.folder
     plan = None if folder is None else str(folder / "plan.json")
     return FailureResult(
         anomaly=kind,
         runs=tally.refuted[kind],
-        seed=minimal.seed,
-        story=minimal.story,
-        plan_operations=minimal.operations,
-        plan_faults=minimal.faults,
-        digest=minimal.digest,
+        seed=shrunk.seed,
+        story=shrunk.story,
+        plan_operations=shrunk.operations,
+        plan_faults=shrunk.faults,
+        digest=shrunk.digest,
         history=None if folder is None else str(folder / "history.jsonl"),
         plan=plan,
         replay=None if plan is None else shlex.join(["upheld", "replay", plan, *filter(None, [module])]),

@@ -44,17 +44,17 @@ def state_coverage(campaigns: Sequence[Campaign], registry: Registry) -> StatesR
     reached = {state for campaign in campaigns for state in campaign.search.visits}
     group = campaigns[0].group
     claim = refinement_claim(registry, group.system.name, group.variant)
-    mapping = _map_of(claim) if claim and reached else None
+    mapping = _mapping_of(claim) if claim and reached else None
     return None if mapping is None else states_reached(mapping.protocol, reached)
 
 
 def refinement_claim(registry: Registry, system: str, variant: str) -> Claim | None:
     """Return the claim that checks a variant against a specification, if there is one."""
     claims = registry.claims_of(system)
-    return next((claim for claim in claims if _map_of(claim) and registry.is_about(claim, variant)), None)
+    return next((claim for claim in claims if _mapping_of(claim) and registry.is_about(claim, variant)), None)
 
 
-def _map_of(claim: Claim) -> TraceMapping | None:
+def _mapping_of(claim: Claim) -> TraceMapping | None:
     return claim.by.checker.mapping if isinstance(claim.by, Trials) and isinstance(claim.by.checker, Refines) else None
 
 
@@ -63,7 +63,7 @@ def _states(origin: str, name: str, evidence: Evidence) -> list[Arrival]:
 
     Positions are converted to note indices, because a trace has no header line.
     """
-    mapping = _map_of(claim_at(origin, name))
+    mapping = _mapping_of(claim_at(origin, name))
     assert mapping is not None, f"{name} had a trace mapping when it was first loaded"
     arrivals = find_arrivals(mapping, notes(evidence.trace))
     return [each._replace(place=each.place - 1 if each.place else None) for each in arrivals]

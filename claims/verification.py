@@ -97,7 +97,7 @@ def verify(
         for group in run_groups(by_variant[variant], registry, replace(options, variant=variant))
     ]
     regressions = list(map(_corpus_campaign, corpus_groups(groups)))
-    campaigns = [_until_decided(group, set(), options) for group in groups]
+    campaigns = [_campaign_until_decided(group, set(), options) for group in groups]
     examined: dict[tuple[str, str], Verdict] = {}
     with Runner(options) as runner:
         for claim, tested in ((claim, variant) for variant in by_variant for claim in by_variant[variant]):
@@ -108,7 +108,7 @@ def verify(
         runner.check(groups)
         runner.run(regressions)
         failed = {(campaign.group.name, claim) for campaign in regressions for claim in campaign.failed}
-        campaigns = [_until_decided(group, failed, options) for group in groups]
+        campaigns = [_campaign_until_decided(group, failed, options) for group in groups]
         runner.run(campaigns)
         runner.finish()
     outcomes = Outcomes(
@@ -127,7 +127,7 @@ def _corpus_campaign(group: RunGroup) -> Campaign:
     return Campaign(group, group.claims, range(len(group.saved_plans)), needed=1, until="failed")
 
 
-def _until_decided(group: RunGroup, failed: Container[tuple[str, str]], options: Options) -> Campaign:
+def _campaign_until_decided(group: RunGroup, failed: Container[tuple[str, str]], options: Options) -> Campaign:
     """Return a campaign that runs until each claim that has not already failed has enough runs."""
     claims = [claim for claim in group.claims if (group.name, claim) not in failed]
     needed = options.runs or group.system.variant(group.variant).runs
@@ -137,18 +137,18 @@ def _until_decided(group: RunGroup, failed: Container[tuple[str, str]], options:
 
 def _with_premises(claims: Sequence[Claim], variants: Sequence[str], registry: Registry) -> dict[str, list[Claim]]:
     """Return, by variant, the claims that apply to it and their premises."""
-    found: dict[str, dict[str, Claim]] = {variant: {} for variant in variants}
+    by_variant: dict[str, dict[str, Claim]] = {variant: {} for variant in variants}
 
     def add(claim: Claim, variant: str) -> None:
         if registry.is_about(claim, variant):
-            found.setdefault(variant, {})[claim.id] = claim
+            by_variant.setdefault(variant, {})[claim.id] = claim
             for premise in registry.premises_of(claim):
                 add(premise, behaves_as(variant))
 
     for variant in variants:
         for claim in claims:
             add(claim, variant)
-    return {variant: list(by_id.values()) for variant, by_id in found.items()}
+    return {variant: list(by_id.values()) for variant, by_id in by_variant.items()}
 
 
 def run_system(name: str, registry: Registry, options: Options, claims: Sequence[Claim] = ()) -> SystemResult:
@@ -182,7 +182,7 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     _check_fault_budget(system, options)
     groups = [with_state_coverage(group, registry, options) for group in run_groups(checked, registry, options)]
     seeds = range(options.seed, options.seed + (options.runs or RUNS))
-    campaigns = [_over_all(seeds, group, options) for group in groups]
+    campaigns = [_campaign_over_seeds(seeds, group, options) for group in groups]
     with Runner(options) as runner:
         if not options.keeps_going:
             runner.run_until_failure(campaigns)
@@ -212,7 +212,7 @@ def _applies_to(claim: Claim, options: Options) -> bool:
     return not is_calm and options.nodes in {None, claim.by.nodes or options.nodes}
 
 
-def _over_all(seeds: range, group: RunGroup, options: Options) -> Campaign:
+def _campaign_over_seeds(seeds: range, group: RunGroup, options: Options) -> Campaign:
     """Return a campaign over all of these seeds, however few its claims need."""
     needed = group.system.variant(group.variant).runs
     return Campaign(group, group.claims, seeds, needed=needed, until="end" if options.keeps_going else "failed")
@@ -222,10 +222,10 @@ def _check_fault_budget(system: System, options: Options) -> None:
     """Raise a UsageError if none of the requested fault kinds is within the system's fault budget."""
     if not options.faults or options.beyond_budget:
         return
-    asked, variant = kinds_of(options.faults), system.variant(options.variant, options.mutants)
-    if asked and not kinds_within(system.budget, variant, options.faults, beyond_budget=False):
-        names = ", ".join(map(repr, asked))
-        faults, them = (f"fault {names} is", "it") if len(asked) == 1 else (f"faults {names} are", "them")
+    requested, variant = kinds_of(options.faults), system.variant(options.variant, options.mutants)
+    if requested and not kinds_within(system.budget, variant, options.faults, beyond_budget=False):
+        names = ", ".join(map(repr, requested))
+        faults, them = (f"fault {names} is", "it") if len(requested) == 1 else (f"faults {names} are", "them")
         raise UsageError(
             f"{faults} outside the fault budget of {system.name}; pass --beyond-budget to inject {them} anyway"
         )
@@ -271,10 +271,13 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
 
 
 def _first_difference(path: Path, history: History) -> int | None:
-    """Return the index of the first event that differs from the history in `path`; None if none does or it is unreadable."""
+    """Return the index of the first event that differs from the history saved at `path`.
+
+    Return None if the histories are equal or the file cannot be read.
+    """
     try:
-        before = read_history(path)
+        saved = read_history(path)
     except UpheldError:
         return None
-    pairs = enumerate(zip_longest(before, history))
+    pairs = enumerate(zip_longest(saved, history))
     return next((index for index, (old, new) in pairs if old != new), None)

@@ -21,7 +21,7 @@ from ..histories.errors import UpheldError
 from ..histories.io.standard_output import standard_output
 from .epilogs import epilog
 from .output import Commands, command, print_error, write
-from .signals import stopped_by_signals
+from .signals import interrupt_on_signals
 from .status import Status
 
 INTERNAL_ERROR: Final = 70
@@ -39,9 +39,9 @@ class _LazyCommands(Mapping[str, click.Command]):
     def __getitem__(self, name: str) -> click.Command:
         if name not in COMMAND_NAMES:
             raise KeyError(name)
-        module, function = ("listing", "list_known") if name == "list" else (name, name)
-        found = getattr(import_module(f".{module}", __name__), function)
-        return found if isinstance(found, click.Group) else command(name, found, epilog(name))
+        module, function = ("listing", "list_entries") if name == "list" else (name, name)
+        handler = getattr(import_module(f".{module}", __name__), function)
+        return handler if isinstance(handler, click.Group) else command(name, handler, epilog(name))
 
     def __iter__(self) -> Iterator[str]:
         return iter(COMMAND_NAMES)
@@ -50,9 +50,9 @@ class _LazyCommands(Mapping[str, click.Command]):
         return len(COMMAND_NAMES)
 
 
-def _handle_eager_option(context: click.Context, option: click.Parameter, is_wanted: object) -> None:
+def _handle_eager_option(context: click.Context, option: click.Parameter, is_given: object) -> None:
     """Handle an option that replaces the command, such as `--version`."""
-    if is_wanted and not context.resilient_parsing:
+    if is_given and not context.resilient_parsing:
         from .completion import install, script
         from .version import version
 
@@ -87,7 +87,7 @@ def main() -> None:
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(errors="backslashreplace")  # escape characters that the terminal cannot show
-    with stopped_by_signals() as stopped:
+    with interrupt_on_signals() as stopped:
         status = _run()
     if status == Status.INTERRUPTED and stopped.by:
         print_error(f"stopped by {stopped.by.name}")
@@ -104,8 +104,8 @@ def _run() -> int:
         finally:
             with standard_output():
                 pass  # flush click's output, or report that it cannot be written
-    except SystemExit as end:
-        return int(end.code or 0)
+    except SystemExit as exit_request:
+        return int(exit_request.code or 0)
     except UpheldError as error:
         print_error(str(error))
         return Status.USAGE_ERROR
@@ -126,9 +126,9 @@ def _invoke() -> int:
     if (request := os.environ.get("_UPHELD_COMPLETE", "")).startswith("complete_"):
         from .completion import complete
 
-        words, succeeds = complete(app, request.removeprefix("complete_"))
-        write(words)
-        return int(not succeeds)
+        completions, is_success = complete(app, request.removeprefix("complete_"))
+        write(completions)
+        return int(not is_success)
     try:
         return int(app.main(prog_name="upheld", standalone_mode=False))
     except click.ClickException as error:

@@ -57,8 +57,8 @@ class CampaignOptions:
     details: Annotated[bool, Option("--details", help="Show the evidence for each claim, and run statistics.")] = False
     store: StoreOption = STORE
 
-    def to_options(self, output: Output, line: ProgressLine, **more: Any) -> Options:
-        """Return the runner's options, including the command-specific ones in `more`.
+    def to_options(self, output: Output, progress_line: ProgressLine, **extra: Any) -> Options:
+        """Return the runner's options, including the command-specific ones in `extra`.
 
         Raises:
             UsageError: An option has an invalid value.
@@ -79,8 +79,8 @@ class CampaignOptions:
             fences=cast("Fences", one_of("--determinism", self.determinism, get_args(Fences))),
             store=Store(self.store),
             time_limit_s=parse_seconds(self.time_limit, "--time-limit"),
-            progress=progress_reporter(line),
-            **more,
+            progress=progress_reporter(progress_line),
+            **extra,
         )
 
 
@@ -94,13 +94,13 @@ def progress_reporter(line: ProgressLine) -> Report:
 
     The rate excludes runs that were resumed from a results file.
     """
-    begun = monotonic()
+    started = monotonic()
 
     def report(progress: CampaignProgress) -> None:
         if progress.news:
             line.clear()
             print_error(progress.news)
-        rate = (progress.done - progress.resumed) / max(monotonic() - begun, 0.001)
+        rate = (progress.done - progress.resumed) / max(monotonic() - started, 0.001)
         parts = [f"{progress.done:,} of {progress.planned:,} runs"] if progress.planned else []
         parts += [f"{rate:,.0f}/s"] if progress.done < progress.planned else []
         parts += [f"now {progress.doing}" if parts else progress.doing] if progress.doing else []

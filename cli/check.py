@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Annotated, Any
 
 from ..histories.errors import UpheldError, UsageError
-from .models import known_model, report_model_errors
+from .models import parse_model_option, report_model_errors
 from .options import (
     ConsistencyOption,
     ExcerptOption,
@@ -56,7 +56,7 @@ def check(
     from ..checkers.assessment import Question
 
     question = Question(
-        model=known_model(model),
+        model=parse_model_option(model),
         consistency=consistency,
         condition=condition,
         steps_max=steps,
@@ -84,11 +84,11 @@ class _Session:
     output: Output
     reading: Reading
     question: Question
-    own_model: Sequence[str]
+    model_arguments: Sequence[str]
     results: list[dict[str, Any]] = field(default_factory=list)
     errors: list[dict[str, Any]] = field(default_factory=list)
     interrupted: bool = False
-    many: bool = False
+    is_batch: bool = False
 
     @property
     def done(self) -> int:
@@ -99,12 +99,12 @@ class _Session:
         """Yield the path of every history under these names, until the user interrupts."""
         for name in names:
             try:
-                found = expand_path(name)
+                paths = expand_path(name)
             except UpheldError as error:
                 self.report_error(name, error)
                 continue
-            self.many = self.many or len(names) + len(found) > 2
-            for path in found:
+            self.is_batch = self.is_batch or len(names) + len(paths) > 2
+            for path in paths:
                 if self.interrupted:
                     return
                 yield path
@@ -125,7 +125,7 @@ class _Session:
             return
         self.interrupted = assessment.interrupted
         self.results.append({"path": path, **report})
-        self.output.show(lambda: _render_briefly(path, report) if self.many else _render_details(path, report))
+        self.output.show(lambda: _render_briefly(path, report) if self.is_batch else _render_details(path, report))
 
     def follow(self, paths: Sequence[str]) -> None:
         """Check one history while it is being written."""
@@ -163,16 +163,16 @@ class _Session:
         from ..reports.text import StyledLine, unwrapped
         from ..reports.verdicts import render_totals
 
-        words = [worst(verdict["verdict"] for verdict in result["verdicts"]) for result in self.results]
-        if words or self.done != 1:
-            self.output.show(lambda: render_totals(words, len(self.errors), interrupted=self.interrupted))
-        if self.many and {"refuted", "undecided"} & set(words):
+        outcomes = [worst(verdict["verdict"] for verdict in result["verdicts"]) for result in self.results]
+        if outcomes or self.done != 1:
+            self.output.show(lambda: render_totals(outcomes, len(self.errors), interrupted=self.interrupted))
+        if self.is_batch and {"refuted", "undecided"} & set(outcomes):
             self.output.show(lambda: StyledLine(("for details, run `upheld check` on a single history", "")))
-        elif words == ["refuted"] and self.results[0]["path"] != "-":
-            show_command = shlex.join(["upheld", "show", self.results[0]["path"], *self.own_model])
+        elif outcomes == ["refuted"] and self.results[0]["path"] != "-":
+            show_command = shlex.join(["upheld", "show", self.results[0]["path"], *self.model_arguments])
             self.output.show(lambda: unwrapped(f"to see the timeline, run `{show_command}`", "dim"))
-        self.output.emit_json({"verdict": worst(words), "histories": self.results, "errors": self.errors})
-        statuses = [status_of(word) for word in words]
+        self.output.emit_json({"verdict": worst(outcomes), "histories": self.results, "errors": self.errors})
+        statuses = [status_of(outcome) for outcome in outcomes]
         statuses += [Status.USAGE_ERROR] if self.errors else []
         statuses += [Status.INTERRUPTED] if self.interrupted else []
         return most_severe(statuses)
@@ -191,17 +191,21 @@ def _render_details(path: str, assessment: dict[str, Any]) -> RenderableType:
     from ..reports.verdicts import render_frontier, render_jepsen_result, render_verdict
 
     verdicts, frontier = assessment["verdicts"], assessment["frontier"]
-    asked = [verdict.get("consistency", "") for verdict in verdicts]
-    beyond = render_frontier(frontier, asked) if frontier else None
-    shown = (_without_repetition(verdict, verdicts[:place], asked) for place, verdict in enumerate(verdicts))
+    requested = [verdict.get("consistency", "") for verdict in verdicts]
+    frontier_lines = render_frontier(frontier, requested) if frontier else None
+    shown = (_without_repetition(verdict, verdicts[:index], requested) for index, verdict in enumerate(verdicts))
     jepsen_lines = [render_jepsen_result(assessment["jepsen"])] if assessment["jepsen"] else []
-    return Passage(*(render_verdict(path, verdict) for verdict in shown), *([beyond] if beyond else []), *jepsen_lines)
+    return Passage(
+        *(render_verdict(path, verdict) for verdict in shown),
+        *([frontier_lines] if frontier_lines else []),
+        *jepsen_lines,
+    )
 
 
-def _without_repetition(verdict: dict[str, Any], before: list[dict[str, Any]], asked: list[str]) -> dict[str, Any]:
+def _without_repetition(verdict: dict[str, Any], earlier: list[dict[str, Any]], requested: list[str]) -> dict[str, Any]:
     """Return the verdict without explanations that an earlier or implying verdict already shows."""
-    if verdict["implied_by"] and verdict["implied_by"] in asked:
+    if verdict["implied_by"] and verdict["implied_by"] in requested:
         return {**verdict, "anomaly": None, "notes": []}
     anomaly = verdict["anomaly"]
-    same = next((other.get("consistency", "") for other in before if anomaly and other["anomaly"] == anomaly), "")
+    same = next((other.get("consistency", "") for other in earlier if anomaly and other["anomaly"] == anomaly), "")
     return {**verdict, "anomaly": {**anomaly, "story": [f"same anomaly as for {same}"]}} if same else verdict

@@ -30,16 +30,18 @@ complete -o default -F _upheld upheld
 def complete(app: click.Command, shell: str) -> tuple[str, bool]:
     """Return the completions and a success flag, for our bash script or a script installed by typer."""
     bash, typed = BashComplete(app, {}, "upheld", VARIABLE), os.environ.get("_TYPER_COMPLETE_ARGS", "")
-    before = split_arg_string(typed)[1:]
+    preceding = split_arg_string(typed)[1:]
     has_prefix = os.environ.get("_TYPER_COMPLETE_WORD_TO_COMPLETE", typed[-1:].strip())
-    prefix = before.pop() if before and has_prefix else ""
-    asked = bash.get_completion_args() if shell == "bash" else (before, prefix)
-    words = [item.value for item in bash.get_completions(*asked) if item.type == "plain"]
+    prefix = preceding.pop() if preceding and has_prefix else ""
+    request = bash.get_completion_args() if shell == "bash" else (preceding, prefix)
+    completions = [item.value for item in bash.get_completions(*request) if item.type == "plain"]
     if shell == "zsh":
-        return f"compadd -- {shlex.join(words)}" if words else "_files", True
+        return f"compadd -- {shlex.join(completions)}" if completions else "_files", True
     if os.environ.get("_TYPER_COMPLETE_FISH_ACTION") == "is-args":
-        return "", bool(words)
-    return "".join(f"{word}::: \n" if shell in _POWERSHELL else f"{word}\n" for word in words), True
+        return "", bool(completions)
+    return "".join(
+        f"{completion}::: \n" if shell in _POWERSHELL else f"{completion}\n" for completion in completions
+    ), True
 
 
 def script(app: click.Command) -> str:
@@ -47,8 +49,8 @@ def script(app: click.Command) -> str:
     shell = _shell()
     completion = get_completion_class("powershell" if shell in _POWERSHELL else shell)
     assert completion is not None
-    ready = "(( $+functions[compdef] )) || { autoload -Uz compinit && compinit }\n" if shell == "zsh" else ""
-    return _BASH if shell == "bash" else ready + completion(app, {}, "upheld", VARIABLE).source()
+    preamble = "(( $+functions[compdef] )) || { autoload -Uz compinit && compinit }\n" if shell == "zsh" else ""
+    return _BASH if shell == "bash" else preamble + completion(app, {}, "upheld", VARIABLE).source()
 
 
 def install(app: click.Command) -> str:
@@ -75,8 +77,8 @@ def install(app: click.Command) -> str:
 
 
 def _shell() -> str:
-    above = (Path(each.name()).stem for each in psutil.Process().parents()[:3])  # PowerShell sets no $SHELL
-    name = next((each for each in above if each in _POWERSHELL), Path(os.environ.get("SHELL", "bash")).name)
-    if name not in (known := (*_STARTUP_FILES, *_POWERSHELL)):
-        raise no_such("shell", name, known, of="$SHELL")
+    ancestors = (Path(each.name()).stem for each in psutil.Process().parents()[:3])  # PowerShell sets no $SHELL
+    name = next((each for each in ancestors if each in _POWERSHELL), Path(os.environ.get("SHELL", "bash")).name)
+    if name not in (supported := (*_STARTUP_FILES, *_POWERSHELL)):
+        raise no_such("shell", name, supported, of="$SHELL")
     return name

@@ -42,10 +42,16 @@ def convert(
 
     if output.json and target == "-":
         raise UsageError("--json and - both write to standard output; give an output file")
-    written = to or format_of(target)
-    done = convert_history(source, target, format=written, options=reading.options())
+    output_format = to or format_of(target)
+    result = convert_history(source, target, format=output_format, options=reading.options())
     output.emit_json(
-        {"path": source, "output": target, "format": written, "events": done.events, "notes": list(done.remarks)}
+        {
+            "path": source,
+            "output": target,
+            "format": output_format,
+            "events": result.events,
+            "notes": list(result.remarks),
+        }
     )
     return Status.UPHELD
 
@@ -56,12 +62,12 @@ def format_of(name: str) -> str:
     Raises:
         UsageError: No writable format has this suffix.
     """
-    ending = Path(name.removesuffix(".gz").removesuffix(".zst")).suffix
-    if not ending:
+    suffix = Path(name.removesuffix(".gz").removesuffix(".zst")).suffix
+    if not suffix:
         return "jsonl"
-    if found := BY_SUFFIX.get(ending.lower()):
-        return found
+    if format_name := BY_SUFFIX.get(suffix.lower()):
+        return format_name
     raise UsageError(
-        f"{name}: cannot write {ending} files; use one of the suffixes {', '.join(BY_SUFFIX)} (optionally with .gz or "
+        f"{name}: cannot write {suffix} files; use one of the suffixes {', '.join(BY_SUFFIX)} (optionally with .gz or "
         ".zst), or choose a format with --to"
     )

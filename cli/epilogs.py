@@ -69,4 +69,6 @@ def epilog(command: str) -> str:
     """Format a command's examples. The leading backspace character stops click from rewrapping them."""
     examples = EXAMPLES.get(command, {})
     width = max(map(len, examples), default=0)
-    return "\n".join(["\b", "Examples:", *(f"  {line:<{width}}  {does}" for line, does in examples.items())])
+    return "\n".join(
+        ["\b", "Examples:", *(f"  {line:<{width}}  {description}" for line, description in examples.items())]
+    )

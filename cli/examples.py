@@ -23,7 +23,7 @@ def examples(
     from ..histories.errors import UsageError
     from ..reports.rows import Rows
 
-    files = {path.relative_to(SOURCE): path.read_bytes() for path in sorted(SOURCE.rglob("*.*")) if _is_shown(path)}
+    files = {path.relative_to(SOURCE): path.read_bytes() for path in sorted(SOURCE.rglob("*.*")) if _is_example(path)}
     changed = [name for name, content in files.items() if _differs(folder / name, content)]
     if changed:
         raise UsageError(f"{folder / changed[0]} already exists with different content; choose another directory")
@@ -31,13 +31,15 @@ def examples(
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_bytes(content)
     output.show(
-        lambda: Rows(("file", "description"), [(str(folder / name), _about(text)) for name, text in files.items()])
+        lambda: Rows(
+            ("file", "description"), [(str(folder / name), _first_docstring_line(text)) for name, text in files.items()]
+        )
     )
     output.emit_json({"folder": str(folder.absolute()), "files": [name.as_posix() for name in files]})
     return Status.UPHELD
 
 
-def _is_shown(path: Path) -> bool:
+def _is_example(path: Path) -> bool:
     return path.is_file() and "__pycache__" not in path.parts
 
 
@@ -45,7 +47,7 @@ def _differs(path: Path, content: bytes) -> bool:
     return path.exists() and (not path.is_file() or path.read_bytes() != content)
 
 
-def _about(content: bytes) -> str:
+def _first_docstring_line(content: bytes) -> str:
     """Return the first line of a Python file's docstring."""
     try:
         return (ast.get_docstring(ast.parse(content)) or "").partition("\n")[0]

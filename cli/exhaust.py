@@ -29,7 +29,9 @@ def exhaust(
         str | None, Argument(autocompletion=name_completer("systems"), help="System name or file.")
     ] = None,
     *,
-    scope: Annotated[str | None, Option(metavar="NAME", help="Scope to explore. Default: the system's first.")] = None,
+    scope: Annotated[
+        str | None, Option(metavar="NAME", help="Named set of bounds. Default: the system's first.")
+    ] = None,
     bounds: Annotated[
         list[str] | None,
         Option(
@@ -51,7 +53,7 @@ def exhaust(
     renew: Annotated[bool, Option("--renew", help="Recompute the stored results that ship with upheld.")] = False,
     store: StoreOption = STORE,
 ) -> Status:
-    """Model-check a system's code in every schedule of a small scope.
+    """Model-check a system: try every schedule within small bounds.
 
     Messages are reordered or lost, timers fire at any time, and nodes crash. A failure is reported with its shortest
     schedule. The result is stored, and `upheld verify` shows it until the code changes.
@@ -104,7 +106,7 @@ def _search(
     from ..claims.exhaustive.stored import sources_of
     from ..reports.schedules import render_exhaust_result
 
-    before = sources_of(problem.system.name, registry)
+    sources = sources_of(problem.system.name, registry)
     with output.progress(f"searching {problem.system.name}") as line:
 
         def progress(states: int, steps: int) -> None:
@@ -112,7 +114,7 @@ def _search(
 
         result = searching.exhaust(problem, replace(options, progress=progress), store)
     output.show(lambda: render_exhaust_result(result))
-    return result, result.to_stored(before.with_later_imports(problem.origin), command)
+    return result, result.to_stored(sources.with_later_imports(problem.origin), command)
 
 
 def _renew(output: Output, options: SearchOptions, store: Store) -> Status:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated, Any, Final
 
 from ..histories.errors import no_such
-from .listing import LABELS, LISTS, cell
+from .listing import LABELS, LISTS, format_cell
 from .options import name_completer
 from .output import Output
 from .parameters import Argument
@@ -42,12 +42,12 @@ def explain(
         )
         output.emit_json(description)
         return Status.UPHELD
-    listed = _listed(name)
+    listed = _find_rows(name)
     if not listed:
-        known = (row[what.removesuffix("s")] for what in LISTED_KINDS for row in LISTS[what]([]))
-        raise no_such("consistency model, anomaly, claim or system", name, (*MODELS, *ANOMALIES, *dict.fromkeys(known)))
+        names = (row[what.removesuffix("s")] for what in LISTED_KINDS for row in LISTS[what]([]))
+        raise no_such("consistency model, anomaly, claim or system", name, (*MODELS, *ANOMALIES, *dict.fromkeys(names)))
     facts = [
-        facts_table({LABELS.get(key, key): [cell(value)] for key, value in row.items() if value})
+        facts_table({LABELS.get(key, key): [format_cell(value)] for key, value in row.items() if value})
         for rows in listed.values()
         for row in rows
     ]
@@ -56,10 +56,10 @@ def explain(
     return Status.UPHELD
 
 
-def _listed(name: str) -> dict[str, Any]:
+def _find_rows(name: str) -> dict[str, Any]:
     """Return the rows with this name, grouped by list."""
-    found = {what: [row for row in LISTS[what]([]) if row[what.removesuffix("s")] == name] for what in LISTED_KINDS}
-    return {what: rows for what, rows in found.items() if rows}
+    by_list = {kind: [row for row in LISTS[kind]([]) if row[kind.removesuffix("s")] == name] for kind in LISTED_KINDS}
+    return {kind: rows for kind, rows in by_list.items() if rows}
 
 
 def _model(name: str) -> dict[str, Any]:

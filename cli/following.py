@@ -37,46 +37,46 @@ def follow_file(path: str, reading: ReadingOptions, question: Question, line: Pr
         UsageError: The file was truncated.
         MalformedHistory: The input is not a valid history.
     """
-    until = monotonic() + (inf if question.timeout_s is None else question.timeout_s)
+    deadline = monotonic() + (inf if question.timeout_s is None else question.timeout_s)
     with (
         nullcontext(sys.stdin.buffer) if path == "-" else Path(path).open("rb") as file,
         Follower(question=question, reading=reading, name=STANDARD_INPUT if path == "-" else path) as follower,
     ):
-        due, unread = monotonic() + POLL_INTERVAL_S, tuple[str, ...]()
+        next_check, incomplete_notes = monotonic() + POLL_INTERVAL_S, tuple[str, ...]()
         try:
-            for lines, rest in _lines(file.fileno(), path, reading, until):
-                unread = ("the last line is incomplete and was not checked",) if rest.strip() else ()
-                if not follower.add_lines(lines) and (began := monotonic()) > due:
+            for lines, rest in _lines(file.fileno(), path, reading, deadline):
+                incomplete_notes = ("the last line is incomplete and was not checked",) if rest.strip() else ()
+                if not follower.add_lines(lines) and (check_started := monotonic()) > next_check:
                     line.text = f"following {path}: {follower.verdict().operations:,} operations"
-                    due = monotonic() + max(POLL_INTERVAL_S, 4 * (monotonic() - began))
+                    next_check = monotonic() + max(POLL_INTERVAL_S, 4 * (monotonic() - check_started))
                 if follower.is_refuted:
                     break
         except KeyboardInterrupt:
             return follower.last, True
         verdict = follower.verdict()
-        return verdict if follower.is_refuted else replace(verdict, notes=(*verdict.notes, *unread)), False
+        return verdict if follower.is_refuted else replace(verdict, notes=(*verdict.notes, *incomplete_notes)), False
 
 
-def _lines(file: int, path: str, reading: ReadingOptions, until: float) -> Iterator[tuple[bytes, bytes]]:
+def _lines(file: int, path: str, reading: ReadingOptions, deadline: float) -> Iterator[tuple[bytes, bytes]]:
     """Yield the complete lines read since the last poll, together with the incomplete last line.
 
     Data that is in the file when the time limit expires is still read.
     """
     is_file = stat.S_ISREG(os.fstat(file).st_mode)
-    rest, taken, size = b"", 0, os.fstat(file).st_size
-    while (is_in_time := monotonic() < until) or (is_file and taken < size):
+    rest, bytes_read, size = b"", 0, os.fstat(file).st_size
+    while (is_in_time := monotonic() < deadline) or (is_file and bytes_read < size):
         size = os.fstat(file).st_size if is_in_time else size
-        if is_file and os.fstat(file).st_size < taken:
+        if is_file and os.fstat(file).st_size < bytes_read:
             raise UsageError(f"{path} was truncated while it was being followed; run the command again")
         is_ready = is_file or bool(select.select([file], [], [], POLL_INTERVAL_S)[0])
-        more = os.read(file, CHUNK_BYTES) if is_ready else b""
-        if is_ready and not more:
+        chunk = os.read(file, CHUNK_BYTES) if is_ready else b""
+        if is_ready and not chunk:
             if not is_file or path == "-":
                 yield rest, b""
                 return
             sleep(POLL_INTERVAL_S)
-        taken += len(more)
-        lines, end, rest = (rest + more).rpartition(b"\n")
+        bytes_read += len(chunk)
+        lines, end, rest = (rest + chunk).rpartition(b"\n")
         if len(rest) > reading.limits.line_bytes_max:
             raise reading.limits.exceeded("line_bytes_max", "the line has more bytes").located(path=path)
         yield lines + end, rest

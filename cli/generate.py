@@ -54,7 +54,7 @@ def generate(
 
     if output.json and target == "-":
         raise UsageError("--json and - both write to standard output; name an output file")
-    order = GenerationOptions(
+    options = GenerationOptions(
         model=model,
         operations=operations,
         processes=processes,
@@ -67,8 +67,8 @@ def generate(
         seed=output.seed or 0,
     )
     with output.progress(f"generating {operations:,} operations"):
-        write_pieces(pieces(order), target)
+        write_pieces(pieces(options), target)
     output.emit_json(
-        {"output": target, "model": model, "operations": operations, "anomaly": anomaly, "seed": order.seed}
+        {"output": target, "model": model, "operations": operations, "anomaly": anomaly, "seed": options.seed}
     )
     return Status.UPHELD

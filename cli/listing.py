@@ -27,21 +27,23 @@ LABELS: Final = {
     "written": "writable",
     "sizes": "cluster sizes",
     "minimum": "minimum operations",
+    "ends when": "after it ends",
+    "masks": "tested together with",
 }
 """Headings for the terminal, by JSON field. The field names are part of the stable interface."""
 
 
-def lists(incomplete: str) -> list[str]:
+def complete_list_name(incomplete: str) -> list[str]:
     """Return the list names that start with `incomplete`, for shell completion."""
     return [name for name in LISTS if name.startswith(incomplete)]
 
 
-def list_known(
+def list_entries(
     output: Output,
     what: Annotated[
         str,
         Argument(
-            autocompletion=lists,
+            autocompletion=complete_list_name,
             help="systems, claims, models, consistency, faults, profiles, workloads, mutants or formats.",
         ),
     ],
@@ -58,7 +60,7 @@ def list_known(
     A list longer than a page is abbreviated. Use `upheld explain NAME` for details on one entry.
     """
     from ..histories.errors import UsageError
-    from ..reports.lists import Listed
+    from ..reports.lists import Listing
     from ..reports.rows import Rows as Table
 
     if matrix and what != "mutants":
@@ -71,10 +73,10 @@ def list_known(
         entries = [entry for entry in entries if entry.group in groups]
     headings = list(rows[0]) if rows else [what]
     table = Table(
-        [LABELS.get(name, name) for name in headings], [[cell(row[name]) for name in headings] for row in rows]
+        [LABELS.get(name, name) for name in headings], [[format_cell(row[name]) for name in headings] for row in rows]
     )
     command = ["upheld", "list", what, *(["--matrix"] if matrix else []), *requested]
-    output.show(lambda: table if details else Listed(table, entries, " ".join(command)))
+    output.show(lambda: table if details else Listing(table, entries, " ".join(command)))
     stored = _stored_kills(rows, requested) if matrix else {}
     if stored:
         output.show(lambda: _stored_notes(stored))
@@ -103,13 +105,13 @@ def _entry(what: str, row: dict[str, Any]) -> Entry:
     from ..reports.lists import Entry
 
     name = str(row[what.removesuffix("s")])
-    about = next(
+    description = next(
         (row[field] for field in ("promises", "does", "statement", "breaks") if field in row), [*row.values()][-1]
     )
-    return Entry(row.get("system", name.partition(".")[0]), name, cell(about))
+    return Entry(row.get("system", name.partition(".")[0]), name, format_cell(description))
 
 
-def cell(value: Any) -> str:
+def format_cell(value: Any) -> str:
     """Format a table cell."""
     if isinstance(value, bool):
         return "yes" if value else "no"
@@ -221,8 +223,8 @@ def _faults(_modules: list[str]) -> Rows:
 
     kinds = [{"fault": kind.name, "does": kind.does, "ends when": kind.inverse} for kind in FAULTS.values()]
     shapes = [{"fault": f"partition: {shape.name}", "does": shape.does, "ends when": ""} for shape in SHAPES]
-    after = 1 + list(FAULTS).index("partition")
-    return [*kinds[:after], *shapes, *kinds[after:]]
+    split = 1 + list(FAULTS).index("partition")
+    return [*kinds[:split], *shapes, *kinds[split:]]
 
 
 def _profiles(_modules: list[str]) -> Rows:
@@ -234,8 +236,8 @@ def _profiles(_modules: list[str]) -> Rows:
 def _formats(_modules: list[str]) -> Rows:
     from ..histories.formats.registry import CODECS, WRITERS
 
-    written = {codec.NAME for codec in WRITERS}
-    return [{"format": codec.NAME, "written": codec.NAME in written, "what": _first_line(codec)} for codec in CODECS]
+    writable = {codec.NAME for codec in WRITERS}
+    return [{"format": codec.NAME, "written": codec.NAME in writable, "what": _first_line(codec)} for codec in CODECS]
 
 
 def _summary(counts: Mapping[str, int]) -> str:

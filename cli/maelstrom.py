@@ -120,10 +120,10 @@ class MaelstromOptions:
             raise UsageError(f"--bin {self.bin}: {error}; quote it as in a shell") from error
 
     def _clients(self) -> int:
-        found = re.fullmatch(r"([1-9]\d{0,8})(n?)", self.concurrency)
-        if found is None:
+        match = re.fullmatch(r"([1-9]\d{0,8})(n?)", self.concurrency)
+        if match is None:
             raise UsageError(f"--concurrency {self.concurrency}: give a number such as 10, or 2n for two per node")
-        return int(found[1]) * (self.node_count if found[2] else 1)
+        return int(match[1]) * (self.node_count if match[2] else 1)
 
     def _share(self) -> float:
         if not re.fullmatch(r"total|0|0?\.\d+|1(\.0*)?", self.availability):
@@ -173,8 +173,8 @@ def maelstrom(
     from ..harness.programs.command import time_modes
     from ..harness.programs.time_control import time_mode_name
 
-    words, seed = arguments or [], output.seed or 0
-    setup = options.setup(words[1:] if words[:1] == ["test"] else words)
+    node_arguments, seed = arguments or [], output.seed or 0
+    setup = options.setup(node_arguments[1:] if node_arguments[:1] == ["test"] else node_arguments)
     modes: dict[str, Timing] = {time_mode_name(mode): mode for mode in get_args(Timing)}
     is_forced = one_of("--time", time_mode_name(time), ("auto", *modes)) != "auto"
     with output.progress(f"running {options.bin}") as line:
@@ -182,7 +182,7 @@ def maelstrom(
         def show_progress(text: str) -> None:
             line.text = text
 
-        trial = run_campaign(
+        result = run_campaign(
             setup,
             [modes[time_mode_name(time)]] if is_forced else time_modes(setup.program),
             Store(store),
@@ -191,7 +191,7 @@ def maelstrom(
             starts_max=shrink_starts,
             progress=show_progress,
         )
-    return print_maelstrom_result(output, trial)
+    return print_maelstrom_result(output, result)
 
 
 def print_maelstrom_result(output: Output, result: MaelstromResult) -> Status:

@@ -13,16 +13,15 @@ if TYPE_CHECKING:
     from ..specs.model import Model
 
 
-def known_model(name: str | None) -> Model[Any] | str | None:
+def parse_model_option(name: str | None) -> Model[Any] | str | None:
     """Return the name of a built-in model, or load the model at `file.py:Model`. Raise `UsageError` if there is none."""
     from ..specs.objects.registry import MODELS
 
     if name is not None and (":" in name or name.endswith(".py")):
         from ..harness.modules import load_object, resolve_model
 
-        return resolve_model(
-            name if ":" in name else load_object(name)
-        )  # without a colon, `load_object` raises an error that explains the syntax
+        # Without a colon, `load_object` raises an error that explains the syntax.
+        return resolve_model(name if ":" in name else load_object(name))
     return None if name is None else one_of("--model", name, tuple(MODELS))
 
 
@@ -39,13 +38,13 @@ def report_model_errors(model: Model[Any] | str | None) -> Iterator[None]:
         from ..checkers.linearizability import transitions
         from ..harness.modules import display_path
 
-        frames, what = [*walk_tb(error.__traceback__)], f"{type(error).__name__}: {error}"
+        frames, description = [*walk_tb(error.__traceback__)], f"{type(error).__name__}: {error}"
         for frame, line in reversed(frames):
             if frame.f_locals.get("self") is model:
                 raise UsageError(
-                    f"{display_path(frame.f_code.co_filename)}, line {line}: the model raised {what}"
+                    f"{display_path(frame.f_code.co_filename)}, line {line}: the model raised {description}"
                 ) from error
         if any(frame.f_globals is vars(transitions) for frame, _ in frames):
             rule = "`step` must yield (state, result) pairs, and states must be hashable"
-            raise UsageError(f"the model {type(model).__name__} cannot be used ({what}); {rule}") from error
+            raise UsageError(f"the model {type(model).__name__} cannot be used ({description}); {rule}") from error
         raise

@@ -40,16 +40,20 @@ def node(
     """
     from ..harness.maelstrom.serving import NodeProcess
 
-    built = registry_of([system]).system(system).variant(variant, mutant.split("+") if mutant else [])
-    given = os.environ.get("UPHELD_SEED", "")
+    implementation = registry_of([system]).system(system).variant(variant, mutant.split("+") if mutant else [])
+    seed_text = os.environ.get("UPHELD_SEED", "")
     NodeProcess(
         variant=replace(
-            built, settings={**built.settings, **dict(_setting(each, built.settings) for each in setting or [])}
+            implementation,
+            settings={
+                **implementation.settings,
+                **dict(_setting(each, implementation.settings) for each in setting or []),
+            },
         ),
-        seed=(output.seed or 0) + (int(given) if given.isdecimal() else int.from_bytes(os.urandom(8))),
+        seed=(output.seed or 0) + (int(seed_text) if seed_text.isdecimal() else int.from_bytes(os.urandom(8))),
         folder=disk,
         timeout_ns=nanoseconds("--timeout", timeout),
-        is_cooperative=bool(given),
+        is_cooperative=bool(seed_text),
         write=write,
     ).serve(_lines())
     return Status.UPHELD
@@ -64,14 +68,14 @@ def _lines() -> Iterator[bytes]:
     yield rest
 
 
-def _setting(assignment: str, known: Mapping[str, Any]) -> tuple[str, Any]:
+def _setting(assignment: str, defaults: Mapping[str, Any]) -> tuple[str, Any]:
     name, _, text = assignment.partition("=")
-    if name not in known:
-        raise no_such("setting", name, known)
+    if name not in defaults:
+        raise no_such("setting", name, defaults)
     try:
         value = json.loads(text)
     except ValueError:
         value = text
-    if type(value) is not type(known[name]):
-        raise UsageError(f"--setting {assignment}: give a value such as {json.dumps(known[name], default=str)}")
+    if type(value) is not type(defaults[name]):
+        raise UsageError(f"--setting {assignment}: give a value such as {json.dumps(defaults[name], default=str)}")
     return name, value

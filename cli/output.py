@@ -18,7 +18,7 @@ import click
 
 from ..histories.errors import no_such
 from ..histories.io.standard_output import standard_output
-from .parameters import Option, for_click
+from .parameters import Option, to_click_parameter
 from .progress import ProgressLine
 from .status import Status
 
@@ -50,7 +50,10 @@ class Output:
     """The output settings and the seed, passed to every command.
 
     Attributes:
-        json, quiet, color, seed: The values of the shared options.
+        json: Whether to print one JSON object instead of text.
+        quiet: Whether to print nothing.
+        color: Whether colors are allowed.
+        seed: The value of `--seed`, or None if it was not given.
         started: The start time, on the monotonic clock.
         line: The current progress line, if any.
     """
@@ -166,20 +169,22 @@ def command(
 
     def run(*, json: bool, seed: int | None, quiet: bool, no_color: bool, **options: Any) -> Status:
         output = Output(json=json, quiet=quiet, color=not no_color and not os.environ.get("NO_COLOR"), seed=seed)
-        for parameter, record in records.items():
-            options[parameter] = record(**{each.name: options.pop(each.name) for each in fields(record)})
+        for parameter, option_group in option_groups.items():
+            options[parameter] = option_group(**{each.name: options.pop(each.name) for each in fields(option_group)})
         try:
             return function(output, **options)
         except KeyboardInterrupt:
             return Status.INTERRUPTED
 
     declared = list(inspect.signature(function, eval_str=True).parameters.values())[1:]
-    records: dict[str, Any] = {each.name: each.annotation for each in declared if is_dataclass(each.annotation)}
-    own = [
+    option_groups: dict[str, Any] = {each.name: each.annotation for each in declared if is_dataclass(each.annotation)}
+    specific = [
         parameter
         for each in declared
         for parameter in (
-            inspect.signature(each.annotation, eval_str=True).parameters.values() if each.name in records else (each,)
+            inspect.signature(each.annotation, eval_str=True).parameters.values()
+            if each.name in option_groups
+            else (each,)
         )
     ]
     defaults = {"json": False, "seed": None, "quiet": False, "no_color": False}
@@ -188,7 +193,7 @@ def command(
         inspect.Parameter(option, inspect.Parameter.KEYWORD_ONLY, default=defaults[option], annotation=annotation)
         for option, annotation in annotations.items()
     ]
-    parameters = [for_click(each) for each in (*own, *shared)]
+    parameters = [to_click_parameter(each) for each in (*specific, *shared)]
     return click.Command(name, callback=run, params=parameters, help=function.__doc__, epilog=epilog)
 
 

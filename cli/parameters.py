@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable
+from copy import copy
 from math import isnan
 from pathlib import Path
 from types import UnionType
@@ -13,7 +14,11 @@ import click
 
 
 class Option:
-    """The settings of an option other than its type and default. Without `names`, it is named after the parameter."""
+    """The settings of an option other than its type and default.
+
+    Without `names`, the option is named after the parameter. If it has several long names, the help shows only the
+    first; the others are aliases that keep old command lines working.
+    """
 
     def __init__(
         self,
@@ -51,10 +56,10 @@ class Option:
         return click.Path(path_type=Path, readable=False) if kind is Path else kind
 
     def _build(self, name: str, settings: dict[str, Any], *, is_list: bool) -> click.Parameter:
-        word = name.replace("_", "-")
-        names = self._names or (f"--{word}/--no-{word}" if settings["type"] is bool else f"--{word}",)
+        flag = name.replace("_", "-")
+        names = self._names or (f"--{flag}/--no-{flag}" if settings["type"] is bool else f"--{flag}",)
         settings |= {"is_flag": settings["type"] is bool or None, "show_default": settings.get("default") != ""}
-        return click.Option([*names, name], multiple=is_list, show_envvar=True, hidden=self._hidden, **settings)
+        return _AliasedOption([*names, name], multiple=is_list, show_envvar=True, hidden=self._hidden, **settings)
 
 
 class Argument(Option):
@@ -64,6 +69,16 @@ class Argument(Option):
         if is_list and settings["metavar"]:
             settings["metavar"] = settings["metavar"].removesuffix("...") + "..."
         return click.Argument([name], nargs=-1 if is_list else 1, **settings)
+
+
+class _AliasedOption(click.Option):
+    """A click option whose help omits every long name but the first."""
+
+    def get_help_spec(self, ctx: click.Context) -> str:
+        aliases = [name for name in self.opts if name.startswith("--")][1:]
+        shown = copy(self)
+        shown.opts = [name for name in self.opts if name not in aliases]
+        return click.Option.get_help_spec(shown, ctx)
 
 
 class _IntegerRange(click.IntRange):
@@ -79,7 +94,7 @@ class _NumberRange(click.FloatRange):
         return number
 
 
-def for_click(parameter: inspect.Parameter) -> click.Parameter:
+def to_click_parameter(parameter: inspect.Parameter) -> click.Parameter:
     """Return the click parameter for a declaration such as `runs: Annotated[int, Option(...)] = 5`."""
     kind, option = get_args(parameter.annotation)
     assert isinstance(option, Option)

@@ -26,7 +26,7 @@ class ProgressLine:
         self.text = text
         self._silent = silent
         self._started = monotonic()
-        self._over = Event()
+        self._stopped = Event()
         self._has_printed = False
         self._thread = Thread(target=self._print_periodically, name="upheld-progress", daemon=True)
 
@@ -38,7 +38,7 @@ class ProgressLine:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        self._over.set()
+        self._stopped.set()
         if not self._silent:
             self._thread.join()
         self.clear()
@@ -52,7 +52,7 @@ class ProgressLine:
     def _print_periodically(self) -> None:
         terminal = sys.stderr.isatty()
         wait = INITIAL_DELAY_S
-        while not self._over.wait(wait):
+        while not self._stopped.wait(wait):
             wait = PERIOD_S[terminal]
             line = f"{self.text} ... {monotonic() - self._started:.0f} s"
             sys.stderr.write(f"\r\x1b[K{line[: get_terminal_size().columns - 1]}" if terminal else f"{line}\n")

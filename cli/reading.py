@@ -130,11 +130,11 @@ class Reading:
 def parse_columns(text: str | None) -> dict[str, str]:
     """Parse `process=worker,action=verb` into column names by role, or raise `UsageError`."""
     parts = [part.partition("=") for part in (text or "").split(",") if part.strip()]
-    if not all(meaning.strip() and name.strip() for meaning, _, name in parts):
+    if not all(role.strip() and name.strip() for role, _, name in parts):
         raise UsageError(
             f"--columns: {text!r} is not a list of ROLE=COLUMN pairs; use a value such as process=worker,action=verb"
         )
-    return {meaning.strip(): name.strip() for meaning, _, name in parts}
+    return {role.strip(): name.strip() for role, _, name in parts}
 
 
 def expand_path(path: str) -> Sequence[str]:

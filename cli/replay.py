@@ -1,4 +1,4 @@
-"""`upheld replay`: runs a saved plan again in the world that it belongs to."""
+"""`upheld replay`: runs a saved plan again in the environment that saved it (see `harness.world`)."""
 
 from __future__ import annotations
 

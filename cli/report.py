@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
-from .models import known_model, report_model_errors
+from .models import parse_model_option, report_model_errors
 from .options import (
     STORE,
     ConsistencyOption,
@@ -50,7 +50,7 @@ def report(
     from ..reports.text import unwrapped
 
     question = Question(
-        model=known_model(model),
+        model=parse_model_option(model),
         assumed_initial=reading.assumes_initial,
         outside=reading.outside,
         consistency=consistency,

@@ -45,12 +45,22 @@ def run(
     shrink: Annotated[bool, Option(help="With --keep-going: shrink the first failure of each kind.")] = True,
     require_share: Annotated[
         float,
-        Option(min=0.0, max=1.0, metavar="SHARE", help="With --keep-going: minimum fraction of non-vacuous runs."),
+        Option(
+            min=0.0,
+            max=1.0,
+            metavar="SHARE",
+            help="With --keep-going: a claim is undecided unless this fraction of the runs (such as 0.8) completes "
+            "enough operations during faults.",
+        ),
     ] = 0.0,
     beyond_budget: Annotated[bool, Option(help="Also inject faults outside the system's fault budget.")] = False,
     guide: Annotated[
         str | None,
-        Option(metavar="spec", help="Coverage-guided search: mutate plans that reach new specification states."),
+        Option(
+            metavar="spec",
+            help="Pass `spec` for coverage-guided search: vary the runs that reached new states of the system's "
+            "protocol specification.",
+        ),
     ] = None,
     options: CampaignOptions,
 ) -> Status:
@@ -59,14 +69,13 @@ def run(
     The output ends with a command that replays the failure.
 
     With --keep-going, all seeds are run. If you add --results, repeating the command resumes an interrupted campaign,
-    and
-    the finished file is byte-identical to that of an uninterrupted one.
+    and the finished file is byte-identical to that of an uninterrupted one.
     """
     from ..claims import verification
     from ..claims.stored_kills import with_kills_provenance
     from ..histories.errors import UsageError
     from ..reports.reached import render_coverage
-    from ..reports.summaries import render_run
+    from ..reports.summaries import leading_refutation, render_run
     from ..reports.tables import claims_table, groups_table
 
     if not keep_going and (results or require_share or not shrink):
@@ -93,16 +102,17 @@ def run(
             is_guided=guide is not None and bool(one_of("--guide", guide, ("spec",))),
         )
         try:
-            found, status = verification.run_system(system, registry, settings, claims), None
+            result, status = verification.run_system(system, registry, settings, claims), None
         except verification.Interrupted as stopped:
-            found, status = stopped.results, Status.INTERRUPTED
-    output.show(lambda: render_run(found))
+            result, status = stopped.results, Status.INTERRUPTED
+    output.show(lambda: render_run(result, has_details=options.details))
     if options.details:
-        output.show(lambda: claims_table(with_kills_provenance(found.claims, registry), mutants))
-        output.show(lambda: groups_table(found.groups))
-        if states := found.states:
+        rows = with_kills_provenance(result.claims, registry)
+        output.show(lambda: claims_table(rows, mutants, explained=leading_refutation(rows)))
+        output.show(lambda: groups_table(result.groups))
+        if states := result.states:
             output.show(lambda: render_coverage(states))
     output.emit_json(
-        {"claims": found.claims, "groups": found.groups, **({"states": found.states} if found.states else {})}
+        {"claims": result.claims, "groups": result.groups, **({"states": result.states} if result.states else {})}
     )
-    return status or most_severe(status_of(row.verdict) for row in found.claims if row.required)
+    return status or most_severe(status_of(row.verdict) for row in result.claims if row.required)

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 from ..histories.errors import UsageError
-from .models import known_model, report_model_errors
+from .models import parse_model_option, report_model_errors
 from .options import (
     STORE,
     ModelOption,
@@ -59,7 +59,7 @@ def show(
 
     since_ns, until_ns = parse_time_range(time, "--time")
     question = Question(
-        model=known_model(model),
+        model=parse_model_option(model),
         assumed_initial=reading.assumes_initial,
         outside=reading.outside,
         timeout_s=parse_seconds(timeout, "--timeout"),
@@ -128,11 +128,11 @@ def _render(report_input: ReportInput, view: View) -> RenderableType:
 
     plan = report_input.plan
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}" if plan else ""
-    words = [verdict["verdict"] for verdict in report_input.verdicts]
+    outcomes = [verdict["verdict"] for verdict in report_input.verdicts]
     explanations = [
         render_verdict(verdict.get("claim", report_input.path), verdict, about)
         for verdict in report_input.verdicts
         if verdict["verdict"] != "upheld"
     ]
     drawing = HistoryTimeline(report_input.history, marked=report_input.marked, facts=report_input.facts, view=view)
-    return Group(drawing, Text(), *explanations, unwrapped(f"{display_path(report_input.path)}: {tally(words)}"))
+    return Group(drawing, Text(), *explanations, unwrapped(f"{display_path(report_input.path)}: {tally(outcomes)}"))

@@ -19,7 +19,7 @@ DEBOUNCE_S: Final = 1.0
 
 
 @dataclass
-class Stopped:
+class StopSignal:
     """The last signal received, if any, and its time."""
 
     by: signal.Signals | None = None
@@ -27,12 +27,12 @@ class Stopped:
 
 
 @contextmanager
-def stopped_by_signals() -> Iterator[Stopped]:
+def interrupt_on_signals() -> Iterator[StopSignal]:
     """Raise `KeyboardInterrupt` in this context when one of `SIGNALS` arrives.
 
     A signal that is already ignored, as under `nohup`, stays ignored.
     """
-    stopped = Stopped()
+    stopped = StopSignal()
     handled = [number for number in SIGNALS if signal.getsignal(number) is signal.SIG_DFL]
     if threading.current_thread() is not threading.main_thread():
         handled = []

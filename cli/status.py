@@ -23,10 +23,10 @@ SEVERITY_ORDER: Final = (Status.INTERRUPTED, Status.USAGE_ERROR, Status.REFUTED,
 
 def most_severe(statuses: Iterable[Status]) -> Status:
     """Return the most severe status, or UPHELD if there is none."""
-    found = set(statuses)
-    return next((status for status in SEVERITY_ORDER if status in found), Status.UPHELD)
+    present = set(statuses)
+    return next((status for status in SEVERITY_ORDER if status in present), Status.UPHELD)
 
 
-def status_of(word: str) -> Status:
+def status_of(outcome: str) -> Status:
     """Return the exit status for `upheld`, `refuted` or `undecided`."""
-    return Status[word.upper()]
+    return Status[outcome.upper()]

@@ -45,6 +45,7 @@ def stress(
 
     Calls the object from several threads, switches threads inside its code, and checks the results for
     linearizability. A failure is shrunk and printed with its schedule and a replay command.
+
     Example that passes: `upheld stress queue:Queue --model queue`.
     """
     from ..harness.threads.campaign import ThreadsWorld
@@ -78,8 +79,8 @@ def _usage_hint(factory: str | None, replay: Path | None) -> str:
     return f"pass a factory and a model, as in `upheld stress {example} --model queue`; see `upheld list models`"
 
 
-def _parse_calls(named: list[str]) -> dict[str, str]:
-    pairs = [each.partition("=") for each in named]
+def _parse_calls(assignments: list[str]) -> dict[str, str]:
+    pairs = [each.partition("=") for each in assignments]
     for action, equals, method in pairs:
         if not (action and equals and method):
             raise UsageError(f"--call: {action + equals + method!r} is not ACTION=METHOD; example: --call enqueue=put")

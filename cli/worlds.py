@@ -1,4 +1,7 @@
-"""Printing of replay results. A built-in world prints the same output as the command that saved the run."""
+"""Printing of replay results, by world: the environment that ran the plan (see `harness.world`).
+
+A replay in a built-in world prints the same output as the command that saved the run.
+"""
 
 from __future__ import annotations
 

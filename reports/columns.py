@@ -7,7 +7,7 @@ from typing import Final, TypeAlias
 
 from ..histories.event import Event, Kind, Missing, Operation, Process, echoes_argument
 from ..histories.values import to_json
-from .text import plain, shortened
+from .text import plain, truncate
 
 RETRIES: Final = "retries"
 """The pseudo-process that records retries. The value of each event is the process that retried."""
@@ -33,29 +33,34 @@ class Column:
 
     Attributes:
         processes: Its processes, in order.
-        wanted: The width of its widest text.
+        preferred_width: The width of its widest text.
         width: The width that it was given.
         is_marked: Whether it contains an operation of the anomaly.
     """
 
     def __init__(self) -> None:
         self.processes: list[Process] = []
-        self.wanted = self.width = 0
+        self.preferred_width = self.width = 0
         self.is_marked = False
 
     @property
     def name(self) -> str:
-        """The heading of the column."""
-        return shortened(plain(", ".join(map(str, self.processes))), TEXT_MAX)
+        """The column's processes, such as `0, 2`."""
+        return truncate(plain(", ".join(map(str, self.processes))), TEXT_MAX)
+
+    @property
+    def heading(self) -> str:
+        """The heading of the column, such as `process 0`."""
+        return truncate(f"{'processes' if len(self.processes) > 1 else 'process'} {self.name}", TEXT_MAX)
 
     def text(self, event: Event, operation: Operation) -> str:
         """Return the text of an event. In a shared column, an invocation also names its process."""
         if event.process == RETRIES:
             text = "retry" if event.node is None else f"retry to {event.node}"
         elif event.kind is Kind.INVOKE:
-            who = f"{operation.process}: " if len(self.processes) > 1 else ""
+            prefix = f"{operation.process}: " if len(self.processes) > 1 else ""
             parts = ", ".join(to_json(part) for part in (operation.key, operation.argument) if part is not None)
-            text = f"{who}{event.action}({parts})"
+            text = f"{prefix}{event.action}({parts})"
         elif event.kind is not Kind.OK:
             text = str(event.kind) + ("" if event.error is None else f" {to_json(event.error)}")
         elif isinstance(event.value, Missing) or (operation.argument is not None and echoes_argument(operation)):
@@ -64,39 +69,39 @@ class Column:
             text = f"ok {to_json(event.value)}"
         if event.kind in {Kind.OK, Kind.FAIL} and event.node is not None:
             text += f" from {event.node}"
-        return shortened(plain(text), TEXT_MAX)
+        return truncate(plain(text), TEXT_MAX)
 
 
 def columns_of(shown: Sequence[Event], owners: Owners, marked: Collection[int]) -> dict[Process, Column]:
     """Return the column of each visible process, with its preferred width."""
-    places = _places(shown, owners)
+    by_process = _assign_columns(shown, owners)
     for event in shown:
         owner = owners[event.index]
-        column = places[owner.process]
-        texts = [column.name, f"  {column.text(event, owner)}", PENDING_LABEL if owner.completion is None else ""]
-        column.wanted = max(column.wanted, *map(len, texts))
+        column = by_process[owner.process]
+        texts = [column.heading, f"  {column.text(event, owner)}", PENDING_LABEL if owner.completion is None else ""]
+        column.preferred_width = max(column.preferred_width, *map(len, texts))
         column.is_marked |= owner.invocation in marked
-    return places
+    return by_process
 
 
-def _places(shown: Sequence[Event], owners: Owners) -> dict[Process, Column]:
-    """Assign each process a column that an `info` has freed, preferably that of its session, or else a new one."""
+def _assign_columns(shown: Sequence[Event], owners: Owners) -> dict[Process, Column]:
+    """Assign each process a column, reusing one whose process ended with `info` (preferably of the same session)."""
     columns: list[Column] = []
     free: list[Column] = []
-    places: dict[Process, Column] = {}
-    of_session: dict[Process, Column] = {}
+    by_process: dict[Process, Column] = {}
+    by_session: dict[Process, Column] = {}
     for event in shown:
         owner = owners[event.index]
-        if owner.process not in places:
-            own = [each for each in free if each is of_session.get(owner.session)]
-            column = next(iter(own or free), None) or Column()
+        if owner.process not in by_process:
+            same_session = [each for each in free if each is by_session.get(owner.session)]
+            column = next(iter(same_session or free), None) or Column()
             columns += [] if column in columns else [column]
             free = [each for each in free if each is not column]
             column.processes.append(owner.process)
-            places[owner.process] = of_session[owner.session] = column
+            by_process[owner.process] = by_session[owner.session] = column
         if event.index == owner.completion and event.kind is Kind.INFO:
-            free.append(places[owner.process])
-    return places
+            free.append(by_process[owner.process])
+    return by_process
 
 
 def fit_columns(columns: Sequence[Column], available: int) -> list[Column]:
@@ -106,12 +111,12 @@ def fit_columns(columns: Sequence[Column], available: int) -> list[Column]:
     """
     for width in WIDTHS:
         for column in columns:
-            column.width = min(column.wanted, width)
-        if _total(columns) <= available:
+            column.width = min(column.preferred_width, width)
+        if _total_width(columns) <= available:
             return list(columns)
     chosen: list[Column] = []
     for column in sorted(columns, key=lambda column: not column.is_marked):
-        if _total([*chosen, column]) > available:
+        if _total_width([*chosen, column]) > available:
             break
         chosen.append(column)
     if chosen:
@@ -121,5 +126,5 @@ def fit_columns(columns: Sequence[Column], available: int) -> list[Column]:
     return [only]
 
 
-def _total(columns: Sequence[Column]) -> int:
+def _total_width(columns: Sequence[Column]) -> int:
     return sum(column.width for column in columns) + COLUMN_GAP * (len(columns) - 1)

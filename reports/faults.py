@@ -13,7 +13,7 @@ ENDS: Final = {"stop": "start", "resume": "pause", "start": "kill", "restart": "
 """The Jepsen nemesis action that each action ends. In addition, `undo-X` and `stop-X` end `X`."""
 
 LASTING_UNTIL_END: Final = ("crash", "kill", "partition", "pause")
-"""Faults that last until the end of the history unless an event ends them. Other unended faults have only a start."""
+"""Faults that last until the end of the history if no event ends them. Any other such fault has only a start."""
 
 
 @dataclass
@@ -40,8 +40,8 @@ class ShownFault:
     @property
     def nodes(self) -> tuple[str, ...]:
         """The nodes that it targets by name; empty if it targets links or all nodes."""
-        hit = self.value if isinstance(self.value, tuple) else ()
-        return tuple(name for name in hit if isinstance(name, str) and ">" not in name)
+        targets = self.value if isinstance(self.value, tuple) else ()
+        return tuple(name for name in targets if isinstance(name, str) and ">" not in name)
 
     @property
     def lasts(self) -> bool:
@@ -51,16 +51,16 @@ class ShownFault:
 
 def faults_in(events: Iterable[Event]) -> list[ShownFault]:
     """Return the faults in these nemesis events, in the order in which they started."""
-    found: list[ShownFault] = []
+    faults: list[ShownFault] = []
     for event in _without_echoes(events):
         value = None if isinstance(event.value, Missing) else event.value
-        ended = [fault for fault in found if fault.end is None and fault.action in _ended_by(event.action)]
+        ended = [fault for fault in faults if fault.end is None and fault.action in _ended_by(event.action)]
         same = [fault for fault in ended if fault.value == value]
         for fault in same[:1] or ended:
             fault.end = event.index
         if not ended and not event.action.startswith(("undo-", "stop")):
-            found.append(ShownFault(event.action, value, event.index))
-    return found
+            faults.append(ShownFault(event.action, value, event.index))
+    return faults
 
 
 def _ended_by(action: str) -> tuple[str, ...]:

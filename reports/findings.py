@@ -108,18 +108,18 @@ def leading_findings(results: Sequence[ClaimResult]) -> list[Finding]:
     if any(finding.row for finding in findings):  # a claim about several systems would repeat one of its premises
         others = [row for row in others if row.system]
     by_system = ([row for row in others if row.system == name] for name in dict.fromkeys(row.system for row in others))
-    more = [
+    other_findings = [
         Finding("", best, tuple(row.verdict for row in rows)) for rows in by_system if (best := _best_refutation(rows))
     ]
-    return findings + more[:OTHER_SYSTEMS_MAX]
+    return findings + other_findings[:OTHER_SYSTEMS_MAX]
 
 
 def _best_refutation(rows: Iterable[ClaimResult], preferred: Sequence[str] = ()) -> ClaimResult | None:
     """Prefer a bug in code to an overstated sentence, then the preferred claims, then replayable runs."""
 
     def rank(row: ClaimResult) -> tuple[object, ...]:
-        place = preferred.index(row.id) if row.id in preferred else len(preferred)
-        return row.variant == AS_STATED, place, not row.replay, failure_rank(row), row.variant != "as-written"
+        position = preferred.index(row.id) if row.id in preferred else len(preferred)
+        return row.variant == AS_STATED, position, not row.replay, failure_rank(row), row.variant != "as-written"
 
     return min((row for row in rows if row.verdict == "refuted"), key=rank, default=None)
 
@@ -167,10 +167,10 @@ def failures(results: Iterable[ClaimResult]) -> list[ClaimResult]:
 def undecided_references(results: Iterable[ClaimResult]) -> list[tuple[str, list[ClaimResult]]]:
     """Return the undecided required claims about references, grouped by reason, largest group first."""
     rows = [row for row in results if row.variant == "reference" and row.required and row.verdict == "undecided"]
-    return sorted(by_reason(rows).items(), key=lambda each: -len(each[1]))
+    return sorted(group_by_reason(rows).items(), key=lambda each: -len(each[1]))
 
 
-def by_reason(rows: Iterable[ClaimResult]) -> dict[str, list[ClaimResult]]:
+def group_by_reason(rows: Iterable[ClaimResult]) -> dict[str, list[ClaimResult]]:
     """Group rows by their reason."""
     groups: dict[str, list[ClaimResult]] = {}
     for row in rows:
@@ -178,17 +178,17 @@ def by_reason(rows: Iterable[ClaimResult]) -> dict[str, list[ClaimResult]]:
     return groups
 
 
-def is_of_the_guide(claims: Iterable[Claim | ClaimResult]) -> bool:
+def cites_guide(claims: Iterable[Claim | ClaimResult]) -> bool:
     """Return whether any of the claims cites the guide, except the CAP claim that users' systems also get."""
     return any(claim.source.startswith("guide") and not claim.id.startswith(CLAIM_PREFIX) for claim in claims)
 
 
-def other_code(rows: Iterable[ClaimResult]) -> str:
+def other_variants_label(rows: Iterable[ClaimResult]) -> str:
     """Return the collective name of the variants other than the reference."""
-    return "the guide's code" if is_of_the_guide(rows) else "other variants"
+    return "the guide's code" if cites_guide(rows) else "other variants"
 
 
 def describe_variant(variant: str, claims: Iterable[Claim | ClaimResult]) -> str:
     """Return the meaning of a variant name in these claims, or "" for an unknown name."""
-    code = "the guide's code" if is_of_the_guide(claims) else "the code under test"
+    code = "the guide's code" if cites_guide(claims) else "the code under test"
     return VARIANTS.get(variant, "").format(code=code)

@@ -40,14 +40,14 @@ class ReportInput:
     @property
     def marked(self) -> frozenset[int]:
         """The invocation indices of the operations in all anomalies."""
-        found = [verdict["anomaly"]["operations"] for verdict in self.verdicts if verdict["anomaly"]]
-        return frozenset(index for operations in found for index in operations)
+        by_anomaly = [verdict["anomaly"]["operations"] for verdict in self.verdicts if verdict["anomaly"]]
+        return frozenset(index for operations in by_anomaly for index in operations)
 
     @property
     def facts(self) -> list[Note]:
         """The trace notes that the anomalies refer to."""
-        found = [verdict["anomaly"].get("facts", []) for verdict in self.verdicts if verdict["anomaly"]]
-        return [Note(time, node, kind, tuple(facts)) for notes in found for time, node, kind, facts in notes]
+        by_anomaly = [verdict["anomaly"].get("facts", []) for verdict in self.verdicts if verdict["anomaly"]]
+        return [Note(time, node, kind, tuple(facts)) for notes in by_anomaly for time, node, kind, facts in notes]
 
     def to_json(self) -> dict[str, Any]:
         """Return the events and verdicts as JSON values."""

@@ -13,7 +13,7 @@ from rich.text import Text
 from .rows import GAP, Rows
 from .text import plain, unwrapped
 
-PAGE: Final = 40
+PAGE_LINES: Final = 40
 """Number of lines that fit on a screen."""
 
 
@@ -33,7 +33,7 @@ class Entry:
 
 
 @dataclass(frozen=True)
-class Listed:
+class Listing:
     """A listing: in full if it fits on a screen or is redirected, and otherwise in short form.
 
     Attributes:
@@ -47,10 +47,10 @@ class Listed:
     more: str
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[RenderableType]:
-        if not console.is_terminal or len(console.render_lines(self.rows, options)) <= PAGE:
+        if not console.is_terminal or len(console.render_lines(self.rows, options)) <= PAGE_LINES:
             yield self.rows
             return
-        is_long = len(self.entries) >= PAGE
+        is_long = len(self.entries) >= PAGE_LINES
         lines = self._groups() if is_long else [(entry.name, entry.about) for entry in self.entries]
         width = max(len(name) for name, _ in lines) + GAP
         for name, about in lines:
@@ -59,7 +59,7 @@ class Listed:
         yield unwrapped(f"more: `{self.more}{f' {lines[0][0]}' if is_long else ' --details'}`", "dim")
 
     def _groups(self) -> list[tuple[str, str]]:
-        found: dict[str, list[str]] = {}
+        by_group: dict[str, list[str]] = {}
         for entry in self.entries:
-            found.setdefault(entry.group, []).append(entry.name.removeprefix(f"{entry.group}."))
-        return [(group, f"{len(names)}: {', '.join(names)}") for group, names in found.items()]
+            by_group.setdefault(entry.group, []).append(entry.name.removeprefix(f"{entry.group}."))
+        return [(group, f"{len(names)}: {', '.join(names)}") for group, names in by_group.items()]

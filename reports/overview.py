@@ -12,13 +12,14 @@ from rich.text import Text
 
 from ..claims.results import ClaimResult
 from .stored import kills_notes, stored_search_lines
+from .summaries import replay_command
 from .tables import claims_table, summary
 from .text import SIGNS, STYLES, command_line, format_counts, indented, whole_ms
 
 EXPLAINED_MAX: Final = 12
 """Maximum number of results shown with explanations. More are shown as a table with replay commands."""
 
-WIDE: Final = 130
+WIDE_COLUMNS_MIN: Final = 130
 """Minimum terminal width for the column of operations and faults."""
 
 
@@ -44,19 +45,19 @@ class Overview:
         """Yield a table per chapter, then the refuted claims with replay commands and the undecided ones with reasons."""
         width = max(len(row.id) for row in self.results)
         for chapter, rows in groupby(sorted(self.results, key=self._chapter), key=lambda row: row.chapter):
-            yield _table(chapter, list(rows), width, is_wide=options.max_width >= WIDE)
+            yield _table(chapter, list(rows), width, is_wide=options.max_width >= WIDE_COLUMNS_MIN)
             yield Text()
         measured = [row for row in self.results if "took_ns" in row.evidence and row.verdict == "upheld"]
         if measured:
-            yield _times(measured, width)
+            yield _recovery_table(measured, width)
             yield Text()
         if searched := [f"{row.id} {row.variant}: {line}" for row in self.results for line in stored_search_lines(row)]:
             yield from (Text("model checking", style="bold underline"), indented(searched), Text())
         for verdict, heading in (("refuted", "refuted claims"), ("undecided", "undecided claims")):
-            found = [row for row in self.results if row.verdict == verdict]
-            if found:
+            matching = [row for row in self.results if row.verdict == verdict]
+            if matching:
                 yield Text(heading, style="bold underline")
-                yield from (part for row in found for part in _reason(row))
+                yield from (part for row in matching for part in _reason(row))
                 yield Text()
         yield Text("\n".join([LEGEND, *kills_notes(self.results)]), style="dim")
         yield summary(self.results)
@@ -77,7 +78,7 @@ def _table(chapter: str, rows: Sequence[ClaimResult], width: int, *, is_wide: bo
     if is_wide:
         table.add_column("operations; faults fired", overflow="fold")
     for row in rows:
-        table.add_row(*_cells(row), *([_made_of(row)] if is_wide else []))
+        table.add_row(*_cells(row), *([_format_operations_and_faults(row)] if is_wide else []))
     return table
 
 
@@ -94,19 +95,19 @@ def _cells(row: ClaimResult) -> tuple[Text | str, ...]:
     )
 
 
-def _times(rows: Sequence[ClaimResult], width: int) -> Table:
+def _recovery_table(rows: Sequence[ClaimResult], width: int) -> Table:
     """Return a table of recovery times for liveness claims: median, 99th percentile and maximum."""
     table = Table(box=None, pad_edge=False, padding=(0, 2, 0, 0), header_style="bold")
     table.add_column("recovery time after the heal", no_wrap=True, min_width=width + 2)
     for heading in ("median", "p99", "max"):
         table.add_column(heading, no_wrap=True, justify="right")
     for row in rows:
-        took = row.evidence["took_ns"]
-        table.add_row(f"  {row.id}", *(whole_ms(took[share]) for share in ("p50", "p99", "max")))
+        recovery_ns = row.evidence["took_ns"]
+        table.add_row(f"  {row.id}", *(whole_ms(recovery_ns[percentile]) for percentile in ("p50", "p99", "max")))
     return table
 
 
-def _made_of(row: ClaimResult) -> str:
+def _format_operations_and_faults(row: ClaimResult) -> str:
     if row.verdict == "upheld" and not row.runs:
         return row.reason
     return "; ".join(filter(None, (f"{row.operations:,}" if row.operations else "", format_counts(row.faults))))
@@ -114,7 +115,7 @@ def _made_of(row: ClaimResult) -> str:
 
 def _reason(row: ClaimResult) -> Iterator[RenderableType]:
     """Yield the reason why a claim is not upheld, and its replay command."""
-    why = row.reason if row.verdict == "undecided" else row.anomaly or row.reason
-    yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id} {row.variant}: {why}")
+    reason = row.reason if row.verdict == "undecided" else row.anomaly or row.reason
+    yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id} {row.variant}: {reason}")
     if row.replay:
-        yield command_line(row.replay)
+        yield command_line(replay_command(row) or row.replay)

@@ -22,7 +22,8 @@ class PartitionRow:
     """The systems with the same outcomes.
 
     Attributes:
-        consistency, availability: One of `OUTCOMES` each.
+        consistency: What happened to their consistency; one of `OUTCOMES`.
+        availability: What happened to their availability; one of `OUTCOMES`.
         systems: System names by variant.
     """
 

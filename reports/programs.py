@@ -15,7 +15,7 @@ from ..harness.maelstrom.world import MaelstromResult
 from ..harness.modules import display_path
 from .faults import faults_in
 from .summaries import EXPLANATION_LINES_MAX, short_replay
-from .text import command_line, counted, format_counts, indented, shortened, unwrapped
+from .text import command_line, counted, format_counts, indented, truncate, unwrapped
 from .verdicts import render_verdict
 
 TIME_MODE_NOTES: Final = {
@@ -24,7 +24,7 @@ TIME_MODE_NOTES: Final = {
     "kernel": "virtual time (kernel): idleness is read from /proc",
     "real": "real time: the run is recorded but cannot be replayed exactly",
 }
-FAULTS_NAMED: Final = 3
+FAULTS_NAMED_MAX: Final = 3
 WIDTH_MAX: Final = 220
 
 
@@ -84,7 +84,7 @@ def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> Render
                 f"  ... and {len(lines) - EXPLANATION_LINES_MAX + 1} more lines",
                 lines[-1],
             ]
-        verdict = {**verdict, "anomaly": {"story": [shortened(line, WIDTH_MAX) for line in lines]}}
+        verdict = {**verdict, "anomaly": {"story": [truncate(line, WIDTH_MAX) for line in lines]}}
     sizes = ((run.plan.nodes, "node"), (len(run.evidence.history.operations), "operation"), (run.messages, "message"))
     about = ", ".join(counted(*size) for size in sizes) + (
         f", in one of {result.runs:,} runs" if result.runs > 1 else ""
@@ -93,13 +93,13 @@ def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> Render
         render_verdict(f"{run.plan.workload} of {shlex.join(checked.program.command)}", verdict, about)
     ]
     if faults := faults_in(event for event in run.evidence.history.nemesis() if event.process == "nemesis"):
-        is_named = checked.anomaly and len(faults) <= FAULTS_NAMED
-        named = (
-            "; ".join(shortened(fault.name, WIDTH_MAX) for fault in faults)
-            if is_named
+        names_each = checked.anomaly and len(faults) <= FAULTS_NAMED_MAX
+        fault_list = (
+            "; ".join(truncate(fault.name, WIDTH_MAX) for fault in faults)
+            if names_each
             else format_counts(Counter(fault.action for fault in faults))
         )
-        parts.append(indented([f"faults: {named}"]))
+        parts.append(indented([f"faults: {fault_list}"]))
     if checked.anomaly and not run.plan.expect.anomaly:
         parts += [Text("replay it:" if result.repeats else "run its plan again:"), command_line(verdict["replay"])]
     return Group(*parts, unwrapped(f"history and logs: {display_path(result.folder)}", "dim"))

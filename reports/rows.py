@@ -14,7 +14,7 @@ from rich.text import Text
 from .text import Headed, Indented, plain
 
 GAP: Final = 2
-SHORT: Final = 36
+SHORT_CELL_MAX: Final = 36
 """Maximum width of a column that stays on the first line of an entry."""
 
 
@@ -46,9 +46,9 @@ class Rows:
     def _entry(self, row: Sequence[str]) -> Iterator[RenderableType]:
         """Yield the name and the short cells on one line, then the long cells. The first prose cell has no heading."""
         name, *cells = zip(self.headings, row, self._widths, strict=True)
-        short = [_labeled(heading, cell) for heading, cell, width in cells if cell and width <= SHORT]
+        short = [_label_cell(heading, cell) for heading, cell, width in cells if cell and width <= SHORT_CELL_MAX]
         yield Headed(Text(plain(name[1]), "bold"), (" " * GAP).join(short))
-        long = [(heading, cell) for heading, cell, width in cells if cell and width > SHORT]
+        long = [(heading, cell) for heading, cell, width in cells if cell and width > SHORT_CELL_MAX]
         sentence = next((heading for heading, _ in long if self._is_prose(heading)), "")
         yield Indented([cell if heading == sentence else f"{heading}: {cell}" for heading, cell in long])
 
@@ -58,7 +58,7 @@ class Rows:
         return 2 * sum(word.endswith(",") for word in words) < len(words)
 
 
-def _labeled(heading: str, cell: str) -> str:
+def _label_cell(heading: str, cell: str) -> str:
     """Prefix a cell with its heading if it is meaningless alone."""
     if cell in {"yes", "no"}:
         return heading if cell == "yes" else f"not {heading}"

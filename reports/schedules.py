@@ -13,9 +13,9 @@ from ..claims.exhaustive.exhaust import ExhaustResult
 from ..claims.results import ClaimResult
 from ..claims.verification import ReplayResult
 from ..harness.exhaustive.schedule import Move, ScheduledPlan
-from .findings import by_reason
-from .stored import assigned
-from .summaries import explanation_lines, short_replay, some_names
+from .findings import group_by_reason
+from .stored import format_assignments
+from .summaries import explanation_lines, format_names, short_replay
 from .text import Headed, command_line, counted, indented, subject, verdict_word
 
 STEPS_MAX: Final = 16
@@ -29,10 +29,13 @@ def render_exhaust_result(result: ExhaustResult) -> RenderableType:
     refuted = [row for row in result.claims if row.verdict == "refuted"]
     notes = indented(result.notes[:NOTES_MAX])
     within = indented(
-        [f"within {assigned(result.bounds)}", *([f"with {assigned(result.settings)}"] if result.settings else [])]
+        [
+            f"within {format_assignments(result.bounds)}",
+            *([f"with {format_assignments(result.settings)}"] if result.settings else []),
+        ]
     )
     if not refuted:
-        return Group(*_unrefuted(result, about), within, *_limits(result), notes)
+        return Group(*_render_unrefuted(result, about), within, *_limits(result), notes)
     first, *others = refuted
     steps = _steps(result.schedule)
     if len(steps) > STEPS_MAX:
@@ -45,7 +48,7 @@ def render_exhaust_result(result: ExhaustResult) -> RenderableType:
         notes,
         Text("replay it:"),
         command_line(short_replay(Path(first.plan or "").parent)),
-        *([Text(f"it also refutes {some_names(row.id for row in others)}")] if others else []),
+        *([Text(f"this schedule also refutes {format_names(row.id for row in others)}")] if others else []),
     )
 
 
@@ -55,8 +58,8 @@ def render_schedule_replay(replayed: ReplayResult, skipped: Sequence[int]) -> Re
     assert isinstance(plan, ScheduledPlan), "the run must have a schedule"
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}"
     parts: list[RenderableType] = []
-    for place, row in enumerate(sorted(replayed.results, key=lambda row: row.verdict != "refuted")):
-        parts += _refutation(row, about) if row.verdict == "refuted" and not place else [_head(row, about)]
+    for position, row in enumerate(sorted(replayed.results, key=lambda row: row.verdict != "refuted")):
+        parts += _refutation(row, about) if row.verdict == "refuted" and not position else [_head(row, about)]
         if row.verdict == "undecided":
             parts.append(indented([row.reason]))
         if row.verdict != "refuted" and row.id in plan.expect.anomaly:
@@ -79,14 +82,16 @@ def _steps(schedule: Sequence[Move], skipped: Sequence[int] = ()) -> list[str]:
     ]
 
 
-def _unrefuted(result: ExhaustResult, about: str) -> Iterator[RenderableType]:
+def _render_unrefuted(result: ExhaustResult, about: str) -> Iterator[RenderableType]:
     upheld, undecided = ([row for row in result.claims if row.verdict == word] for word in ("upheld", "undecided"))
     claims = (f"{len(undecided)} of " if undecided else "") + counted(len(result.claims), "claim")
     states = f"{'in all' if result.is_complete else 'after'} {counted(result.states, 'state')}"
     yield Headed(verdict_word(result.verdict), f"{claims} {about}, {states} of scope {result.scope}")
     if upheld:
-        yield indented([f"upheld: {some_names(row.id for row in upheld)}"])
-    yield indented([f"{some_names(row.id for row in rows)}: {reason}" for reason, rows in by_reason(undecided).items()])
+        yield indented([f"upheld: {format_names(row.id for row in upheld)}"])
+    yield indented(
+        [f"{format_names(row.id for row in rows)}: {reason}" for reason, rows in group_by_reason(undecided).items()]
+    )
 
 
 def _limits(result: ExhaustResult) -> Iterator[RenderableType]:
@@ -96,4 +101,4 @@ def _limits(result: ExhaustResult) -> Iterator[RenderableType]:
     elif result.reached:
         yield indented([f"not explored: schedules with more {', '.join(result.reached)}"])
     if result.left_out:
-        yield indented([f"not checked here: {some_names(result.left_out, 3)}"], "dim")
+        yield indented([f"not checked here: {format_names(result.left_out, 3)}"], "dim")

@@ -10,7 +10,7 @@ from rich.text import Text
 from ..histories.event import PHASES, Event, Missing
 from .columns import PENDING_LABEL, Column, Owners, columns_of, fit_columns
 from .faults import ShownFault
-from .text import counted, plain, shortened
+from .text import counted, plain, truncate
 
 LIGHT: Final = "┌│└"
 HEAVY: Final = "┏┃┗"
@@ -22,7 +22,7 @@ OPEN: Final = PENDING_LABEL[0]
 FACTS: Final = "facts"
 """The pseudo-process under which trace notes are merged into the events of a history."""
 
-PHASE_WORDS: Final = {
+PHASE_LABELS: Final = {
     "storm": "fault injection begins",
     "heal": "fault injection ends: all faults heal",
     "quiet": "quiet: clients send no more requests",
@@ -30,6 +30,8 @@ PHASE_WORDS: Final = {
 }
 """The label for the start of each phase of a run."""
 
+RESTARTS: Final = frozenset({"undo-crash", "undo-kill"})
+"""The nemesis actions that end a fault by restarting its nodes."""
 BAND: Final = " ░▒▓"
 """The shade of the band for zero, one, two and more active faults."""
 
@@ -44,34 +46,34 @@ class Sheet:
     """Renders the lines of a timeline in order, and tracks the open operations and faults.
 
     Attributes:
-        absent: The columns that do not fit.
+        hidden_columns: The columns that do not fit.
     """
 
     def __init__(
         self, owners: Owners, marked: frozenset[int], shown: Sequence[Event], faults: Sequence[ShownFault], width: int
     ) -> None:
         self._owners, self._marked, self._width = owners, marked, width
-        seen = [event for event in shown if event.index in owners]
-        self._of = columns_of(seen, owners, marked)
+        client_events = [event for event in shown if event.index in owners]
+        self._column_of = columns_of(client_events, owners, marked)
         self._faults = [fault for fault in faults if fault.end is not None or fault.lasts]
         self._last = -1
         self._open: dict[Column, int] = {}
         self._index_width = max(5, len(str(max((event.index for event in shown), default=0))))
         times = [len(_time(event)) for event in shown if event.time is not None]
         self._time_width = max(times) + 2 if times and width >= TIMED_MIN else 0
-        every = sorted(set(self._of.values()), key=lambda column: str(column.processes[0]).zfill(20))
+        columns = sorted(set(self._column_of.values()), key=lambda column: str(column.processes[0]).zfill(20))
         available = max(width - len(self._gutter("", "")), TEXT_MIN)
-        self._columns = fit_columns(every, available) if every else []
-        self.absent = [column for column in every if column not in self._columns]
+        self._columns = fit_columns(columns, available) if columns else []
+        self.hidden_columns = [column for column in columns if column not in self._columns]
 
     def has(self, event: Event) -> bool:
         """Return whether the event's column is shown."""
         owner = self._owners.get(event.index)
-        return owner is None or self._of.get(owner.process) not in self.absent
+        return owner is None or self._column_of.get(owner.process) not in self.hidden_columns
 
     def heading(self) -> Text:
         """Return the line of column names."""
-        names = (" " * 2).join(shortened(column.name, column.width).ljust(column.width) for column in self._columns)
+        names = (" " * 2).join(truncate(column.heading, column.width).ljust(column.width) for column in self._columns)
         return Text((str(self._gutter("event", "time")) + names).rstrip(), style="bold")
 
     def line(self, event: Event) -> Text:
@@ -82,7 +84,7 @@ class Sheet:
         if event.index in self._owners:
             line.append_text(Text("  ").join(self._cell(column, event) for column in self._columns))
         else:
-            text = shortened(_across(event), max(self._width - len(line), TEXT_MIN))
+            text = truncate(_format_spanning_event(event), max(self._width - len(line), TEXT_MIN))
             line.append(text, style={FACTS: "bold red", "phases": "dim"}.get(str(event.process), "magenta"))
         line.rstrip()
         self._pass(event, begins=False)
@@ -109,7 +111,7 @@ class Sheet:
         if event.process != FACTS:
             self._last = event.index
         owner = self._owners.get(event.index)
-        column = self._of.get(owner.process) if owner else None
+        column = self._column_of.get(owner.process) if owner else None
         if owner is None or column is None:
             return
         if begins and event.index == owner.invocation:
@@ -133,7 +135,7 @@ class Sheet:
 
     def _cell(self, column: Column, event: Event) -> Text:
         owner = self._owners[event.index]
-        if self._of[owner.process] is not column:
+        if self._column_of[owner.process] is not column:
             return self._through(column, LIGHT[1])
         begin, through, end = HEAVY if owner.invocation in self._marked else LIGHT
         end = OPEN if owner.is_pending else end
@@ -146,19 +148,21 @@ class Sheet:
             return Text(" " * column.width)
         is_marked = self._open[column] in self._marked
         text = HEAVY[1] if is_marked and text == LIGHT[1] else text
-        return Text(shortened(text, column.width).ljust(column.width), style="bold red" if is_marked else "")
+        return Text(truncate(text, column.width).ljust(column.width), style="bold red" if is_marked else "")
 
 
 def _time(event: Event) -> str:
     return "" if event.time is None else f"{event.time / 1e6:,.3f} ms"
 
 
-def _across(event: Event) -> str:
+def _format_spanning_event(event: Event) -> str:
     """Return the text of an event that spans all columns: a fault, a phase or a trace note."""
     if event.process == FACTS:
         return plain(f"▶ {event.action}")
     if event.process == PHASES:
-        return plain(f"═ {PHASE_WORDS.get(event.action, event.action)}")
+        return plain(f"═ {PHASE_LABELS.get(event.action, event.action)}")
     value = None if isinstance(event.value, Missing) else event.value
-    begun = event.action.removeprefix("undo-").removeprefix("stop-")
-    return plain(f"═ {ShownFault(begun, value, event.index).name}" + (" ends" if begun != event.action else ""))
+    kind = event.action.removeprefix("undo-").removeprefix("stop-")
+    if event.action in RESTARTS:
+        return plain(f"═ {kind} ends: {ShownFault('restart', value, event.index).name}")
+    return plain(f"═ {ShownFault(kind, value, event.index).name}" + (" ends" if kind != event.action else ""))

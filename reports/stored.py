@@ -12,7 +12,7 @@ from ..claims.results import ClaimResult
 from .text import SIGNS, STYLES, command_line, counted, indented, plain, subject
 
 
-def assigned(values: Mapping[str, Any]) -> str:
+def format_assignments(values: Mapping[str, Any]) -> str:
     """Format values as `nodes=3, crashes=1`."""
     return ", ".join(f"{name}={value}" for name, value in values.items())
 
@@ -27,7 +27,7 @@ def stored_search_lines(row: ClaimResult) -> list[str]:
     search = row.evidence.get("exhaustive")
     if search is None:
         return []
-    result = f"{_search_outcome(search)} within {assigned(search['bounds'])}"
+    result = f"{_search_outcome(search)} within {format_assignments(search['bounds'])}"
     return [f"stored result: {result}; recompute: {search['command']}"]
 
 
@@ -39,11 +39,11 @@ def stored_searches(results: Sequence[ClaimResult]) -> Iterator[RenderableType]:
             groups.setdefault((search["command"], search["verdict"]), []).append(row)
     if groups:
         yield from (Text(), Text("Stored model checking results (not recomputed in this run):", style="bold"))
-    for (command, word), rows in groups.items():
+    for (command, outcome), rows in groups.items():
         search, about = rows[0].evidence["exhaustive"], subject(rows[0].system, rows[0].variant, ())
         claims = rows[0].id if len(rows) == 1 else counted(len(rows), "claim")
-        yield Text.assemble((SIGNS[word], STYLES[word]), plain(f" {about}: {claims} {_search_outcome(search)}"))
-        yield indented([assigned(search["bounds"])], "dim")
+        yield Text.assemble((SIGNS[outcome], STYLES[outcome]), plain(f" {about}: {claims} {_search_outcome(search)}"))
+        yield indented([format_assignments(search["bounds"])], "dim")
         yield from map(command_line, filter(None, (command, search["replay"])))
 
 

@@ -19,12 +19,12 @@ from ..harness.system import AS_STATED
 from .findings import (
     GUIDE_NOTE,
     Finding,
-    by_reason,
+    cites_guide,
     failure_rank,
     failures,
-    is_of_the_guide,
+    group_by_reason,
     leading_findings,
-    other_code,
+    other_variants_label,
     reproduce_command,
     short_counterexample,
     undecided_references,
@@ -50,24 +50,33 @@ EXPLANATION_LINES_MAX: Final = 10
 """Maximum number of lines shown of an explanation. The saved run has all of them."""
 
 REASONS_MAX: Final = 4
-REFERENCES_NAMED: Final = 3
+CLAIMS_PER_REASON_MAX: Final = 3
 """Maximum number of reasons shown for undecided claims about references, and of claims named per reason."""
 
 NAMED_MAX: Final = 12
 """Maximum number of further refuted or undecided claims that are named."""
 
-NEXT_STEPS: Final = Text("next: `upheld show latest` draws the run; --details lists every claim", style="dim")
+SHOW_HINT: Final = "next: `upheld show latest` draws the run"
+DETAILS_HINT: Final = "; --details lists every claim"
 
 
-def render_run(result: SystemResult) -> RenderableType:
-    """Render the result of `upheld run`."""
-    refuted = sorted((row for row in result.claims if row.verdict == "refuted"), key=failure_rank)
+def leading_refutation(rows: Iterable[ClaimResult]) -> ClaimResult | None:
+    """Return the refuted claim that `render_run` explains, or None if no claim is refuted."""
+    return min((row for row in rows if row.verdict == "refuted"), key=failure_rank, default=None)
+
+
+def render_run(result: SystemResult, *, has_details: bool = False) -> RenderableType:
+    """Render the result of `upheld run`. With `has_details`, the output of `--details` follows it."""
     undecided = [row for row in result.claims if row.verdict == "undecided"]
-    if refuted:
-        first, *others = refuted
-        claimed = indented([f"Claim: {first.statement}"])
+    if first := leading_refutation(result.claims):
+        others = [row for row in result.claims if row.verdict == "refuted" and row is not first]
         return Group(
-            _head(first, result), claimed, *_explanation(first), *_failure_kinds(first), *_more(others), NEXT_STEPS
+            _head(first, result),
+            indented([f"Claim: {first.statement}"]),
+            *_explanation(first),
+            *_failure_kinds(first),
+            *_render_other_refutations(sorted(others, key=failure_rank)),
+            Text(SHOW_HINT + ("\n" if has_details else DETAILS_HINT), style="dim"),
         )
     runs = f"{counted(sum(group.runs for group in result.groups), 'run')}"
     if undecided:
@@ -81,8 +90,8 @@ def render_verify(results: Sequence[ClaimResult]) -> RenderableType:
     """Render the result of `upheld verify`. References come first, because they determine the exit status."""
     return Group(
         *_summary(results),
-        *_failed(failures(results)),
-        *_undecided(undecided_references(results)),
+        *_render_failures(failures(results)),
+        *_render_undecided(undecided_references(results)),
         *_findings(results),
         *_partition_table(results),
         *stored_searches(results),
@@ -95,11 +104,11 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}"
     parts: list[RenderableType] = []
     for row in sorted(replayed.results, key=lambda row: row.verdict != "refuted"):
-        parts.append(Headed(_named_verdict(row), about))
+        parts.append(Headed(_verdict_heading(row), about))
         if row.verdict == "refuted":
             parts += [indented([f"Claim: {row.statement}"]), *_explanation(row)]
         elif row.id in plan.expect.anomaly:
-            parts.append(indented([f"This failure no longer occurs{_since(replayed)}."]))
+            parts.append(indented([f"This failure no longer occurs{_format_divergence(replayed)}."]))
         if row.verdict == "undecided" and row.reason:
             parts.append(indented([row.reason]))
     anomalies = [verdict.anomaly for verdict in replayed.verdicts.values() if isinstance(verdict, Refuted)]
@@ -110,7 +119,7 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
     return Group(*parts)
 
 
-def _since(replayed: ReplayResult) -> str:
+def _format_divergence(replayed: ReplayResult) -> str:
     at = replayed.differs_at
     return "" if at is None else f": the history differs from event {at} on"
 
@@ -121,35 +130,36 @@ def short_replay(run: Path) -> str:
     return shlex.join(["upheld", "replay", f"{run.parent.name}/{run.name}" if in_store else display_path(run)])
 
 
-def _replay_command(result: ClaimResult | FailureResult) -> str:
+def replay_command(result: ClaimResult | FailureResult) -> str:
+    """Return the shortest command that replays the shrunk run, or "" if none was saved."""
     return short_replay(Path(result.plan).parent) if result.replay and result.plan else ""
 
 
 # --- parts of the output
 
 
-def _subject(found: SystemResult) -> str:
-    group = found.groups[0]
+def _subject(result: SystemResult) -> str:
+    group = result.groups[0]
     return subject(group.system, group.variant, group.mutants)
 
 
-def _named_verdict(row: ClaimResult) -> Text:
+def _verdict_heading(row: ClaimResult) -> Text:
     return Text.assemble(verdict_word(row.verdict), "  ", (row.id, "bold"))
 
 
-def _head(row: ClaimResult, found: SystemResult) -> Headed:
-    """Return a line such as `✗ refuted    raft.durable  about raft-kv with log-not-persisted, in run 3 of 8`."""
+def _head(row: ClaimResult, result: SystemResult) -> Headed:
+    """Return a line such as `✗ refuted    raft.durable  about raft-kv as-written, failed in run 3`."""
     runs = row.evidence.get("seeds", 0)
-    times = sum(failure.runs for failure in row.failures)
-    where = f"in {times:,} of {counted(runs, 'run')}" if times > 1 else ""
-    if not where and "failed_in_run" in row.evidence:
-        where = f"in run {row.evidence['failed_in_run']:,} of {runs:,}" if runs > 1 else "in the first run"
-    return Headed(_named_verdict(row), ", ".join(filter(None, (f"about {_subject(found)}", where))))
+    failed_runs = sum(failure.runs for failure in row.failures)
+    occurrence = f"failed in {failed_runs:,} of {counted(runs, 'run')}" if failed_runs > 1 else ""
+    if not occurrence and "failed_in_run" in row.evidence:
+        occurrence = f"failed in run {row.evidence['failed_in_run']:,}"
+    return Headed(_verdict_heading(row), ", ".join(filter(None, (f"about {_subject(result)}", occurrence))))
 
 
-def explanation_lines(story: Sequence[str]) -> list[str]:
+def explanation_lines(explanation: Sequence[str]) -> list[str]:
     """Return the lines of an explanation, shortened to `EXPLANATION_LINES_MAX`."""
-    lines = [line for piece in story for line in piece.split("\n")]
+    lines = [line for piece in explanation for line in piece.split("\n")]
     if len(lines) > EXPLANATION_LINES_MAX:
         lines = [
             *lines[: EXPLANATION_LINES_MAX - 2],
@@ -162,7 +172,7 @@ def explanation_lines(story: Sequence[str]) -> list[str]:
 def _explanation(row: ClaimResult | FailureResult) -> Iterator[RenderableType]:
     if lines := explanation_lines(row.story):
         yield indented(lines)
-    if replay := _replay_command(row):
+    if replay := replay_command(row):
         sizes = ((row.plan_operations, "operation"), (row.plan_faults, "fault"))
         size = ", ".join(counted(number, word) for number, word in sizes if number)
         yield Text(f"replay ({size}):" if size else "replay:")
@@ -174,30 +184,30 @@ def _failure_kinds(row: ClaimResult) -> Iterator[RenderableType]:
     if sum(failure.runs for failure in row.failures) > 1:
         for failure in row.failures:
             seed = "" if failure.seed is None else f", first with seed {failure.seed}"
-            again = "" if failure.replay in {None, row.replay} else f": {_replay_command(failure)}"
+            again = "" if failure.replay in {None, row.replay} else f": {replay_command(failure)}"
             yield Text(f"{failure.anomaly}: {counted(failure.runs, 'run')}{seed}{again}")
 
 
-def _more(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
+def _render_other_refutations(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     if rows:
-        yield Text(f"{counted(len(rows), 'more claim')} refuted: {some_names(map(_with_times, rows))}")
+        yield Text(f"{counted(len(rows), 'more claim')} refuted: {format_names(map(_format_with_run_count, rows))}")
 
 
-def _with_times(row: ClaimResult) -> str:
-    times = sum(failure.runs for failure in row.failures)
-    return f"{row.id} ({counted(times, 'run')})" if times > 1 else row.id
+def _format_with_run_count(row: ClaimResult) -> str:
+    failed_runs = sum(failure.runs for failure in row.failures)
+    return f"{row.id} ({counted(failed_runs, 'run')})" if failed_runs > 1 else row.id
 
 
-def some_names(names: Iterable[str], most: int = NAMED_MAX) -> str:
-    """Join the first `most` distinct names, and count the rest."""
-    every = list(dict.fromkeys(names))
-    left = len(every) - most
-    return ", ".join(every[:most]) + (f", and {left} more" if left > 0 else "")
+def format_names(names: Iterable[str], limit: int = NAMED_MAX) -> str:
+    """Join the first `limit` distinct names, and count the rest."""
+    distinct = list(dict.fromkeys(names))
+    omitted = len(distinct) - limit
+    return ", ".join(distinct[:limit]) + (f", and {omitted} more" if omitted > 0 else "")
 
 
 def _reasons(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
-    for reason, some in list(by_reason(rows).items())[:NAMED_MAX]:
-        yield indented([f"{some_names(row.id for row in some)}: {reason}"])
+    for reason, matching in list(group_by_reason(rows).items())[:NAMED_MAX]:
+        yield indented([f"{format_names(row.id for row in matching)}: {reason}"])
 
 
 def _summary(results: Sequence[ClaimResult]) -> Iterator[Text]:
@@ -207,7 +217,10 @@ def _summary(results: Sequence[ClaimResult]) -> Iterator[Text]:
         yield verdict_word(worst(references)).append(f"  references: {tally(references)}", "default")
     indent = " " * (WORD_WIDTH + 2) if references else ""
     for title, verdicts in (
-        (other_code(results), [row.verdict for row in results if row.variant not in {"reference", AS_STATED}]),
+        (
+            other_variants_label(results),
+            [row.verdict for row in results if row.variant not in {"reference", AS_STATED}],
+        ),
         ("literal readings (as-stated)", [row.verdict for row in results if row.variant == AS_STATED]),
     ):
         if verdicts:
@@ -216,23 +229,23 @@ def _summary(results: Sequence[ClaimResult]) -> Iterator[Text]:
         yield Text("no claim was tested; see `upheld list claims` for the variants that each applies to")
 
 
-def _failed(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
+def _render_failures(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     for row in rows:
         yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id}: {row.statement}")
         yield from _explanation(row) if row.story else [indented([row.reason])]
 
 
-def _undecided(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[RenderableType]:
+def _render_undecided(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[RenderableType]:
     for reason, rows in reasons[:REASONS_MAX]:
         sign = (SIGNS["undecided"], STYLES["undecided"])
-        yield Text.assemble(sign, f" {some_names((row.id for row in rows), REFERENCES_NAMED)}: {plain(reason)}")
-    if left := sum(len(rows) for _, rows in reasons[REASONS_MAX:]):
-        yield Text(f"  {counted(left, 'more claim')} undecided for other reasons; --details lists them", style="dim")
+        yield Text.assemble(sign, f" {format_names((row.id for row in rows), CLAIMS_PER_REASON_MAX)}: {plain(reason)}")
+    if omitted := sum(len(rows) for _, rows in reasons[REASONS_MAX:]):
+        yield Text(f"  {counted(omitted, 'more claim')} undecided for other reasons; --details lists them", style="dim")
 
 
 def _findings(results: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     findings = leading_findings(results)
-    if is_of_the_guide(results) and any(each.row and each.row.variant == "as-written" for each in findings):
+    if cites_guide(results) and any(each.row and each.row.variant == "as-written" for each in findings):
         yield Text(GUIDE_NOTE, style="dim")
     if findings:
         yield Text()
@@ -245,7 +258,7 @@ def _finding(finding: Finding) -> Iterator[RenderableType]:
     if row := finding.row:
         yield indented([f"Claim: {row.statement}"], "dim")
         yield indented(short_counterexample(row))
-        if command := _replay_command(row) or reproduce_command(row):
+        if command := replay_command(row) or reproduce_command(row):
             yield command_line(command)
 
 

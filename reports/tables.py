@@ -17,27 +17,45 @@ from ..harness.campaigns.store import StoredRun
 from ..harness.modules import display_path
 from .rows import Rows
 from .stored import kills_label, kills_notes, stored_search_lines
+from .summaries import replay_command
 from .text import command_line, counted, format_counts, indented, plain, tally, variant_label, verdict_word, whole_ms
 
 REASONS_SHOWN: Final = 5
 """Maximum number of reasons listed, most frequent first. `--json` has all of them."""
 
 
-def claims_table(results: Sequence[ClaimResult], mutants: Sequence[str] = ()) -> RenderableType:
+def claims_table(
+    results: Sequence[ClaimResult], mutants: Sequence[str] = (), *, explained: ClaimResult | None = None
+) -> RenderableType:
     """Render results by chapter, with the explanation and replay command below each refuted claim.
 
-    `mutants` are added to the variant names.
+    Args:
+        results: The rows of the table.
+        mutants: Names to add to the variant names.
+        explained: A result whose failure was already printed, and is not repeated.
     """
-    results = [replace(row, variant=variant_label(row.variant, mutants)) for row in results]
+    results = [
+        replace(
+            replace(row, story=(), replay=None, failures=()) if row is explained else _with_short_commands(row),
+            variant=variant_label(row.variant, mutants),
+        )
+        for row in results
+    ]
     widths = (
         max(map(len, (row.id for row in results)), default=0),
         max(map(len, (r.variant for r in results)), default=0),
     )
     parts: list[RenderableType] = []
     for chapter, rows in groupby(results, key=lambda row: row.chapter):
-        parts += [Text(chapter, style="bold underline"), *(claim_row(row, widths) for row in rows), Text()]
+        heading = "Your claims" if chapter == "yours" else f"Claims in chapter {chapter}"
+        parts += [Text(heading, style="bold underline"), *(claim_row(row, widths) for row in rows), Text()]
     parts += [Text(plain(note), style="dim") for note in kills_notes(results)]
     return Group(*parts, summary(results) if results else Text("no claim was tested"))
+
+
+def _with_short_commands(row: ClaimResult) -> ClaimResult:
+    failures = tuple(replace(each, replay=replay_command(each) or each.replay) for each in row.failures)
+    return replace(row, replay=replay_command(row) or row.replay, failures=failures)
 
 
 def claim_row(row: ClaimResult, widths: tuple[int, int] = (0, 0)) -> RenderableType:
@@ -48,10 +66,10 @@ def claim_row(row: ClaimResult, widths: tuple[int, int] = (0, 0)) -> RenderableT
     line.add_column(no_wrap=True, min_width=widths[1])
     line.add_column(overflow="fold")
     line.add_row(verdict_word(row.verdict), Text(row.id, style="bold"), row.variant, evidence(row))
-    return Group(line, *_below(row))
+    return Group(line, *_render_below_row(row))
 
 
-def _below(row: ClaimResult) -> list[RenderableType]:
+def _render_below_row(row: ClaimResult) -> list[RenderableType]:
     parts: list[RenderableType] = []
     if searched := stored_search_lines(row):
         parts.append(indented(searched))
@@ -79,37 +97,32 @@ def evidence(row: ClaimResult) -> str:
     """Summarize the evidence for a verdict: runs, operations, failure rate bound, killed mutants and fired faults."""
     parts = [row.reason] if row.reason and not row.runs and row.verdict != "undecided" else []
     if row.runs:
-        unproven = [f"{count:,} {word}" for count, word in _unproven(row) if count]
-        more = f" (plus {', '.join(unproven)})" if unproven else ""
+        inconclusive = [f"{count:,} {label}" for count, label in _inconclusive_counts(row) if count]
+        more = f" (plus {', '.join(inconclusive)})" if inconclusive else ""
         parts.append(f"{counted(row.runs, 'run')}{more}, {counted(row.operations, 'operation')}")
     if row.plan_operations is not None and row.plan_faults is not None:
         size = f"{counted(row.plan_operations, 'operation')}, {counted(row.plan_faults, 'fault')}"
-        parts.append(f"minimal: {size}")
+        parts.append(f"shrunk to {size}")
     if row.failure_rate_below is not None:
         parts.append(f"failure rate below {100 * row.failure_rate_below:.2g}%")
-    if took := row.evidence.get("took_ns"):
-        parts.append(f"recovery: median {whole_ms(took['p50'])}, max {whole_ms(took['max'])}")
+    if recovery_ns := row.evidence.get("took_ns"):
+        parts.append(f"recovery: median {whole_ms(recovery_ns['p50'])}, max {whole_ms(recovery_ns['max'])}")
     if row.mutants_killed is not None:
         parts.append(f"kills {', '.join(row.mutants_killed) or 'no mutant: untested'} ({kills_label(row)})")
     if row.faults:
-        parts.append(format_counts(row.faults))
+        parts.append(f"faults: {format_counts(row.faults)}")
     return "; ".join(parts)
 
 
-def _unproven(row: ClaimResult) -> tuple[tuple[int, str], ...]:
+def _inconclusive_counts(row: ClaimResult) -> tuple[tuple[int, str], ...]:
     return (row.runs_undecided, "undecided"), (row.runs_vacuous, "vacuous")
 
 
 def summary(results: Sequence[ClaimResult]) -> Text:
-    """Return the verdict counts. References come first, because they determine the exit status."""
-    text = Text()
-    for title, rows in (
-        ("reference", [row for row in results if row.variant == "reference"]),
-        ("other variants", [row for row in results if row.variant != "reference"]),
-    ):
-        if rows:
-            text.append("" if not text else "; ").append(f"{title}: ").append(tally(row.verdict for row in rows))
-    return text
+    """Return the verdict counts of each variant. The reference comes first, because it determines the exit status."""
+    variants = sorted(dict.fromkeys(row.variant for row in results), key=lambda variant: variant != "reference")
+    counts = (f"{name}: {tally(row.verdict for row in results if row.variant == name)}" for name in variants)
+    return Text(plain("; ".join(counts)))
 
 
 def groups_table(groups: Sequence[GroupResult]) -> RenderableType:
@@ -118,8 +131,9 @@ def groups_table(groups: Sequence[GroupResult]) -> RenderableType:
 
 
 def _group(group: GroupResult) -> list[RenderableType]:
-    settings = "".join(f", {name} {value}" for name, value in group.settings.items())
-    name = f"{group.system} {variant_label(group.variant, group.mutants)}, {group.workload} under {group.profile}{settings}"
+    setup = [f"workload: {group.workload}", f"faults: {group.profile}"]
+    setup += [f"{name}={value}" for name, value in group.settings.items()]
+    name = f"Runs of {group.system} {variant_label(group.variant, group.mutants)} ({'; '.join(setup)})"
     share = f"{math.floor(1000 * group.completed / group.runs) / 10:g}%" if group.runs else "none"
     fired = {kind: times for kind, times in group.faults.items() if times}
     never = ", ".join(kind for kind in group.faults if kind not in fired)
@@ -129,19 +143,22 @@ def _group(group: GroupResult) -> list[RenderableType]:
             if group.cut_short
             else []
         ),
-        f"{group.completed:,} of {counted(group.runs, 'run')} ({share}) completed the workload's minimum under faults",
+        f"{group.completed:,} of {counted(group.runs, 'run')} ({share}) completed enough operations during faults",
         *(
             f"{counted(count, 'run was', 'runs were')} ignored: {reason}"
-            for reason, count in _by_number(group.unproven)
+            for reason, count in _most_frequent(group.unproven)
         ),
-        f"faults that fired: {format_counts(fired) or 'none'}" + (f"; never: {never}" if never else ""),
+        f"faults that fired: {format_counts(fired) or 'none'}" + (f"; never fired: {never}" if never else ""),
         *([f"skipped as outside the fault budget: {', '.join(group.spared)}"] if group.spared else []),
-        *(f"{count:,} times raised in a handler: {finding}" for finding, count in _by_number(group.findings)),
+        *(
+            f"{counted(count, 'exception')} in a handler: {finding}"
+            for finding, count in _most_frequent(group.findings)
+        ),
     ]
     return [Text(), Text(name, style="bold"), indented(lines)]
 
 
-def _by_number(reasons: Mapping[str, int]) -> list[tuple[str, int]]:
+def _most_frequent(reasons: Mapping[str, int]) -> list[tuple[str, int]]:
     return sorted(reasons.items(), key=lambda item: (-item[1], item[0]))[:REASONS_SHOWN]
 
 
@@ -164,7 +181,9 @@ def runs_table(runs: Sequence[StoredRun]) -> RenderableType:
 
 def _outcomes(run: StoredRun) -> str:
     refuted = [
-        f"{claim} ({run.anomalies.get(claim, word)})" for claim, word in run.verdicts.items() if word == "refuted"
+        f"{claim} ({run.anomalies.get(claim, outcome)})"
+        for claim, outcome in run.verdicts.items()
+        if outcome == "refuted"
     ]
     return "refuted: " + ", ".join(refuted) if refuted else tally(run.verdicts.values())
 
@@ -175,6 +194,6 @@ def facts_table(facts: Mapping[str, Sequence[str]]) -> RenderableType:
     table.add_column(no_wrap=True, style="bold")
     table.add_column(overflow="fold")
     for heading, lines in facts.items():
-        for place, line in enumerate(lines):
-            table.add_row(heading if place == 0 else "", Text(plain(line)))
+        for position, line in enumerate(lines):
+            table.add_row(heading if position == 0 else "", Text(plain(line)))
     return table

@@ -26,21 +26,21 @@ WORD_WIDTH: Final = len("? undecided")
 """The width of a verdict in a table."""
 
 
-def verdict_part(word: str) -> tuple[str, str]:
+def verdict_part(outcome: str) -> tuple[str, str]:
     """Return a verdict's sign and word, such as `✓ upheld`, and its style."""
-    return f"{SIGNS[word]} {word}".ljust(WORD_WIDTH), STYLES[word]
+    return f"{SIGNS[outcome]} {outcome}".ljust(WORD_WIDTH), STYLES[outcome]
 
 
-def verdict_word(word: str) -> Text:
+def verdict_word(outcome: str) -> Text:
     """Return a verdict's sign and word as styled rich text."""
     from rich.text import Text
 
-    return Text(*verdict_part(word))
+    return Text(*verdict_part(outcome))
 
 
-def counted(number: int, one: str, many: str = "") -> str:
+def counted(number: int, singular: str, plural: str = "") -> str:
     """Format a count with its noun: `1 run`, `2,000 runs`."""
-    return f"{number:,} {one if number == 1 else many or one + 's'}"
+    return f"{number:,} {singular if number == 1 else plural or singular + 's'}"
 
 
 def variant_label(variant: str, mutants: Iterable[str]) -> str:
@@ -49,14 +49,15 @@ def variant_label(variant: str, mutants: Iterable[str]) -> str:
 
 
 def subject(system: str, variant: str, mutants: Iterable[str]) -> str:
-    """Name a system for use in a sentence: `raft-kv with votes-twice`."""
-    broken = " and ".join(mutants)
-    return " ".join([system, *([variant] if variant != "reference" else []), *([f"with {broken}"] if broken else [])])
+    """Name a system for use in a sentence: `raft-kv with mutant votes-twice`."""
+    names = list(mutants)
+    suffix = f" with mutant{'s' * (len(names) > 1)} {' and '.join(names)}" if names else ""
+    return (system if variant == "reference" else f"{system} {variant}") + suffix
 
 
 def format_counts(counts: Mapping[str, int]) -> str:
-    """Format counts sorted by name: `crash 3, partition 1`."""
-    return ", ".join(f"{name} {counts[name]:,}" for name in sorted(counts))
+    """Format counts sorted by name, each after a multiplication sign."""
+    return ", ".join(f"{name} \N{MULTIPLICATION SIGN}{counts[name]:,}" for name in sorted(counts))
 
 
 def whole_ms(time_ns: int) -> str:
@@ -64,10 +65,10 @@ def whole_ms(time_ns: int) -> str:
     return f"{time_ns / 1_000_000:,.0f} ms"
 
 
-def tally(words: Iterable[str]) -> str:
+def tally(outcomes: Iterable[str]) -> str:
     """Count verdicts, omitting zeros: `3 upheld, 1 refuted`."""
-    counts = Counter(words)
-    return ", ".join(f"{counts[word]:,} {word}" for word in SIGNS if counts[word]) or "no verdict"
+    counts = Counter(outcomes)
+    return ", ".join(f"{counts[outcome]:,} {outcome}" for outcome in SIGNS if counts[outcome]) or "no verdict"
 
 
 def plain(text: str) -> str:
@@ -75,7 +76,7 @@ def plain(text: str) -> str:
     return "".join(letter if letter.isprintable() else letter.encode("unicode_escape").decode() for letter in text)
 
 
-def shortened(text: str, width_max: int) -> str:
+def truncate(text: str, width_max: int) -> str:
     """Truncate text to `width_max` characters, ending with an ellipsis."""
     return text if len(text) <= width_max else text[: width_max - 1] + "…"
 

@@ -1,6 +1,6 @@
 """Rendering of a history as a timeline: time runs down, processes are columns, and faults span all columns.
 
-    event      time     0            1
+    event      time     process 0    process 1
         0  0.000 ms     ┌ write(7)
         1  1.200 ms     │            ┏ read()
         2  2.000 ms  ░░ ═ partition n1 | n2 n3
@@ -30,7 +30,7 @@ from ..histories.values import to_json
 from .columns import RETRIES, Owners
 from .faults import faults_in
 from .sheet import FACTS, Sheet
-from .text import counted, shortened
+from .text import counted, truncate
 
 WHOLE_MAX: Final = 200
 """Maximum number of events drawn in full. A longer history without an anomaly is cut off there."""
@@ -47,7 +47,8 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
         processes: Show only these processes or sessions; all if empty.
         nodes: Show only operations at these nodes; all if empty.
         key: Show only operations on this key, given as JSON or as bare text; all if None.
-        since_ns, until_ns: Show only events in this interval; None leaves that side open.
+        since_ns: Show only events at or after this time, if it is not None.
+        until_ns: Show only events at or before this time, if it is not None.
         around: Show only events near the one with this index; all if None.
         whole: Do not shorten a long history.
     """
@@ -109,21 +110,23 @@ class HistoryTimeline:
         Raises:
             MalformedHistory: The events cannot be paired.
         """
-        every = _without_trailing_phases(list(self.history))  # events are created lazily, so iterate only once
-        owners = _owners(self.history.operations, every, self.view)
-        seen = [event for event in every if event.index in owners or self._is_fault_or_phase(event)]
-        events = _with_facts(seen, self.facts)
-        near = _near(events, owners, self.marked, self.view) - (set() if self.view.whole else _inner_retries(events))
-        faults = faults_in(event for event in seen if self._is_fault_or_phase(event) and event.process != PHASES)
-        shown = [event for event in events if event.index in near]
+        all_events = _without_trailing_phases(list(self.history))  # events are created lazily, so iterate only once
+        owners = _owners(self.history.operations, all_events, self.view)
+        relevant = [event for event in all_events if event.index in owners or self._is_fault_or_phase(event)]
+        events = _with_facts(relevant, self.facts)
+        visible = _visible_indices(events, owners, self.marked, self.view) - (
+            set() if self.view.whole else _inner_retries(events)
+        )
+        faults = faults_in(event for event in relevant if self._is_fault_or_phase(event) and event.process != PHASES)
+        shown = [event for event in events if event.index in visible]
         sheet = Sheet(owners, frozenset(self.marked), shown, faults, width)
         lines = [sheet.heading()]
-        for is_shown, group in groupby(filter(sheet.has, events), key=lambda event: event.index in near):
-            together = list(group)
-            lines += [sheet.line(event) for event in together] if is_shown else [sheet.gap(together)]
+        for is_shown, group in groupby(filter(sheet.has, events), key=lambda event: event.index in visible):
+            stretch = list(group)
+            lines += [sheet.line(event) for event in stretch] if is_shown else [sheet.gap(stretch)]
         end = sheet.end()
         lines += [] if end is None else [end]
-        return lines + [Text(line, style="dim") for line in _left_out(shown, events, sheet)]
+        return lines + [Text(line, style="dim") for line in _omission_notes(shown, events, sheet)]
 
 
 def _without_trailing_phases(events: Sequence[Event]) -> Sequence[Event]:
@@ -132,46 +135,51 @@ def _without_trailing_phases(events: Sequence[Event]) -> Sequence[Event]:
     return events[: max(last, 0) + 1]
 
 
-def _left_out(shown: Sequence[Event], events: Sequence[Event], sheet: Sheet) -> Iterator[str]:
+def _omission_notes(shown: Sequence[Event], events: Sequence[Event], sheet: Sheet) -> Iterator[str]:
     """Yield notes on what is omitted and how to show it."""
     if len(shown) < len(events):
         drawn = f"{sum(map(sheet.has, shown)):,} of {counted(len(events), 'event')}"
         yield f"{drawn} shown; select with --around N, --time, --process, --key, --node or --all"
-    if sheet.absent:
-        names = shortened(", ".join(column.name for column in sheet.absent), 40)
-        one = sheet.absent[0].processes[0]
-        yield f"{counted(len(sheet.absent), 'column')} hidden: {names}; select one with --process {one}"
+    if sheet.hidden_columns:
+        names = truncate(", ".join(column.name for column in sheet.hidden_columns), 40)
+        example = sheet.hidden_columns[0].processes[0]
+        yield f"{counted(len(sheet.hidden_columns), 'column')} hidden: {names}; select one with --process {example}"
 
 
 def _owners(operations: Iterable[Operation], events: Sequence[Event], view: View) -> Owners:
     """Return the operations to draw, by the indices of their invocations, completions and retries."""
-    found: Owners = {}
+    owners: Owners = {}
     for operation in operations:
         if view.admits(operation):
-            found[operation.invocation] = operation
+            owners[operation.invocation] = operation
             if operation.completion is not None:
-                found[operation.completion] = operation
-    last: dict[Any, Operation] = {}
+                owners[operation.completion] = operation
+    latest: dict[Any, Operation] = {}
     for event in events:
-        if event.index in found:
-            last[event.process] = found[event.index]
-        elif event.process == RETRIES and event.value in last:
-            found[event.index] = last[event.value]
-    return found
+        if event.index in owners:
+            latest[event.process] = owners[event.index]
+        elif event.process == RETRIES and event.value in latest:
+            owners[event.index] = latest[event.value]
+    return owners
 
 
 def _with_facts(events: Sequence[Event], facts: Sequence[Note]) -> list[Event]:
     """Merge trace notes into the events, each before the first later event."""
-    noted = [
+    note_events = [
         Event(index=-1 - number, process=FACTS, kind=Kind.INFO, action=str(note), time=note.time)
         for number, note in enumerate(sorted(facts, key=lambda note: note.time))
     ]
     merged: list[Event] = []
     for event in events:
-        while noted and event.time is not None and noted[0].time is not None and noted[0].time < event.time:
-            merged.append(noted.pop(0))
+        while (
+            note_events
+            and event.time is not None
+            and note_events[0].time is not None
+            and note_events[0].time < event.time
+        ):
+            merged.append(note_events.pop(0))
         merged.append(event)
-    return [*merged, *noted]
+    return [*merged, *note_events]
 
 
 def _inner_retries(events: Sequence[Event]) -> set[int]:
@@ -180,16 +188,21 @@ def _inner_retries(events: Sequence[Event]) -> set[int]:
     return {row[1].index for row in rows if {(each.process, each.value) for each in row} == {(RETRIES, row[1].value)}}
 
 
-def _near(events: Sequence[Event], owners: Owners, marked: Collection[int], view: View) -> set[int]:
+def _visible_indices(events: Sequence[Event], owners: Owners, marked: Collection[int], view: View) -> set[int]:
     """Return the indices of the events to draw: near `view.around`, near the anomaly in a long history, or else all."""
     if view.around is not None:
-        centers, reach = [place for place, event in enumerate(events) if event.index >= view.around][:1], NEAR_EVENT
-        return {event.index for center in centers for event in events[max(0, center - reach) : center + reach + 1]}
+        centers, radius = (
+            [position for position, event in enumerate(events) if event.index >= view.around][:1],
+            NEAR_EVENT,
+        )
+        return {event.index for center in centers for event in events[max(0, center - radius) : center + radius + 1]}
     selected = [event for event in events if view.is_in_time(event)]
     if view.whole or len(selected) <= WHOLE_MAX:
         return {event.index for event in selected}
-    wanted = {index for index, operation in owners.items() if operation.invocation in marked}
-    centers = [place for place, event in enumerate(selected) if event.index in wanted or event.process == FACTS]
+    anomaly_events = {index for index, operation in owners.items() if operation.invocation in marked}
+    centers = [
+        position for position, event in enumerate(selected) if event.index in anomaly_events or event.process == FACTS
+    ]
     near = {
         event.index
         for center in centers

@@ -22,15 +22,15 @@ def render_verdict(subject: str, verdict: Mapping[str, Any], about: str = "") ->
     head = StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold"))
     line = Headed(head, about or format_basis(verdict), "dim")
     anomaly = verdict["anomaly"]
-    because = anomaly["story"] if anomaly else [verdict["reason"]] if verdict["reason"] else []
-    return Passage(line, indented(because), indented([f"note: {note}" for note in verdict["notes"]], "dim"))
+    explanation = anomaly["story"] if anomaly else [verdict["reason"]] if verdict["reason"] else []
+    return Passage(line, indented(explanation), indented([f"note: {note}" for note in verdict["notes"]], "dim"))
 
 
 def render_verdict_briefly(subject: str, verdict: Mapping[str, Any]) -> Prose:
     """Render a verdict on one line, with the first sentence of its explanation."""
     anomaly = verdict["anomaly"]
-    because = anomaly["story"][0].partition("\n")[0] if anomaly else verdict["reason"]
-    return Headed(StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold")), because)
+    first_sentence = anomaly["story"][0].partition("\n")[0] if anomaly else verdict["reason"]
+    return Headed(StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold")), first_sentence)
 
 
 def format_basis(verdict: Mapping[str, Any]) -> str:
@@ -51,9 +51,9 @@ def render_jepsen_result(result: Mapping[str, Any]) -> Prose:
     return indented([f"Jepsen's result for {scope}: valid? {result['valid']}  ({result['path']})"], "dim")
 
 
-def render_totals(words: Sequence[str], errors: int = 0, *, interrupted: bool = False) -> StyledLine:
+def render_totals(outcomes: Sequence[str], errors: int = 0, *, interrupted: bool = False) -> StyledLine:
     """Return the summary line for many histories, such as `36 histories: 13 upheld, 23 refuted`."""
-    text = f"{counted(len(words), 'history', 'histories')}: {tally(words)}"
+    text = f"{counted(len(outcomes), 'history', 'histories')}: {tally(outcomes)}"
     text += f"; {errors:,} could not be checked" if errors else ""
     text += "; interrupted before the end" if interrupted else ""
     return StyledLine((text, "bold"))
@@ -62,31 +62,32 @@ def render_totals(words: Sequence[str], errors: int = 0, *, interrupted: bool = 
 # --- the position of a history among all consistency models
 
 
-def render_frontier(frontier: Mapping[str, Any], asked: Collection[str]) -> Prose | None:
-    """Render the weakest models violated, the strongest satisfied and those undecided; None if the verdict implies it all.
+def render_frontier(frontier: Mapping[str, Any], requested: Collection[str]) -> Prose | None:
+    """Render the weakest consistency models that are violated, the strongest satisfied, and the undecided ones.
 
     Args:
         frontier: The `frontier` object of `check --json`.
-        asked: The models whose verdicts are shown separately.
+        requested: The models whose verdicts are shown separately.
+
+    Returns:
+        The lines, or None if they would add nothing to the verdicts that are shown separately.
     """
     refuted, upheld = frontier["refuted"], frontier["upheld"]
-    unknown = {name: reason for name, reason in frontier["undecided"].items() if name not in asked}
-    if len(asked) == 1 and not unknown and set(asked) >= {*refuted, *upheld}:
+    undecided = {name: reason for name, reason in frontier["undecided"].items() if name not in requested}
+    if len(requested) == 1 and not undecided and set(requested) >= {*refuted, *upheld}:
         return None
-    means = f" ({MODELS[refuted[0]].words})" if len(refuted) == 1 else ""
-    lines = [f"weakest model{'s' * (len(refuted) > 1)} violated: {', '.join(refuted)}{means}"] if refuted else []
-    named = [
+    definition = f" ({MODELS[refuted[0]].words})" if len(refuted) == 1 else ""
+    lines = [f"weakest model{'s' * (len(refuted) > 1)} violated: {', '.join(refuted)}{definition}"] if refuted else []
+    satisfied = [
         f"{name} ({text})" if (text := format_bounds(frontier["bounds"].get(name, {}))) else name for name in upheld
     ]
-    lines += [f"strongest model{'s' * (len(named) > 1)} satisfied: {', '.join(named)}"] if named else []
+    lines += [f"strongest model{'s' * (len(satisfied) > 1)} satisfied: {', '.join(satisfied)}"] if satisfied else []
     lines += [f"note: {note}" for note in frontier["notes"]]
-    hints = [f"see `upheld explain {name}`" for name in [*upheld, *refuted][:1]]
-    hints += (
-        [f"{counted(len(unknown), 'more model')} undecided: --consistency {next(iter(unknown))} shows why"]
-        if unknown
-        else []
-    )
-    return Passage(indented(lines), indented(["; ".join(hints)], "dim")) if lines or hints else None
+    hints = [f"for a definition, run `upheld explain {name}`" for name in [*upheld, *refuted][:1]]
+    if undecided:
+        count = counted(len(undecided), "other model is", "other models are")
+        hints.append(f"{count} undecided; to see why, add --consistency {next(iter(undecided))}")
+    return Passage(indented(lines), indented(hints, "dim")) if lines or hints else None
 
 
 def format_bounds(bounds: Mapping[str, Any]) -> str:

@@ -1,1 +1,1 @@
-"""Bounded model checking of implementations: tests claims in every schedule of a small scope, and stores the results."""
+"""Bounded model checking of implementations: tries every schedule within small bounds, and stores the results."""

@@ -106,28 +106,30 @@ def check_schedule(claim: Claim, evidence: Evidence) -> Verdict:
     return dataclasses.replace(verdict, anomaly=dataclasses.replace(verdict.anomaly, explanation=lines))
 
 
-def save_counterexample(scoped: SearchProblem, schedule: tuple[Move, ...], store: Store) -> dict[str, ClaimResult]:
+def save_counterexample(problem: SearchProblem, schedule: tuple[Move, ...], store: Store) -> dict[str, ClaimResult]:
     """Save the run of a failing schedule, and return the results of the claims that it refutes.
 
     Raises:
         NondeterministicRun: The schedule refutes no claim when it is run again.
     """
-    run, skipped = ExhaustiveWorld(scoped.system).run(replace(scoped.plan, schedule=schedule))
+    run, skipped = ExhaustiveWorld(problem.system).run(replace(problem.plan, schedule=schedule))
     refuted = {
-        each.id: verdict for each in scoped.claims if isinstance(verdict := check_schedule(each, run.evidence), Refuted)
+        each.id: verdict
+        for each in problem.claims
+        if isinstance(verdict := check_schedule(each, run.evidence), Refuted)
     }
     if skipped or not refuted:
         raise NondeterministicRun(
-            scoped.system.name, "a failing schedule did not fail again; do not store state in a module or class"
+            problem.system.name, "a failing schedule did not fail again; do not store state in a module or class"
         )
-    name = f"{'+'.join((run.plan.variant, *run.plan.mutants))}-{scoped.scope}-{run.digest[:8]}"
+    name = f"{'+'.join((run.plan.variant, *run.plan.mutants))}-{problem.scope}-{run.digest[:8]}"
     expect = Expectation(run.digest, {claim: verdict.anomaly.kind for claim, verdict in refuted.items()})
-    plan = store.with_source(replace(run.plan, claims=tuple(refuted), expect=expect), name, scoped.origin)
+    plan = store.with_source(replace(run.plan, claims=tuple(refuted), expect=expect), name, problem.origin)
     folder = ExhaustiveWorld.save(CheckedSchedule(dataclasses.replace(run, plan=plan), refuted), store.root, name)
     path = str(folder / "plan.json")
     paths = {"plan": path, "history": str(folder / "history.jsonl"), "replay": shlex.join(["upheld", "replay", path])}
     return {
         each.id: replace(result_of_replay(each, plan, refuted[each.id], run.digest), **paths)
-        for each in scoped.claims
+        for each in problem.claims
         if each.id in refuted
     }

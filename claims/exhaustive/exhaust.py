@@ -28,9 +28,17 @@ class ExhaustResult(msgspec.Struct, frozen=True, kw_only=True):
     """The result of model checking one scope.
 
     Attributes:
-        system, variant, mutants, scope, seed, bounds, operations: What was searched.
+        system: The name of the system.
+        variant: The variant that was searched.
+        mutants: The mutants that were applied.
+        scope: The name of the scope.
+        seed: The seed of the plan.
+        bounds: The bounds in effect, by name.
+        operations: The clients' operations, as JSON values.
         settings: The settings that differ from the variant's defaults.
-        states, steps, depth: The number of states found, of steps tried, and of steps to the last state.
+        states: The number of states found.
+        steps: The number of steps tried.
+        depth: The number of steps to the last state found.
         is_reduced: Whether equivalent schedules were skipped.
         is_complete: Whether all states were visited.
         cut_short: The limit that ended the search, or "".
@@ -89,12 +97,14 @@ def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> Exh
         NondeterministicRun: The system behaves in two ways in the same state.
     """
     plan, defaults = problem.plan, problem.system.variant(problem.plan.variant).settings
-    found = search(
+    explored = search(
         plan, problem.system, problem.bounds, {each.id: trials_of(each).checker for each in problem.claims}, options
     )
-    schedule = tuple(transition.move for transition in found.path(found.states - 1)) if found.is_refuted else ()
-    refuted = save_counterexample(problem, schedule, store) if found.is_refuted else {}
-    verdicts = _verdicts(problem, found)
+    schedule = (
+        tuple(transition.move for transition in explored.path(explored.states - 1)) if explored.is_refuted else ()
+    )
+    refuted = save_counterexample(problem, schedule, store) if explored.is_refuted else {}
+    verdicts = _verdicts(problem, explored)
     return ExhaustResult(
         system=plan.system,
         variant=plan.variant,
@@ -104,39 +114,42 @@ def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> Exh
         bounds=problem.all_bounds,
         operations=list(msgspec.to_builtins(plan.operations, enc_hook=plain)),
         settings={name: value for name, value in plan.settings.items() if defaults.get(name) != value},
-        states=found.states,
-        steps=found.steps,
-        depth=found.depth,
+        states=explored.states,
+        steps=explored.steps,
+        depth=explored.depth,
         is_reduced=options.reduces,
-        is_complete=not (found.is_refuted or found.cut_short),
-        cut_short=found.cut_short,
-        reached=[name for name in problem.all_bounds if name in found.space.reached],
+        is_complete=not (explored.is_refuted or explored.cut_short),
+        cut_short=explored.cut_short,
+        reached=[name for name in problem.all_bounds if name in explored.space.reached],
         claims=[
             refuted.get(each.id) or result_of_verdict(each, plan.system, plan.variant, verdicts[each.id])
             for each in problem.claims
         ],
         left_out=problem.left_out,
         schedule=schedule,
-        notes=list(_notes(found)),
+        notes=list(_notes(explored)),
     )
 
 
-def _verdicts(problem: SearchProblem, found: ScheduleSearch) -> dict[str, Verdict]:
-    """Return the verdicts of the claims that no state refutes. Upheld requires a schedule that puts the claim at risk."""
-    if found.is_refuted or found.cut_short:
+def _verdicts(problem: SearchProblem, explored: ScheduleSearch) -> dict[str, Verdict]:
+    """Return the verdicts of the claims that no state refutes.
+
+    A claim is upheld only if some schedule puts it at risk.
+    """
+    if explored.is_refuted or explored.cut_short:
         return dict.fromkeys(
-            problem.plan.claims, Undecided(found.cut_short or "the search stopped at a violation of another claim")
+            problem.plan.claims, Undecided(explored.cut_short or "the search stopped at a violation of another claim")
         )
-    verdicts: dict[str, Verdict] = {name: Undecided(reason) for name, reason in found.space.doubts.items()}
-    for evidence in _some_schedules(problem, found):
-        waiting = [claim for claim in problem.claims if claim.id not in verdicts]
-        if not waiting:
+    verdicts: dict[str, Verdict] = {name: Undecided(reason) for name, reason in explored.space.doubts.items()}
+    for evidence in _sample_schedules(problem, explored):
+        remaining = [claim for claim in problem.claims if claim.id not in verdicts]
+        if not remaining:
             break
-        for claim in waiting:
+        for claim in remaining:
             if claim.antecedent is None or claim.antecedent(evidence):
                 match check_schedule(claim, evidence):
                     case Upheld():
-                        verdicts[claim.id] = Upheld(method=f"all {found.states:,} states")
+                        verdicts[claim.id] = Upheld(method=f"all {explored.states:,} states")
                     case Refuted():
                         verdicts[claim.id] = Undecided(
                             "its checker refutes a complete schedule that it accepted step by step"
@@ -147,15 +160,16 @@ def _verdicts(problem: SearchProblem, found: ScheduleSearch) -> dict[str, Verdic
     return {name: verdicts.get(name, vacuous) for name in problem.plan.claims}
 
 
-def _some_schedules(problem: SearchProblem, found: ScheduleSearch) -> Iterator[Evidence]:
+def _sample_schedules(problem: SearchProblem, explored: ScheduleSearch) -> Iterator[Evidence]:
     """Yield an even sample of schedules, from the longest to the shortest."""
-    for state in range(found.states - 1, -1, -(found.states // WITNESSES_MAX + 1)):
+    for state in range(explored.states - 1, -1, -(explored.states // WITNESSES_MAX + 1)):
         yield evidence_of(
-            problem.plan, [found.space.started.seen, *(transition.reaction.seen for transition in found.path(state))]
+            problem.plan,
+            [explored.space.started.seen, *(transition.reaction.seen for transition in explored.path(state))],
         )
 
 
-def _notes(found: ScheduleSearch) -> Iterator[str]:
-    if any(each.is_opaque for each in found.space.automata):
+def _notes(explored: ScheduleSearch) -> Iterator[str]:
+    if any(each.is_opaque for each in explored.space.automata):
         yield "a node or client holds an object that cannot be inspected, so its states were never merged"
-    yield from (f"a handler raised {finding}" for finding in sorted(found.space.findings))
+    yield from (f"a handler raised {finding}" for finding in sorted(explored.space.findings))

@@ -33,7 +33,8 @@ class SearchProblem:
     """A fully resolved model checking problem.
 
     Attributes:
-        system, origin: The system and its module.
+        system: The system.
+        origin: The module that defines it.
         scope: The name of the scope.
         plan: The nodes, operations and settings.
         bounds: The bounds of each schedule.
@@ -71,9 +72,9 @@ def scopes_of(system: str, registry: Registry) -> dict[str, Scope]:
     scopes = getattr(import_origin(origin), "SCOPES", None) or SCOPES.get(system, ())
     if not isinstance(scopes, Sequence) or not all(isinstance(each, Scope) for each in scopes):
         raise UsageError(f"{display_path(origin)}: SCOPES must be a tuple of upheld.Scope")
-    found = {each.name: each for each in scopes}
-    found.setdefault("small", Scope(name="small"))
-    return found
+    by_name = {each.name: each for each in scopes}
+    by_name.setdefault("small", Scope(name="small"))
+    return by_name
 
 
 def claims_about(system: str, variant: str, registry: Registry) -> dict[str, Claim]:
@@ -136,29 +137,29 @@ def resolve_scope(
         raise UsageError(f"the clients of {system.name} share one front end, which only `upheld run` supports")
     if scope_name is not None and scope_name not in scopes:
         raise no_such("scope", scope_name, scopes, of=system.name)
-    scope, known = scopes[scope_name or next(iter(scopes))], claims_about(system.name, request.variant, registry)
+    scope, available = scopes[scope_name or next(iter(scopes))], claims_about(system.name, request.variant, registry)
     defaults = [registry.claim(each) if isinstance(each, str) else each for each in scope.claims]
-    names = request.claims or [each.id for each in defaults if each.id in known]
-    claims = chosen_claims(names, known, f"{system.name} {request.variant}")
+    names = request.claims or [each.id for each in defaults if each.id in available]
+    claims = chosen_claims(names, available, f"{system.name} {request.variant}")
     trials = [trials_of(claim) for claim in claims]
     if len(set(map(_setup, trials))) > 1:
         raise UsageError(
             f"{', '.join(names)} differ in workload, settings or nodes; name them one at a time with --claim"
         )
-    by, budget = trials[0], system.budget
+    first_trials, budget = trials[0], system.budget
     limits = _validate_bounds({**scope.bounds, **(bounds or {})}, scope)
-    nodes = limits.pop("nodes", by.nodes or min(system.sizes, key=lambda size: abs(size - 3)))
-    is_crashed = all("crash" in kinds_within(budget, variant, each.faults, beyond_budget=False) for each in trials)
+    nodes = limits.pop("nodes", first_trials.nodes or min(system.sizes, key=lambda size: abs(size - 3)))
+    allows_crashes = all("crash" in kinds_within(budget, variant, each.faults, beyond_budget=False) for each in trials)
     limits.setdefault(
-        "crashes", int(is_crashed and {"none": False, "minority": nodes > 2, "all": True}[budget.crashed_max])
+        "crashes", int(allows_crashes and {"none": False, "minority": nodes > 2, "all": True}[budget.crashed_max])
     )
     plan = replace(
         request,
         system=system.name,
         claims=tuple(claim.id for claim in claims),
-        workload=by.workload,
+        workload=first_trials.workload,
         nodes=nodes,
-        settings={**variant.settings, **by.settings, **scope.settings},
+        settings={**variant.settings, **first_trials.settings, **scope.settings},
     )
     sizes = {name: limits.pop(name, size) for name, size in DEFAULT_SIZES.items()}
     operations = _draw_operations(system, plan, **sizes) if scope.clients is None else _listed_operations(scope, plan)
@@ -169,18 +170,18 @@ def resolve_scope(
         plan=replace(plan, operations=operations),
         bounds=ScheduleBounds(**limits),
         claims=claims,
-        left_out=tuple(name for name in known if name not in plan.claims),
+        left_out=tuple(name for name in available if name not in plan.claims),
     )
 
 
 def _validate_bounds(bounds: dict[str, int], scope: Scope) -> dict[str, int]:
-    known = ("nodes", *DEFAULT_SIZES, *ScheduleBounds.__struct_fields__)
+    valid_names = ("nodes", *DEFAULT_SIZES, *ScheduleBounds.__struct_fields__)
     for name, bound in bounds.items():
-        if name not in known:
-            raise no_such("bound", name, known)
-        least = int(name in {"nodes", "clients"})
-        if type(bound) is not int or bound < least:
-            raise UsageError(f"the bound on {name} is {bound!r}; use an integer, {least} or more")
+        if name not in valid_names:
+            raise no_such("bound", name, valid_names)
+        minimum = int(name in {"nodes", "clients"})
+        if type(bound) is not int or bound < minimum:
+            raise UsageError(f"the bound on {name} is {bound!r}; use an integer, {minimum} or more")
         if name in DEFAULT_SIZES and scope.clients is not None:
             raise UsageError(
                 f"scope {scope.name} lists its own {name}; pass --scope small to draw them from the workload"
@@ -189,15 +190,17 @@ def _validate_bounds(bounds: dict[str, int], scope: Scope) -> dict[str, int]:
 
 
 def _listed_operations(scope: Scope, plan: ScheduledPlan) -> tuple[PlannedOperation, ...]:
-    found = []
+    operations = []
     for client, invocations in enumerate(scope.clients or ()):
         if not isinstance(invocations, Sequence) or not all(isinstance(each, Invocation) for each in invocations):
             raise UsageError(f"scope {scope.name} must have a list of upheld.Invocation for each client")
         for each in invocations:
             if each.node not in {"", ANY_NODE, *plan.node_ids}:
                 raise UsageError(f"the scope {scope.name} has an operation at {each.node}; raise the bound on nodes")
-            found.append(PlannedOperation(client, 0, each.action, freeze(each.key), freeze(each.argument), each.node))
-    return tuple(found)
+            operations.append(
+                PlannedOperation(client, 0, each.action, freeze(each.key), freeze(each.argument), each.node)
+            )
+    return tuple(operations)
 
 
 def _draw_operations(
@@ -212,8 +215,8 @@ def _draw_operations(
     ranked = sorted(drawn, key=lambda each: (ranks[identity(freeze(each.key))], -actions[each.action]))
     reads, writes = ([each for each in ranked if (each.argument is None) is is_read] for is_read in (True, False))
     mixed = [each for each in chain.from_iterable(zip_longest(reads, writes)) if each is not None][:operations]
-    homes = plan.node_ids if system.clients_pinned else (ANY_NODE,)
+    targets = plan.node_ids if system.clients_pinned else (ANY_NODE,)
     return tuple(
-        replace(each, client=place % clients, at_ns=0, node=homes[place % clients % len(homes)])
-        for place, each in enumerate(mixed)
+        replace(each, client=position % clients, at_ns=0, node=targets[position % clients % len(targets)])
+        for position, each in enumerate(mixed)
     )

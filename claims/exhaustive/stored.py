@@ -55,6 +55,12 @@ class StoredSearch(msgspec.Struct, frozen=True, kw_only=True):
     """The part of an `ExhaustResult` that `upheld verify` shows.
 
     Attributes:
+        system: The name of the system.
+        variant: The variant that was searched.
+        scope: The name of the scope.
+        bounds: The bounds in effect, by name.
+        states: The number of states visited.
+        sources: The digests of the code that was searched.
         verdicts: `upheld` or `refuted`, by claim.
         replay: The command that replays a refutation.
         command: The command that repeats the search, or "" if the system and the scope determine it.

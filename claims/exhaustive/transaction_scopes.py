@@ -13,7 +13,7 @@ def _txn(coordinator: str, *steps: Value) -> list[Invocation]:
     return [Invocation("txn", argument=steps, node=coordinator)]
 
 
-ON_BOTH: Final = _txn("n1", ("w", 0, 1), ("r", 1, None), ("w", 1, 2))
+CROSS_SHARD_TXN: Final = _txn("n1", ("w", 0, 1), ("r", 1, None), ("w", 1, 2))
 COMMITMENT: Final = ("txn.strictly_serializable", "txn.ac1", "txn.ac2", "txn.ac3", "txn.refines")
 
 ZERO_TIMEOUTS: Final = {"retry_ns": 0, "vote_ns": 0}
@@ -23,14 +23,14 @@ SCOPES: Final = (
     Scope(
         name="commit",
         bounds={"nodes": 2, "crashes": 1, "timers": 1},
-        clients=(ON_BOTH, _txn("n2", ("r", 1, None), ("w", 1, 3))),
+        clients=(CROSS_SHARD_TXN, _txn("n2", ("r", 1, None), ("w", 1, 3))),
         settings=ZERO_TIMEOUTS,
         claims=COMMITMENT,
     ),
     Scope(
         name="crossing",
         bounds={"nodes": 2, "crashes": 1, "timers": 0},
-        clients=(ON_BOTH, _txn("n2", ("r", 0, None), ("w", 1, 3))),
+        clients=(CROSS_SHARD_TXN, _txn("n2", ("r", 0, None), ("w", 1, 3))),
         claims=COMMITMENT,
     ),
 )

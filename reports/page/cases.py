@@ -37,7 +37,8 @@ class Case:
         id: Its anchor.
         back: The anchor that its back link points to.
         path: The history file.
-        title, subtitle: Its headings.
+        title: Its heading.
+        subtitle: The line below the heading.
         variants: The variant and mutants that were run, each with its meaning.
         word: The most severe of its verdicts.
         verdicts: The verdicts with an anomaly, or the only verdict.
@@ -98,7 +99,7 @@ def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | Claim
         back=claims[0] if claims and isinstance(claims_by_id.get(claims[0]), ClaimResult) else INDEX,
         path=item.path,
         title=claims_by_id[claims[0]].statement if len(claims) == 1 and claims[0] in claims_by_id else title,
-        subtitle=", ".join([*claims, _made_of(item)]),
+        subtitle=", ".join([*claims, _format_size(item)]),
         variants=_variants(item, claims_by_id),
         word=worst(verdict["word"] for verdict in verdicts),
         verdicts=_merge_duplicates(explained),
@@ -108,11 +109,11 @@ def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | Claim
         },
         replay=replay,
         plan=write_plan(plan).decode() if plan else "",
-        data=_embedded(drawing(item)),
+        data=_to_embeddable_json(drawing(item)),
     )
 
 
-def _made_of(item: ReportInput) -> str:
+def _format_size(item: ReportInput) -> str:
     plan = item.plan
     if plan is None:
         return f"{item.path}, {counted(len(item.history.pairing), 'operation')}"
@@ -139,17 +140,17 @@ def _verdict(
 ) -> dict[str, Any]:
     """Return the template fields of a verdict. A run that refutes the negation of a *sometimes* claim upholds it."""
     claim = described.get("claim", "")
-    is_shown = described["verdict"] == "refuted" and claim in claims_by_id and claims_by_id[claim].kind == "sometimes"
+    is_witness = described["verdict"] == "refuted" and claim in claims_by_id and claims_by_id[claim].kind == "sometimes"
     anomaly = described["anomaly"] or {"story": [], "graph": []}
     lines = [part for line in [*anomaly["story"], described["reason"]] for part in line.split("\n") if part]
     return {
         "claim": claim,
         "name": claim or described.get("consistency") or described["checker"],
         "has_anomaly": described["anomaly"] is not None,
-        "word": "upheld" if is_shown else described["verdict"],
-        "subject": f"this run is a witness: {format_basis(described)}" if is_shown else format_basis(described),
+        "word": "upheld" if is_witness else described["verdict"],
+        "subject": f"this run is a witness: {format_basis(described)}" if is_witness else format_basis(described),
         "story": [{"text": line.strip(), "quoted": line.startswith(" ")} for line in lines],
-        "order": _in_order(anomaly.get("order", []), item),
+        "order": _format_order(anomaly.get("order", []), item),
         "graph": list(_graph(anomaly.get("graph", []), item)),
         "notes": described["notes"],
     }
@@ -157,20 +158,20 @@ def _verdict(
 
 def _merge_duplicates(verdicts: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
     """Merge verdicts that have the same explanation, listing the names of the merged ones under `alike`."""
-    found: dict[str, dict[str, Any]] = {}
+    by_explanation: dict[str, dict[str, Any]] = {}
     for verdict in verdicts:
-        first = found.setdefault(to_json(verdict["story"]), {**verdict, "alike": []})
+        first = by_explanation.setdefault(to_json(verdict["story"]), {**verdict, "alike": []})
         first["alike"] += [] if first["name"] == verdict["name"] else [verdict["name"]]
-    return list(found.values())
+    return list(by_explanation.values())
 
 
-def _in_order(order: Sequence[int], item: ReportInput) -> list[str]:
+def _format_order(order: Sequence[int], item: ReportInput) -> list[str]:
     """Format the operations of a partial linearization, if there are enough for the order to matter."""
     if len(order) < ORDERED_MIN:
         return []
     operations = {each.invocation: each for each in item.history.operations}
-    found = [operations[each] for each in order if each in operations]
-    return [str(replace(each, result=None) if echoes_argument(each) else each) for each in found]
+    ordered = [operations[each] for each in order if each in operations]
+    return [str(replace(each, result=None) if echoes_argument(each) else each) for each in ordered]
 
 
 def _graph(edges: Sequence[Sequence[Any]], item: ReportInput) -> Iterator[dict[str, str]]:
@@ -181,7 +182,7 @@ def _graph(edges: Sequence[Sequence[Any]], item: ReportInput) -> Iterator[dict[s
         yield {"before": ends[0], "after": ends[1], "reason": reason}
 
 
-def _embedded(data: Mapping[str, Any]) -> str:
+def _to_embeddable_json(data: Mapping[str, Any]) -> str:
     """Return JSON that cannot terminate the script element that contains it."""
     text = to_json(data)
     for letter in "<>&\u2028\u2029":

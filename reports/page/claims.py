@@ -45,7 +45,7 @@ def _claim(rows: Sequence[ClaimResult], cases: Mapping[str, str]) -> dict[str, A
 
 
 def _row(row: ClaimResult, cases: Mapping[str, str]) -> dict[str, Any]:
-    summary = _told(row)
+    summary = _main_evidence(row)
     return {
         "verdict": row.verdict,
         "variant": row.variant,
@@ -53,9 +53,9 @@ def _row(row: ClaimResult, cases: Mapping[str, str]) -> dict[str, Any]:
         "anomaly": row.anomaly or "the run",
         "size": _size(row),
         "summary": summary,
-        "more": [line for line in _more(row) if not summary.startswith(line)],
+        "more": [line for line in _detail_lines(row) if not summary.startswith(line)],
         "runs": counted(row.runs, "run").split() if row.runs else None,
-        "spark": _spark(
+        "spark": _sparkline(
             [("shown" if row.kind == "sometimes" and word == "refuted" else word, size) for word, size in row.series]
         ),
     }
@@ -66,17 +66,17 @@ def _size(row: ClaimResult) -> str:
     return ", ".join(counted(size, name) for size, name in sizes if size)
 
 
-def _told(row: ClaimResult) -> str:
+def _main_evidence(row: ClaimResult) -> str:
     """Return the main evidence for a row that has no run to link to."""
     if row.verdict == "upheld" and row.failure_rate_below is not None:
         return f"failure rate below {100 * row.failure_rate_below:.2g}%"
-    if row.verdict == "upheld" and (took := row.evidence.get("took_ns")):
-        return f"recovery: median {whole_ms(took['p50'])}, max {whole_ms(took['max'])}"
+    if row.verdict == "upheld" and (recovery_ns := row.evidence.get("took_ns")):
+        return f"recovery: median {whole_ms(recovery_ns['p50'])}, max {whole_ms(recovery_ns['max'])}"
     checked = f"{counted(row.operations, 'operation')} checked" if row.operations else ""
     return row.reason or (row.anomaly or "").replace("-", " ") or checked
 
 
-def _more(row: ClaimResult) -> list[str]:
+def _detail_lines(row: ClaimResult) -> list[str]:
     lines = [] if row.history else list(row.story)
     lines += stored_search_lines(row)
     lines += [counted(row.operations, "operation")] if row.operations else []
@@ -88,16 +88,18 @@ def _more(row: ClaimResult) -> list[str]:
     return lines
 
 
-def _spark(series: Sequence[tuple[str, int]]) -> dict[str, Any] | None:
+def _sparkline(series: Sequence[tuple[str, int]]) -> dict[str, Any] | None:
     """Return a bar per run, proportional to its operations. Inconclusive runs get a low bar."""
     if not series:
         return None
-    most = max(operations for _, operations in series) or 1
+    operations_max = max(operations for _, operations in series) or 1
     bars = []
-    for place, (word, operations) in enumerate(series):
-        height = 2 if word in {"vacuous", "undecided"} else max(4, round(BAR_HEIGHT_MAX * operations / most))
-        bars.append({"word": word, "x": place * BAR_WIDTH, "y": BAR_HEIGHT_MAX - height, "height": height})
-    counts = {word: sum(each == word for each, _ in series) for word, _ in series}
+    for position, (outcome, operations) in enumerate(series):
+        height = (
+            2 if outcome in {"vacuous", "undecided"} else max(4, round(BAR_HEIGHT_MAX * operations / operations_max))
+        )
+        bars.append({"word": outcome, "x": position * BAR_WIDTH, "y": BAR_HEIGHT_MAX - height, "height": height})
+    counts = {outcome: sum(each == outcome for each, _ in series) for outcome, _ in series}
     return {
         "width": len(series) * BAR_WIDTH,
         "bars": bars,

@@ -22,18 +22,18 @@ from .escaping import visible
 from .steps import Lanes, PageSteps
 
 
-def drawing(exhibit: ReportInput) -> dict[str, Any]:
+def drawing(report_input: ReportInput) -> dict[str, Any]:
     """Return the data of a diagram as JSON values."""
-    return _Drawing(exhibit).to_json()
+    return _Drawing(report_input).to_json()
 
 
 class _Drawing:
-    """Builds the data. Each item has a lane, a start step and an end step; -1 means absent."""
+    """Builds the data. Each item has a lane, a start step and an end step (see `steps.py`); -1 means absent."""
 
-    def __init__(self, exhibit: ReportInput) -> None:
-        self.exhibit, self.history = exhibit, exhibit.history
-        self.lanes = Lanes(exhibit.history, exhibit.trace)
-        self.steps = PageSteps(exhibit.history, exhibit.trace)
+    def __init__(self, report_input: ReportInput) -> None:
+        self.report_input, self.history = report_input, report_input.history
+        self.lanes = Lanes(report_input.history, report_input.trace)
+        self.steps = PageSteps(report_input.history, report_input.trace)
         self.texts = Table()
 
     def to_json(self) -> dict[str, Any]:
@@ -43,7 +43,7 @@ class _Drawing:
             "lanes": list(map(visible, self.lanes.names)),
             "nodes": self.lanes.nodes,
             "steps": len(index),
-            "times": None if times is None else _differences(times),
+            "times": None if times is None else _delta_encode(times),
             "events": None if is_plain else index.tolist(),
             "operations": self._operations(),
             "messages": self._messages(),
@@ -61,11 +61,11 @@ class _Drawing:
         kind = np.where(has_end, columns.kind[ends], CODES[Kind.INVOKE])
         argument, result = self._argument_and_result(begins, ends, kind)
         node = np.where(columns.node[ends] == ABSENT, columns.node[begins], columns.node[ends])
-        index, marked = columns.index[begins].tolist(), self.exhibit.marked
+        index, marked = columns.index[begins].tolist(), self.report_input.marked
         errors = ((number, columns.errors.get(event)) for number, event in enumerate(columns.index[ends].tolist()))
         return {
             "lane": self.lanes.of_operation,
-            "begin": _differences(self.steps.of_row[begins]),
+            "begin": _delta_encode(self.steps.of_row[begins]),
             "span": np.where(has_end, self.steps.of_row[ends] - self.steps.of_row[begins], 0).tolist(),
             "outcome": kind.tolist(),
             "process": columns.process[begins].tolist(),
@@ -85,7 +85,7 @@ class _Drawing:
 
     def _order(self, index: Sequence[int]) -> list[int]:
         """Return the partial linearization of the first anomaly, followed by the operation that cannot extend it."""
-        anomalies = (verdict["anomaly"] for verdict in self.exhibit.verdicts)
+        anomalies = (verdict["anomaly"] for verdict in self.report_input.verdicts)
         order: list[int] = next((anomaly["order"] for anomaly in anomalies if anomaly and anomaly.get("order")), [])
         numbers = {event: number for number, event in enumerate(index)} if order else {}
         return [numbers[event] for event in order if event in numbers]
@@ -98,8 +98,8 @@ class _Drawing:
         nulls = [code for code, value in enumerate(columns.values) if value is None]
         argument, result = columns.value[begins], columns.value[ends]
         argument = np.where(np.isin(argument, nulls), ABSENT, argument)
-        is_confirmed = (argument != ABSENT) & ((result == argument) | np.isin(result, nulls))
-        return argument, np.where(is_confirmed | (kind != CODES[Kind.OK]), ABSENT, result)
+        is_echo = (argument != ABSENT) & ((result == argument) | np.isin(result, nulls))
+        return argument, np.where(is_echo | (kind != CODES[Kind.OK]), ABSENT, result)
 
     def _messages(self) -> list[list[int]]:
         """Return, for each message: source lane, target lane, send step, delivery step, type, body and drop reason."""
@@ -120,7 +120,7 @@ class _Drawing:
 
     def _notes(self) -> list[list[int]]:
         """Return, for each node note: step, lane, kind, text and whether the anomaly refers to it."""
-        facts = set(map(_identity, self.exhibit.facts))
+        facts = set(map(_identity, self.report_input.facts))
         return [
             [
                 step,
@@ -152,7 +152,7 @@ class _Drawing:
         return int(self.steps.of_row[np.searchsorted(self.history.columns.index, index)])
 
 
-def _differences(numbers: npt.NDArray[np.int64]) -> Sequence[int]:
+def _delta_encode(numbers: npt.NDArray[np.int64]) -> Sequence[int]:
     """Delta-encode the numbers, which makes the JSON shorter."""
     deltas: list[int] = np.diff(numbers, prepend=0).tolist()
     return deltas

@@ -10,7 +10,7 @@ from markupsafe import Markup, escape
 from ..text import plain
 
 _LETTERS: Final = "\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\U00010800-\U00010fff\U0001e800-\U0001efff"
-_FROM_THE_RIGHT: Final = re.compile(f"[{_LETTERS}](?:[{_LETTERS} ]*[{_LETTERS}])?")
+_RIGHT_TO_LEFT: Final = re.compile(f"[{_LETTERS}](?:[{_LETTERS} ]*[{_LETTERS}])?")
 """A run of right-to-left letters, including the spaces between them."""
 
 ISOLATED: Final = "\u2068{}\u2069"
@@ -21,10 +21,10 @@ def visible(text: str) -> str:
     """Return text that is safe to display where no markup is possible."""
     if text.isascii() and text.isprintable():
         return text
-    return _FROM_THE_RIGHT.sub(lambda found: ISOLATED.format(found[0]), plain(text))
+    return _RIGHT_TO_LEFT.sub(lambda found: ISOLATED.format(found[0]), plain(text))
 
 
-def finalized(value: Any) -> Any:
+def finalize_value(value: Any) -> Any:
     """Apply `visible` to a template value, unless it is already markup."""
     return visible(value) if isinstance(value, str) and not isinstance(value, Markup) else value
 
@@ -32,4 +32,4 @@ def finalized(value: Any) -> Any:
 def exact(text: str) -> Markup:
     """Return markup for text to be copied, adding no invisible characters."""
     lines = (escape(plain(line)) for line in text.split("\n"))
-    return Markup("\n").join(Markup(_FROM_THE_RIGHT.sub(r"<bdi>\g<0></bdi>", str(line))) for line in lines)  # noqa: S704 - escaped
+    return Markup("\n").join(Markup(_RIGHT_TO_LEFT.sub(r"<bdi>\g<0></bdi>", str(line))) for line in lines)  # noqa: S704 - escaped

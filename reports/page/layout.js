@@ -1,5 +1,5 @@
-// Horizontal layout. By default the time axis stretches to fit labels and compresses idle periods; it can also be to
-// scale.
+// Horizontal layout. By default the time axis stretches to fit labels and compresses idle periods. It can also be drawn
+// to scale.
 
 const GAP = 11;
 const LETTER = 6.6;

@@ -1,4 +1,8 @@
-"""The steps and lanes of a diagram. Each client, across its incarnations, and each node has one lane."""
+"""The steps and lanes of a diagram.
+
+A *step* is a position in the merged order of history events and trace notes. A *lane* is a horizontal row of the
+diagram. Each client, across its incarnations, and each node has one lane.
+"""
 
 from __future__ import annotations
 
@@ -51,8 +55,8 @@ class PageSteps:
             times[step] = note.time
         if not len(times) or (times == NO_TIME).any():
             return None
-        known = np.maximum.accumulate(times)
-        return known - known[0] if known[-1] > EXACT_MAX else known
+        monotonic = np.maximum.accumulate(times)
+        return monotonic - monotonic[0] if monotonic[-1] > EXACT_MAX else monotonic
 
 
 def _rows_in_order(history: History) -> npt.NDArray[np.int64]:
@@ -67,14 +71,15 @@ def _notes_before(history: History, notes: Sequence[Note], nodes: set[str]) -> l
     At the same instant, a client's sends follow its events and all other notes precede them. A request thus follows its
     invocation, and a response precedes the completion.
     """
-    found, at = [], 0
+    counts, count = [], 0
     for time in history.columns.time.tolist():
-        while at < len(notes) and (
-            notes[at].time < time or (notes[at].time == time and (notes[at].kind != "send" or notes[at].node in nodes))
+        while count < len(notes) and (
+            notes[count].time < time
+            or (notes[count].time == time and (notes[count].kind != "send" or notes[count].node in nodes))
         ):
-            at += 1
-        found.append(at)
-    return found
+            count += 1
+        counts.append(count)
+    return counts
 
 
 class Lanes:
@@ -119,32 +124,31 @@ def _processes(history: History) -> Iterator[tuple[int, str]]:
     """Yield the lane and its name for each operation of a history without a trace.
 
     The processes of a session share a lane. Without sessions, a process that ends with `info` frees its lane, and so
-    does
-    every finished process if there are more than `LANES_MAX`.
+    does every finished process if there are more than `LANES_MAX`.
     """
     columns, pairing = history.columns, history.pairing
     begins, ends = pairing.invocation, pairing.completion
     processes, sessions = columns.process[begins].tolist(), columns.session[begins].tolist()
     last = {process: number for number, process in enumerate(processes)}
     is_crowded = len(last) > LANES_MAX
-    gone = ((ends != ABSENT) & (is_crowded | (columns.kind[ends] == CODES[Kind.INFO]))).tolist()
+    frees_lane = ((ends != ABSENT) & (is_crowded | (columns.kind[ends] == CODES[Kind.INFO]))).tolist()
     lanes: dict[tuple[bool, int], int] = {}
     names: list[str] = []
     free: list[tuple[int, int]] = []
     for number, (begin, end) in enumerate(zip(begins.tolist(), ends.tolist(), strict=True)):
         process, session = processes[number], sessions[number]
-        who = (False, process) if session == ABSENT else (True, session)
-        if who not in lanes:
+        owner = (False, process) if session == ABSENT else (True, session)
+        if owner not in lanes:
             is_free = session == ABSENT and free and free[0][0] < begin
-            lanes[who] = heappop(free)[1] if is_free else len(names)
+            lanes[owner] = heappop(free)[1] if is_free else len(names)
             names += (
                 []
                 if is_free
                 else [_name(columns.processes[process], None if session == ABSENT else columns.sessions[session])]
             )
-        if session == ABSENT and gone[number] and last[process] == number:
-            heappush(free, (end, lanes[who]))
-        yield lanes[who], names[lanes[who]]
+        if session == ABSENT and frees_lane[number] and last[process] == number:
+            heappush(free, (end, lanes[owner]))
+        yield lanes[owner], names[lanes[owner]]
 
 
 def _name(process: int | str, session: int | str | None) -> str:

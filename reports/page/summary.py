@@ -11,11 +11,11 @@ from ..findings import (
     GUIDE_NOTE,
     VARIANTS,
     Finding,
+    cites_guide,
     describe_variant,
     failures,
-    is_of_the_guide,
     leading_findings,
-    other_code,
+    other_variants_label,
     reproduce_command,
     short_counterexample,
     undecided_references,
@@ -31,7 +31,7 @@ def headline(results: Sequence[ClaimResult]) -> str:
         return "No claim was tested"
     if not references:
         refuted = sum(row.verdict == "refuted" for row in results)
-        return f"Refuted: {refuted} of {counted(len(results), 'claim')} about {other_code(results)}"
+        return f"Refuted: {refuted} of {counted(len(results), 'claim')} about {other_variants_label(results)}"
     total = counted(len(references), "claim")
     refuted, undecided = (sum(row.verdict == word for row in references) for word in ("refuted", "undecided"))
     if refuted:
@@ -77,7 +77,7 @@ def _section(
     rows = [each.row for each in findings if each.row and each.row.variant != "reference"]
     return {
         "heading": heading,
-        "note": GUIDE_NOTE if rows and is_of_the_guide(results) else "",
+        "note": GUIDE_NOTE if rows and cites_guide(results) else "",
         "variants": [{"name": name, "means": describe_variant(name, results)} for name in _variants(rows)],
         "findings": [_finding(each, cases) for each in findings],
     }

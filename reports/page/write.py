@@ -17,7 +17,7 @@ from ..partitions import CAPTION, NOTE, partition_rows
 from ..text import SIGNS, tally
 from .cases import Case, cases_of
 from .claims import chapters_of
-from .escaping import exact, finalized
+from .escaping import exact, finalize_value
 from .summary import finding_sections, headline, undecided_section, variant_legend
 
 HERE: Final = Path(__file__).parent
@@ -58,7 +58,7 @@ def _page(title: str, cases: Sequence[Case], results: Sequence[ClaimResult]) -> 
     environment = Environment(
         loader=FileSystemLoader(HERE),
         autoescape=True,
-        finalize=finalized,
+        finalize=finalize_value,
         undefined=StrictUndefined,
         trim_blocks=True,
         lstrip_blocks=True,

@@ -147,7 +147,7 @@ def test_too_small_a_share_of_runs_that_prove_something_leaves_claims_undecided(
         for share in (0.5, 0.51)
     }
     assert rows[0.5].verdict == "upheld"
-    assert rows[0.51].reason == ("only 50.0% of 20 runs completed the workload's minimum under faults; 51% required")
+    assert rows[0.51].reason == ("only 50.0% of 20 runs completed enough operations during faults; 51% required")
 
 
 @pytest.mark.parametrize(

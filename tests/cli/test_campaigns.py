@@ -25,11 +25,13 @@ needs_dask = pytest.mark.skipif(find_spec("distributed") is None, reason="dask.d
 def test_every_seed_is_counted_and_the_report_says_what_the_runs_are_worth(upheld: Callable[..., Any]) -> None:
     result = upheld("run", CELL, "--variant", "as-written", "--keep-going", "--runs", "30", *INLINE, "--details")
     assert result.status == 1
-    assert re.search(r"✗ refuted +cell\.linearizable +about cell as-written, in \d+ of 30 runs", result.out)
+    assert re.search(r"✗ refuted +cell\.linearizable +about cell as-written, failed in \d+ of 30 runs", result.out)
     assert re.search(r"^not-linearizable: \d+ runs, first with seed \d+$", result.out, re.MULTILINE)
     assert len(re.findall(r"^    upheld replay cell/", result.out, re.MULTILINE)) == 1
-    assert "    30 of 30 runs (100%) completed the workload's minimum under faults" in result.out
-    assert re.search(r"^    faults that fired: crash [1-9]\d*", result.out, re.MULTILINE)
+    assert "    30 of 30 runs (100%) completed enough operations during faults" in result.out
+    assert result.out.count("upheld replay") == 1
+    assert "--details" not in result.out
+    assert re.search(r"^    faults that fired: crash \N{MULTIPLICATION SIGN}[1-9]\d*", result.out, re.MULTILINE)
 
 
 def test_without_it_a_campaign_stops_at_the_first_failure_and_says_so_much(upheld: Callable[..., Any]) -> None:

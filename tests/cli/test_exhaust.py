@@ -149,7 +149,7 @@ def test_verify_shows_a_search_until_any_file_of_the_system_changes(upheld, cell
 
 def test_renewed_results_are_shown_without_a_store_and_for_this_code_alone(upheld, monkeypatch, tmp_path):
     scope = Scope(
-        name="tiny", bounds={"nodes": 2, "timers": 0}, clients=[transaction_scopes.ON_BOTH], claims=["txn.ac1"]
+        name="tiny", bounds={"nodes": 2, "timers": 0}, clients=[transaction_scopes.CROSS_SHARD_TXN], claims=["txn.ac1"]
     )
     monkeypatch.setattr(kept, "SHIPPED", tmp_path / "results.json")
     monkeypatch.delitem(shipped.SCOPES, "raft-kv")

@@ -229,7 +229,9 @@ def test_old_options_are_aliases(new: tuple[str, ...], old: tuple[str, ...], uph
     first, second = (upheld("spec", "explore", "two-phase", *options) for options in (new, old))
     assert (first.status, first.out) == (second.status, second.out)
     assert first.status in {0, 1}
-    assert f"{new[0]}, {old[0]}" in upheld("spec", "explore", "--help").out
+    help_text = upheld("spec", "explore", "--help").out
+    assert new[0] in help_text
+    assert old[0] not in help_text
 
 
 def test_mutations_is_an_alias_of_changes(upheld: Callable[..., Any]) -> None:

@@ -34,7 +34,9 @@ def test_verifying_says_what_came_of_references_first_and_then_what_others_do(up
     result = upheld("verify", CELL, "--runs", "10", *INLINE)
     assert result.status == 0, result.err
     assert result.out.startswith("✓ upheld     references: 1 upheld\n             other variants: 1 refuted\n")
-    finding = r"^✗ .*cell as-written violates cell.linearizable\n +Claim: the cell is linearizable.*\n.* must return "
+    finding = (
+        r"^✗ .*cell as-written violates cell.linearizable\n +Claim: The register is linearizable.*\n.* must return "
+    )
     assert re.search(finding, result.out, re.MULTILINE)
     assert re.search(r"^    upheld replay cell/as-written-cell.linearizable-\d+$", result.out, re.MULTILINE)
     assert result.out.endswith("\nreport: runs/report.html\n")
@@ -44,12 +46,13 @@ def test_with_details_there_is_a_row_a_variant_and_a_story_below_what_is_refuted
     result = upheld("verify", CELL, "--runs", "10", *INLINE, "--details")
     assert result.status == 0, result.err
     assert re.search(
-        r"✓ upheld +cell\.linearizable  reference +10 runs, [\d,]+ operations; failure rate below .*; crash", result.out
+        r"✓ upheld +cell\.linearizable  reference +10 runs, [\d,]+ operations; failure rate below .*; faults: crash",
+        result.out,
     )
-    assert re.search(r"✗ refuted +cell\.linearizable  as-written .*minimal: \d+ operations, \d+ faults?", result.out)
+    assert re.search(r"✗ refuted +cell\.linearizable  as-written .*shrunk to \d+ operations, \d+ faults?", result.out)
     assert " must return " in result.out
-    assert re.search(r"^    upheld replay /.*/plan\.json /.*/cell\.py$", result.out, re.MULTILINE)
-    assert result.out.endswith("reference: 1 upheld; other variants: 1 refuted\nreport: runs/report.html\n")
+    assert re.search(r"^    upheld replay cell/as-written-cell\.linearizable-\d+$", result.out, re.MULTILINE)
+    assert result.out.endswith("reference: 1 upheld; as-written: 1 refuted\nreport: runs/report.html\n")
 
 
 def test_verifying_as_json_tells_the_same(upheld: Callable[..., Any]) -> None:
@@ -78,7 +81,7 @@ def test_a_mutant_of_the_reference_is_refuted_by_run_and_replay_and_named(upheld
     ):
         assert result.status == 1
         assert "✗ refuted" in result.out
-        assert "with forgetful-cell" in result.out
+        assert "with mutant forgetful-cell" in result.out
 
 
 def test_what_holds_is_upheld_by_run(upheld: Callable[..., Any]) -> None:

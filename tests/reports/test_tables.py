@@ -14,7 +14,7 @@ from upheld.harness.campaigns.store import StoredRun
 from upheld.reports.overview import EXPLAINED_MAX, overview
 from upheld.reports.rows import Rows
 from upheld.reports.tables import claims_table, evidence, groups_table, runs_table
-from upheld.reports.text import counted, format_counts, plain, shortened
+from upheld.reports.text import counted, format_counts, plain, truncate
 from upheld.reports.verdicts import render_totals, render_verdict
 
 
@@ -152,10 +152,13 @@ def test_the_conclusion_counts_everything(drawn: Callable[..., Any]) -> None:
 def test_the_small_pieces() -> None:
     assert counted(1, "run") == "1 run"
     assert counted(2000, "history", "histories") == "2,000 histories"
-    assert format_counts({"partition": 1200, "crash": 3}) == "crash 3, partition 1,200"
+    assert (
+        format_counts({"partition": 1200, "crash": 3})
+        == "crash \N{MULTIPLICATION SIGN}3, partition \N{MULTIPLICATION SIGN}1,200"
+    )
     assert plain("a\tb\x1b✓é") == r"a\tb\x1b✓é"
-    assert shortened("abcdef", 4) == "abc…"
-    assert shortened("abcd", 4) == "abcd"
+    assert truncate("abcdef", 4) == "abc…"
+    assert truncate("abcd", 4) == "abcd"
 
 
 @pytest.mark.parametrize("width", [80, 200])
