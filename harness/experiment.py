@@ -59,29 +59,33 @@ def experiment_plan(
         settings=settings,
     )
     nodes = rng.shuffled(plan.node_ids)
-    cut = rng.between(1, len(nodes) - 1)
+    side_size = rng.between(1, len(nodes) - 1)
     timeout_ns = plan.client_timeout_ns
-    cut_ns = SETTLING_NS + timeout_ns
-    heal_ns = cut_ns + PARTITION_TIMEOUTS * timeout_ns
-    write_ns = cut_ns + 1 + rng.below(timeout_ns)
+    partition_ns = SETTLING_NS + timeout_ns
+    heal_ns = partition_ns + PARTITION_TIMEOUTS * timeout_ns
+    write_ns = partition_ns + 1 + rng.below(timeout_ns)
     operations = [
-        _planned(0, write_ns, experiment.write, nodes[0]),
-        _planned(1, write_ns + timeout_ns + 1, experiment.read, nodes[-1]),
+        _plan_operation(0, write_ns, experiment.write, nodes[0]),
+        _plan_operation(1, write_ns + timeout_ns + 1, experiment.read, nodes[-1]),
     ]
     if experiment.first is not None:
-        operations.insert(0, _planned(0, SETTLING_NS, experiment.first, nodes[0]))
+        operations.insert(0, _plan_operation(0, SETTLING_NS, experiment.first, nodes[0]))
     return replace(
         plan,
         workload=EXPERIMENT,
         profile="partition",
         front="per_client",
         operations=tuple(operations),
-        faults=(Fault(fault="partition", at_ns=cut_ns, sides=((*nodes[:cut], "c0"), (*nodes[cut:], "c1"))),),
+        faults=(
+            Fault(
+                fault="partition", at_ns=partition_ns, sides=((*nodes[:side_size], "c0"), (*nodes[side_size:], "c1"))
+            ),
+        ),
         phases=Phases(heal_ns=heal_ns, quiet_ns=heal_ns, final_ns=heal_ns, end_ns=heal_ns),
     )
 
 
-def _planned(client: int, at_ns: int, invocation: Invocation, node: str) -> PlannedOperation:
+def _plan_operation(client: int, at_ns: int, invocation: Invocation, node: str) -> PlannedOperation:
     return PlannedOperation(
         client=client,
         at_ns=at_ns,

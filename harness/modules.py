@@ -55,15 +55,17 @@ def load_object(source: str) -> Any:
     origin = origin_of_file(origin) or origin
     if not is_module(origin):
         raise UsageError(f"{source}: no module named {origin}")
-    found: Any = import_plugin(origin)
+    target: Any = import_plugin(origin)
     for part in name.split("."):
-        if not hasattr(found, part):
-            own = [each for each, value in vars(found).items() if getattr(value, "__module__", None) == found.__name__]
+        if not hasattr(target, part):
+            defined = [
+                each for each, value in vars(target).items() if getattr(value, "__module__", None) == target.__name__
+            ]
             raise UsageError(
-                f"{display_path(origin)} has no {name!r}; it defines {', '.join(own) or 'no class or function'}"
+                f"{display_path(origin)} has no {name!r}; it defines {', '.join(defined) or 'no class or function'}"
             )
-        found = getattr(found, part)
-    return found
+        target = getattr(target, part)
+    return target
 
 
 def resolve_model(model: Model[Any] | str) -> Model[Any]:
@@ -76,22 +78,22 @@ def resolve_model(model: Model[Any] | str) -> Model[Any]:
         return model
     if ":" not in model:
         return model_named(model)
-    found = load_object(model)
+    target = load_object(model)
     try:
-        instance: Model[Any] = found() if isinstance(found, type) else found
+        instance: Model[Any] = target() if isinstance(target, type) else target
     except Exception as error:  # it may raise anything
         raise UsageError(f"{model} cannot be created without arguments: {type(error).__name__}: {error}") from error
-    if lacking := [name for name in ("actions", "initial", "step") if not hasattr(instance, name)]:
+    if missing := [name for name in ("actions", "initial", "step") if not hasattr(instance, name)]:
         raise UsageError(
-            f"{model} is not a model: it has no `{lacking[0]}`; a model needs `actions`, `initial` and `step`"
+            f"{model} is not a model: it has no `{missing[0]}`; a model needs `actions`, `initial` and `step`"
         )
     return instance
 
 
 def display_path(path: Path | str) -> str:
     """Return `path` relative to the working directory if it is inside it, and unchanged otherwise."""
-    here = Path.cwd()
-    return str(Path(path).relative_to(here)) if Path(path).is_relative_to(here) else str(path)
+    cwd = Path.cwd()
+    return str(Path(path).relative_to(cwd)) if Path(path).is_relative_to(cwd) else str(path)
 
 
 def is_module(origin: str) -> bool:
@@ -101,17 +103,17 @@ def is_module(origin: str) -> bool:
     """
     if origin.endswith(".py"):
         return True
-    if _is_found(origin):
+    if _has_spec(origin):
         return True
-    before = list(sys.path)
+    original_path = list(sys.path)
     _add_to_import_path(Path.cwd())
-    if _is_found(origin):
+    if _has_spec(origin):
         return True
-    sys.path[:] = before  # a misspelled name must not change the import path
+    sys.path[:] = original_path  # a misspelled name must not change the import path
     return False
 
 
-def _is_found(origin: str) -> bool:
+def _has_spec(origin: str) -> bool:
     try:
         return importlib.util.find_spec(origin) is not None
     except (ImportError, ValueError):  # a parent package is missing, or the name is invalid

@@ -2,6 +2,10 @@
 
 A run is a pure function of its plan, and a seed is only used to generate the plan. Plans are JSON, so they can be
 saved, shrunk, shared and replayed.
+
+A run has four phases (`Phases`). Faults are injected in the first. At the *heal*, all faults end and the recovery phase
+begins, in which clients still send operations. In the *quiet* phase they send none, so that replicas can converge. In
+the *final* phase they read the final state.
 """
 
 from __future__ import annotations
@@ -67,7 +71,9 @@ class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
     Attributes:
         client: The client's index, from 0.
         at_ns: The earliest invocation time. If the client is busy then, the operation starts when it is free.
-        action, key, argument: As in `impl.node.Invocation`. The argument may contain `LAST`.
+        action: The name of the operation, such as "put".
+        key: The key that it acts on, or None.
+        argument: Its argument, or None. It may contain `LAST`.
         node: The node to contact first, or "" to let the client choose.
     """
 
@@ -111,7 +117,7 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         rate: A probability or factor, depending on the kind.
         amount_ns: A duration, depending on the kind.
         count: A number, depending on the kind.
-        joins: The name of the joining node. It must not be an initial node (n6 in a cluster of five).
+        joins: The name of the new node that the fault adds. It must not be an initial node (n6 in a cluster of five).
     """
 
     fault: str
@@ -147,7 +153,8 @@ class Link(msgspec.Struct, frozen=True, omit_defaults=True):
 
     Attributes:
         delay: The distribution of message delays.
-        loss, duplicate: The probability that a message is lost or duplicated.
+        loss: The probability that a message is lost.
+        duplicate: The probability that a message is duplicated.
         fifo: Whether messages arrive in the order in which they were sent.
         bytes_per_s: The bandwidth, or 0 for no limit. A message waits until earlier ones are transmitted.
         queue: The maximum number of messages in flight or waiting, or 0 for no limit. Further messages are dropped.
@@ -176,7 +183,12 @@ class ClockSkew(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Delivery(msgspec.Struct, frozen=True, omit_defaults=True):
-    """Overrides the link for one message: `copies` copies arrive after `delay_ns`, or none if that is None."""
+    """An override for one message, which bypasses its link.
+
+    Attributes:
+        delay_ns: The delay until the message arrives, or None if it is lost.
+        copies: The number of copies that arrive.
+    """
 
     delay_ns: int | None = None
     copies: int = 1
@@ -186,8 +198,8 @@ class Phases(msgspec.Struct, frozen=True):
     """The phase boundaries of a run.
 
     Attributes:
-        heal_ns: The end of the fault phase, when all faults heal.
-        quiet_ns: The time when the workload stops.
+        heal_ns: The end of the fault phase, when all faults end and crashed nodes restart.
+        quiet_ns: The start of the quiet phase, when clients stop invoking operations.
         final_ns: The start of the final reads.
         end_ns: The latest end of the run.
     """
@@ -232,17 +244,25 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """All inputs of one run.
 
     Attributes:
-        system, variant, mutants: The system under test.
+        system: The name of the system under test.
+        variant: The name of the variant that runs.
+        mutants: The names of the mutants applied to that variant.
         claims: The claims that a replay checks. Empty means all claims of the system.
-        workload, profile: The sources of the operations and faults. A replay does not need them.
+        workload: The name of the workload that generated the operations. A replay does not need it.
+        profile: The fault profile that generated the faults. A replay does not need it.
         seed: The seed of all randomness during the run.
         nodes: The number of nodes. They are named n1, n2, ..., or n0, n1, ... for programs, as in Maelstrom.
-        front: Whether all clients share one client object (`one`) or each has its own.
+        front: Whether all clients share one client object (`one`) or each has its own (`per_client`).
         client_timeout_ns: The time after which an operation completes as `info` and its client is replaced.
         settings: The system's parameters.
-        links: Link behavior by link ("n1>n2"), with "*" as the default. `disks` and `clocks` are keyed by node.
+        operations: The operations that the clients invoke.
+        faults: The faults to inject.
+        links: The behavior of each link ("n1>n2"), with "*" as the default.
+        disks: The disk of each node, with "*" as the default.
+        clocks: The clock skew of each node, with "*" as the default.
         deliveries: Overrides for single messages. "n1>n2#17" is the 17th message (from 1) from n1 to n2.
-        forsaken: Nodes that crash permanently at the heal, so that only a quorum recovers.
+        forsaken: The nodes that crash permanently at the heal, so that only a quorum recovers.
+        phases: The times at which the phases begin.
         fences: The mode of the determinism guards.
         module: The module that defines the system, as a dotted name or as a path relative to the plan file. It is "" if
             upheld finds the system by name.
@@ -355,8 +375,8 @@ def _parse_as(kind: type[T], text: bytes, command: str) -> T:
         raise UsageError(f"not a plan: {error}. Plans are written by `{command}`") from error
     if plan.upheld != 1:
         raise UsageError(f"the plan has format {plan.upheld}; this version reads format 1")
-    read: T = msgspec.structs.replace(plan, operations=frozen(plan.operations))
-    return read
+    result: T = msgspec.structs.replace(plan, operations=frozen(plan.operations))
+    return result
 
 
 def frozen(operations: tuple[T, ...]) -> tuple[T, ...]:

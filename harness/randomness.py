@@ -1,8 +1,8 @@
 """Seeded random streams, and delay distributions sampled from quantile tables.
 
-Each stream is keyed by (seed, purpose, place), so removing a fault or client does not change any other stream. Only
-`random()` and `getrandbits()` of `random.Random` are used, because their results are the same on all platforms and
-Python versions. Stream keys are hashed with blake2b, never with `hash()`.
+Each stream is keyed by a seed, a purpose and a place (such as a link or node), so removing a fault or client does not
+change any other stream. Only `random()` and `getrandbits()` of `random.Random` are used, because their results are the
+same on all platforms and Python versions. Stream keys are hashed with blake2b, never with `hash()`.
 """
 
 from __future__ import annotations
@@ -86,19 +86,19 @@ class SeededRng:
 
     def logarithmic(self, low: int, high: int) -> int:
         """Return a log-uniform integer in [low, high], rounded to two significant digits."""
-        return int(self._between_logarithms(Decimal(max(1, low)), Decimal(max(1, high)))) if high > low else low
+        return int(self._log_uniform(Decimal(max(1, low)), Decimal(max(1, high)))) if high > low else low
 
     def rate(self, low: str, high: str) -> float:
         """Return a log-uniform probability in [low, high], rounded to two significant digits."""
-        return float(self._between_logarithms(Decimal(low), Decimal(high)))
+        return float(self._log_uniform(Decimal(low), Decimal(high)))
 
-    def _between_logarithms(self, low: Decimal, high: Decimal) -> Decimal:
-        part = Decimal(self.below(1 << 16)) / (1 << 16)
+    def _log_uniform(self, low: Decimal, high: Decimal) -> Decimal:
+        fraction = Decimal(self.below(1 << 16)) / (1 << 16)
         with localcontext() as context:
             context.prec = 12
-            drawn = low * ((high / low).ln() * part).exp()
+            value = low * ((high / low).ln() * fraction).exp()
             context.prec = 2
-            return min(high, max(low, +drawn))
+            return min(high, max(low, +value))
 
 
 @lru_cache(maxsize=256)
@@ -114,19 +114,19 @@ def delays(delay: Delay) -> tuple[int, ...]:
         raise UsageError(f"a delay cannot be negative: {delay}")
     if delay.shape != "constant" and delay.max_ns < delay.min_ns:
         raise UsageError(f"a delay's max_ns ({delay.max_ns}) is less than its min_ns ({delay.min_ns})")
-    unit = _unit(delay.shape)
+    unit_quantiles = _unit_quantiles(delay.shape)
     if delay.shape in {"constant", "uniform"}:
         span = delay.max_ns - delay.min_ns
-        return tuple(delay.min_ns + span * one // UNIT for one in unit)
-    return tuple(min(delay.max_ns, delay.min_ns + delay.mean_ns * one // UNIT) for one in unit)
+        return tuple(delay.min_ns + span * quantile // UNIT for quantile in unit_quantiles)
+    return tuple(min(delay.max_ns, delay.min_ns + delay.mean_ns * quantile // UNIT) for quantile in unit_quantiles)
 
 
 @lru_cache
-def _unit(shape: str) -> tuple[int, ...]:
+def _unit_quantiles(shape: str) -> tuple[int, ...]:
     """Return the unit quantiles of a shape. Decimal arithmetic makes them independent of the platform's libm."""
     with localcontext() as context:
         context.prec = 20
-        return tuple(int(UNIT * one) for one in SHAPES[shape]())
+        return tuple(int(UNIT * quantile) for quantile in SHAPES[shape]())
 
 
 def _midpoints() -> list[Decimal]:
@@ -157,7 +157,7 @@ def _normal() -> list[Decimal]:
     z = Decimal(0)
     for u in _midpoints()[QUANTILES // 2 :]:
         for _ in range(4):
-            z -= (_from_median(z) - (u - Decimal("0.5"))) / _density(z)
+            z -= (_cdf_from_median(z) - (u - Decimal("0.5"))) / _density(z)
         upper.append(z)
     return [-z for z in reversed(upper)] + upper
 
@@ -166,7 +166,7 @@ def _density(z: Decimal) -> Decimal:
     return (-z * z / 2).exp() / Decimal("2.5066282746310005024")
 
 
-def _from_median(z: Decimal) -> Decimal:
+def _cdf_from_median(z: Decimal) -> Decimal:
     """Return P(0 < Z < z), which is density(z) * (z + z^3/3 + z^5/(3*5) + ...)."""
     term = total = z
     divisor = 3

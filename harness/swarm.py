@@ -1,7 +1,10 @@
 """Generation of a plan from a seed, using swarm testing (Groce et al., "Swarm Testing", ISSTA 2012).
 
 Each seed enables or disables whole kinds of fault and operation, and draws rates on a logarithmic scale, so that rare
-combinations occur.
+combinations occur. `harness.plan` describes the phases of a run.
+
+A node is *removed* if it leaves the cluster, is replaced, or crashes permanently. Plans store the permanent crashes in
+the field `forsaken`.
 """
 
 from __future__ import annotations
@@ -22,7 +25,7 @@ from .system import Budget, Stage, System, Variant, Workload
 
 FAULT_PHASE_NS: Final = (2 * SECOND, 4 * SECOND)
 RECOVERY_NS: Final = 2 * SECOND
-"""The time from the heal to the quiet phase, unless the system's settings define `recovery_ns`."""
+"""The time that a system gets to recover after all faults end, unless its settings define `recovery_ns`."""
 END_NS: Final = 8 * SECOND
 DELAY_MAX_NS: Final = SECOND // 2
 """The maximum link delay without faults. The time bounds of claims are derived from it."""
@@ -62,21 +65,21 @@ def generate_plan(
     Raises:
         UsageError: The variant, mutant, workload or profile is unknown, or `nodes` is less than 1.
     """
-    built = system.variant(variant, mutants)
-    if workload not in built.workloads:
-        raise no_such("workload", workload, built.workloads, of=f"{system.name} {variant}")
+    implementation = system.variant(variant, mutants)
+    if workload not in implementation.workloads:
+        raise no_such("workload", workload, implementation.workloads, of=f"{system.name} {variant}")
     if nodes is not None and nodes < 1:
         raise UsageError(f"nodes must be at least 1, got {nodes}")
     rng = SeededRng(stream(seed, "swarm", "cluster"))
     size = nodes or rng.weighted({size: SIZE_WEIGHTS.get(size, 1) for size in system.sizes})
-    settings = {**built.settings, **_draw_settings(built, seed), **(settings or {})}
-    delay = _delay(rng)
-    timeout_ns = _client_timeout(rng, settings, delay)
-    phases = _phases(rng, settings, timeout_ns)
-    names = tuple(f"n{number}" for number in range(1, size + 1))
+    settings = {**implementation.settings, **_draw_settings(implementation, seed), **(settings or {})}
+    delay = _draw_delay(rng)
+    timeout_ns = _draw_client_timeout(rng, settings, delay)
+    phases = _draw_phases(rng, settings, timeout_ns)
+    node_names = tuple(f"n{number}" for number in range(1, size + 1))
     clients = rng.weighted({1: 1, 2: 3, 3: 4, 4: 3, 5: 3, 6: 1})
     stage = Stage(
-        nodes=names,
+        nodes=node_names,
         clients=clients,
         begin_ns=rng.between(0, 200) * MS,
         heal_ns=phases.heal_ns,
@@ -87,18 +90,18 @@ def generate_plan(
     )
     generator = FaultGenerator(
         SeededRng(stream(seed, "swarm", "faults")),
-        kinds_within(system.budget, built, profile, beyond_budget=beyond_budget),
-        _bounds(system.budget, built, size, beyond_budget=beyond_budget),
-        names=names,
+        kinds_within(system.budget, implementation, profile, beyond_budget=beyond_budget),
+        _bounds(system.budget, implementation, size, beyond_budget=beyond_budget),
+        names=node_names,
         clients=tuple(f"c{number}" for number in range(clients)),
         heal_ns=phases.heal_ns,
         timeout_ns=timeout_ns,
     )
     faults = faults_of(generator)
-    forsaken = (
+    permanent_crashes = (
         generator.draw_permanent_crashes() if system.budget.permanent_crashes and "crash" in generator.kinds else ()
     )
-    operations = _operations(built.workloads[workload], stage, seed, pinned=system.clients_pinned)
+    operations = _draw_operations(implementation.workloads[workload], stage, seed, pinned=system.clients_pinned)
     return Plan(
         system=system.name,
         variant=variant,
@@ -108,13 +111,13 @@ def generate_plan(
         profile=profile,
         seed=seed,
         nodes=size,
-        front=_front(built, seed),
+        front=_draw_front(implementation, seed),
         client_timeout_ns=timeout_ns,
         settings=settings,
-        operations=_avoid_lost_nodes(generator.gone, operations, stage, pinned=system.clients_pinned),
+        operations=_avoid_removed_nodes(generator.removed, operations, stage, pinned=system.clients_pinned),
         faults=faults,
-        forsaken=forsaken,
-        links={"*": _link(SeededRng(stream(seed, "swarm", "links")), delay)},
+        forsaken=permanent_crashes,
+        links={"*": _draw_link(SeededRng(stream(seed, "swarm", "links")), delay)},
         disks={"*": Disk(sync_ns=rng.logarithmic(20, 5_000) * 1_000)},
         phases=phases,
     )
@@ -125,16 +128,17 @@ def generate_plan(
 
 def _draw_settings(variant: Variant, seed: int) -> dict[str, Any]:
     """Draw the variant's randomized settings, each from its own stream."""
-    return {name: drawn(SeededRng(stream(seed, "setting", name))) for name, drawn in variant.ranges.items()}
+    return {name: draw(SeededRng(stream(seed, "setting", name))) for name, draw in variant.ranges.items()}
 
 
-def _front(variant: Variant, seed: int) -> Literal["one", "per_client"]:
+def _draw_front(variant: Variant, seed: int) -> Literal["one", "per_client"]:
+    """Return `Plan.front`: whether all clients share one client object (`one`) or each has its own."""
     if variant.front != "both":
         return variant.front
     return SeededRng(stream(seed, "swarm", "front")).choice(("one", "per_client"))
 
 
-def _delay(rng: SeededRng) -> Delay:
+def _draw_delay(rng: SeededRng) -> Delay:
     """Draw a delay distribution of any shape, with a mean between 0.3 and 25 ms."""
     mean_ns = rng.logarithmic(300, 25_000) * 1_000
     shape = rng.weighted({"uniform": 4, "exponential": 3, "lognormal": 2, "heavy_tail": 1, "constant": 1})
@@ -145,18 +149,18 @@ def _delay(rng: SeededRng) -> Delay:
     return Delay(shape=shape, min_ns=mean_ns // 10, mean_ns=mean_ns, max_ns=min(DELAY_MAX_NS, 50 * mean_ns))
 
 
-def _link(rng: SeededRng, delay: Delay) -> Link:
+def _draw_link(rng: SeededRng, delay: Delay) -> Link:
     """Draw a link that is FIFO with probability 1/4. It has no loss or limits, which would outlast the heal."""
     return Link(delay=delay, fifo=rng.happens(1, 4))
 
 
-def _client_timeout(rng: SeededRng, settings: Mapping[str, Any], delay: Delay) -> int:
+def _draw_client_timeout(rng: SeededRng, settings: Mapping[str, Any], delay: Delay) -> int:
     """Return the setting `client_timeout_ns` or a random 0.3 to 1 s, but at least ten median round trips."""
     requested_ns = int(settings.get("client_timeout_ns") or rng.logarithmic(300, 1_000) * MS)
     return max(requested_ns, 20 * delays(delay)[QUANTILES // 2])
 
 
-def _phases(rng: SeededRng, settings: Mapping[str, Any], timeout_ns: int) -> Phases:
+def _draw_phases(rng: SeededRng, settings: Mapping[str, Any], timeout_ns: int) -> Phases:
     heal_ns = rng.between(*(bound // MS for bound in FAULT_PHASE_NS)) * MS
     quiet_ns = heal_ns + int(settings.get("recovery_ns", RECOVERY_NS))
     final_ns = quiet_ns + timeout_ns // 2
@@ -164,7 +168,7 @@ def _phases(rng: SeededRng, settings: Mapping[str, Any], timeout_ns: int) -> Pha
     return Phases(heal_ns=heal_ns, quiet_ns=quiet_ns, final_ns=final_ns, end_ns=max(end_ns, final_ns))
 
 
-def _operations(workload: Workload, stage: Stage, seed: int, *, pinned: bool) -> tuple[PlannedOperation, ...]:
+def _draw_operations(workload: Workload, stage: Stage, seed: int, *, pinned: bool) -> tuple[PlannedOperation, ...]:
     """Generate the workload's operations, omitting a random subset of its actions before the heal.
 
     Actions in `workload.minimum` are never omitted, because the run would be vacuous without them.
@@ -172,31 +176,31 @@ def _operations(workload: Workload, stage: Stage, seed: int, *, pinned: bool) ->
     planned = workload.operations(stage, SeededRng(stream(seed, "swarm", "operations")))
     rng = SeededRng(stream(seed, "swarm", "actions"))
     actions = dict.fromkeys(operation.action for operation in planned if operation.at_ns < stage.heal_ns)
-    left_out = {action for action in actions if action not in workload.minimum and rng.happens(1, 4)}
+    disabled = {action for action in actions if action not in workload.minimum and rng.happens(1, 4)}
     enabled = [
-        operation for operation in planned if operation.action not in left_out or operation.at_ns >= stage.heal_ns
+        operation for operation in planned if operation.action not in disabled or operation.at_ns >= stage.heal_ns
     ]
-    return _pinned(enabled, stage) if pinned else tuple(enabled)
+    return _pin_clients(enabled, stage) if pinned else tuple(enabled)
 
 
-def _pinned(planned: Sequence[PlannedOperation], stage: Stage) -> tuple[PlannedOperation, ...]:
+def _pin_clients(planned: Sequence[PlannedOperation], stage: Stage) -> tuple[PlannedOperation, ...]:
     """Pin each client to the node of its first operation, until the final reads."""
-    homes: dict[int, str] = {}
+    node_of_client: dict[int, str] = {}
     for operation in planned:
-        homes.setdefault(operation.client, operation.node or stage.nodes[operation.client % len(stage.nodes)])
+        node_of_client.setdefault(operation.client, operation.node or stage.nodes[operation.client % len(stage.nodes)])
     return tuple(
-        replace(operation, node=homes[operation.client]) if operation.at_ns < stage.final_ns else operation
+        replace(operation, node=node_of_client[operation.client]) if operation.at_ns < stage.final_ns else operation
         for operation in planned
     )
 
 
-def _avoid_lost_nodes(
-    gone: Sequence[str], planned: Sequence[PlannedOperation], stage: Stage, *, pinned: bool
+def _avoid_removed_nodes(
+    removed: Sequence[str], planned: Sequence[PlannedOperation], stage: Stage, *, pinned: bool
 ) -> tuple[PlannedOperation, ...]:
-    """Drop or unpin the operations after the heal that target permanently lost nodes."""
+    """Drop the operations after the heal that target a removed node, or let the client choose another node."""
     result = []
     for operation in planned:
-        if operation.at_ns < stage.heal_ns or operation.node not in gone:
+        if operation.at_ns < stage.heal_ns or operation.node not in removed:
             result.append(operation)
         elif operation.at_ns < stage.final_ns and not pinned:
             result.append(replace(operation, node=""))
@@ -207,25 +211,28 @@ def _avoid_lost_nodes(
 
 
 def kinds_within(budget: Budget, variant: Variant, profile: str, *, beyond_budget: bool) -> tuple[str, ...]:
-    """Return the allowed fault kinds of a profile. Membership changes require a variant with an operator."""
+    """Return the fault kinds of a profile that the budget allows, and that the variant supports.
+
+    `join` and `leave` need `Variant.operator`, the simulated administrator that requests membership changes.
+    """
     unsupported = {"join", "leave"} if variant.operator is None else set()
     return tuple(
-        kind for kind in kinds_of(profile) if kind not in unsupported and (beyond_budget or _allowed(budget, kind))
+        kind for kind in kinds_of(profile) if kind not in unsupported and (beyond_budget or _is_allowed(budget, kind))
     )
 
 
 def _bounds(budget: Budget, variant: Variant, size: int, *, beyond_budget: bool) -> Bounds:
-    """Return the limits for fault generation. Within the budget only a minority is lost, so a quorum remains."""
+    """Return the limits for fault generation. Within the budget only a minority is removed, so a quorum remains."""
     minority = (size - 1) // 2
     return Bounds(
         down_max=size if beyond_budget else {"none": 0, "minority": minority, "all": size}[budget.crashed_max],
         lost_max=size if beyond_budget else minority,
-        is_operated=variant.operator is not None,
+        has_operator=variant.operator is not None,
         is_unbounded=beyond_budget,
     )
 
 
-def _allowed(budget: Budget, kind: str) -> bool:
+def _is_allowed(budget: Budget, kind: str) -> bool:
     if kind == "torn":
         return budget.torn and "crash" in budget.faults
     return kind in budget.faults and not (kind == "crash" and budget.crashed_max == "none")

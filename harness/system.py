@@ -40,8 +40,9 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
     Attributes:
         nodes: The node names.
         clients: The number of clients.
-        begin_ns, heal_ns: The interval in which the operations of the fault phase start.
-        quiet_ns: The end of the recovery phase. Operations between the heal and this time test recovery.
+        begin_ns: The earliest start of an operation.
+        heal_ns: The end of the fault phase, when all faults end.
+        quiet_ns: The end of the recovery phase. Operations between `heal_ns` and this time test recovery.
         final_ns: The start of the final reads.
         settings: The system's parameters in this run.
         intensity: The approximate number of operations per client during the fault phase.
@@ -116,9 +117,9 @@ class Variant:
         front: Whether all clients share one client object (`one`), each has its own (`per_client`), or the plan chooses
             (`both`). A shared object must support concurrent operations, as `sequential.SequentialClient` does.
         runs: The default number of decided runs that a claim about this variant needs.
-        operator: Creates the client that changes the cluster membership. It must support the actions `join` and
-            `leave`, whose argument is a node, and complete `ok` once the change is in effect. If None, membership is
-            fixed and faults that change it are not injected.
+        operator: Creates the operator, a client that acts as the cluster's administrator. It must support the actions
+            `join` and `leave`, whose argument is a node, and complete `ok` once the change is in effect. If None,
+            membership is fixed and faults that change it are not injected.
         services: Auxiliary services by address. They have no disk, and never crash or get partitioned.
         host: Manages the nodes if they are processes.
         drops_late: Whether to skip operations that are planned before the final phase but have not started by
@@ -205,10 +206,10 @@ class System:
         Raises:
             UsageError: The variant or a mutant is unknown. The message lists the valid names.
         """
-        built = name if name != AS_STATED else "reference"
-        if built not in self.variants:
+        key = name if name != AS_STATED else "reference"
+        if key not in self.variants:
             raise no_such("variant", name, self.variants, of=self.name)
-        return with_mutants(self.variants[built], mutants, of=f"{self.name} {name}")
+        return with_mutants(self.variants[key], mutants, of=f"{self.name} {name}")
 
 
 def kebab(name: str) -> str:
@@ -224,18 +225,20 @@ def with_mutants(variant: Variant, names: Sequence[str], *, of: str) -> Variant:
     """
     if not names:
         return variant
-    known = {kebab(mutant.__name__): mutant for mutant in (*variant.mutants, *variant.masks)}
-    unknown = [name for name in names if name not in known]
+    by_name = {kebab(mutant.__name__): mutant for mutant in (*variant.mutants, *variant.masks)}
+    unknown = [name for name in names if name not in by_name]
     if unknown:
-        raise no_such("mutant", unknown[0], sorted(known), of=of)
-    chosen = [known[name] for name in names]
-    for mutant in chosen:
+        raise no_such("mutant", unknown[0], sorted(by_name), of=of)
+    selected = [by_name[name] for name in names]
+    for mutant in selected:
         if not any(isinstance(part, type) and issubclass(mutant, part) for part in (variant.nodes, variant.client)):
             raise UsageError(f"{mutant.__name__} must subclass the node class or the client class of {of}")
-    return replace(variant, nodes=_mutated(variant.nodes, chosen), client=_mutated(variant.client, chosen))
+    return replace(
+        variant, nodes=_apply_mutants(variant.nodes, selected), client=_apply_mutants(variant.client, selected)
+    )
 
 
-def _mutated(original: Any, mutants: Sequence[type[Any]]) -> Any:
+def _apply_mutants(original: Any, mutants: Sequence[type[Any]]) -> Any:
     applicable = tuple(mutant for mutant in mutants if isinstance(original, type) and issubclass(mutant, original))
     if not applicable:
         return original

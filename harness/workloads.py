@@ -51,10 +51,10 @@ def places(stage: Stage, rng: Rng) -> Places:
 def drawn(rng: Rng, weights: Mapping[str, float]) -> str:
     """Return a key of `weights`, with probability proportional to its weight."""
     possible = [name for name, weight in weights.items() if weight > 0]
-    left = rng.random() * sum(weights.values())
+    remaining = rng.random() * sum(weights.values())
     for name in possible[:-1]:
-        left -= weights[name]
-        if left < 0:
+        remaining -= weights[name]
+        if remaining < 0:
             return name
     return possible[-1]
 
@@ -83,8 +83,8 @@ class GetsAndPuts:
         always: The actions that are frequent in every run.
         keys_max: The maximum number of keys in a run.
         per_key: The approximate number of operations per key during the fault phase. Busier runs use more keys.
-        after_heal: The number of operations per client between the heal and the quiet phase.
-        minimum: See `system.Workload`.
+        after_heal: The number of operations per client in the recovery phase, after all faults end.
+        minimum: The number of operations, by action, that must succeed under faults for a run to count.
     """
 
     actions: tuple[str, ...] = ("get", "put")
@@ -97,27 +97,27 @@ class GetsAndPuts:
     @renamed_parameters(dice="rng")
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Return all operations of a run."""
-        keys = self._keys(stage, rng)
+        keys = self._draw_keys(stage, rng)
         values = iter(range(1, 1_000_000_000))
-        weights = self._mix(rng)
+        weights = self._draw_weights(rng)
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
-            place = places(stage, rng)
+            next_node = places(stage, rng)
             times = spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns)
             times += spread(rng, self.after_heal, stage.heal_ns, stage.quiet_ns)
             planned += [
-                operation(client, at_ns, drawn(rng, weights), rng.choice(keys), values, place()) for at_ns in times
+                operation(client, at_ns, drawn(rng, weights), rng.choice(keys), values, next_node()) for at_ns in times
             ]
         return [*planned, *final_reads(stage, keys)]
 
-    def _keys(self, stage: Stage, rng: Rng) -> tuple[str, ...]:
+    def _draw_keys(self, stage: Stage, rng: Rng) -> tuple[str, ...]:
         needed = stage.clients * stage.intensity // self.per_key
         count = max(1, min(self.keys_max, needed + rng.below(2)))
         return tuple("xyzuvwrst"[:count])
 
-    def _mix(self, rng: Rng) -> dict[str, float]:
-        usual = {action: rng.choice(RARELY_TO_OFTEN) for action in self.actions}
-        return usual | {action: max(1.0, usual[action]) for action in self.always}
+    def _draw_weights(self, rng: Rng) -> dict[str, float]:
+        weights = {action: rng.choice(RARELY_TO_OFTEN) for action in self.actions}
+        return weights | {action: max(1.0, weights[action]) for action in self.always}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -125,10 +125,11 @@ class AddsAndReads:
     """A workload that adds small numbers to a counter and reads it. At the end, it is read from every node.
 
     Attributes:
-        add, read: The names of the two actions.
+        add: The name of the action that adds to the counter.
+        read: The name of the action that reads it.
         amount_max: The largest amount to add. The smallest is 1.
-        after_heal: The number of operations per client between the heal and the quiet phase.
-        minimum: See `system.Workload`.
+        after_heal: The number of operations per client in the recovery phase, after all faults end.
+        minimum: The number of operations, by action, that must succeed under faults for a run to count.
     """
 
     add: str = "add"
@@ -143,14 +144,14 @@ class AddsAndReads:
         weights = {self.add: 1.0, self.read: rng.choice(RARELY_TO_OFTEN)}
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
-            place = places(stage, rng)
+            next_node = places(stage, rng)
             times = spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns)
             times += spread(rng, self.after_heal, stage.heal_ns, stage.quiet_ns)
             for at_ns in times:
                 action = drawn(rng, weights)
                 amount = 1 + rng.below(self.amount_max) if action == self.add else None
                 planned.append(
-                    PlannedOperation(client=client, at_ns=at_ns, action=action, argument=amount, node=place())
+                    PlannedOperation(client=client, at_ns=at_ns, action=action, argument=amount, node=next_node())
                 )
         return [*planned, *final_reads(stage, [None], self.read)]
 

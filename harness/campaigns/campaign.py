@@ -176,17 +176,19 @@ class Campaign:
             self.group = replace(self.group, varied=self._failed_variations() | self.search.choose_variations(seeds))
         return Job(self.group.name, partial(self.group.result, self.open_claims), seeds)
 
-    def take(self, done: SeedResult) -> Iterator[tuple[str, str]]:
+    def take(self, seed_result: SeedResult) -> Iterator[tuple[str, str]]:
         """Consume a result, along with buffered results of later seeds that are now next in order.
 
         Yields:
             The claim and anomaly kind of each claim's first failure, or of the first failure of each kind if the
                 campaign runs all seeds.
         """
-        self._buffered[done.seed] = done
-        while not self.is_over and (due := self._buffered.pop(self.seeds[self.taken], None)) is not None:
+        self._buffered[seed_result.seed] = seed_result
+        while not self.is_over and (next_result := self._buffered.pop(self.seeds[self.taken], None)) is not None:
             self.taken += 1
-            yield from self._count(due.seed, due.result or RunResult(lacking=due.lost), due.lost)
+            yield from self._count(
+                next_result.seed, next_result.result or RunResult(lacking=next_result.lost), next_result.lost
+            )
             self.is_over = self.taken == len(self.seeds) or self._is_complete()
 
     def _failed_variations(self) -> dict[int, Variation]:

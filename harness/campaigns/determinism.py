@@ -147,12 +147,12 @@ def load_system(reference: str) -> System:
     """
     origin, _, attribute = reference.rpartition(":")
     try:
-        found = getattr(import_origin(origin), attribute)
+        system = getattr(import_origin(origin), attribute)
     except (ImportError, AttributeError, OSError, ValueError) as error:
         raise UsageError(f"cannot load system {reference!r}: {error}; use module:ATTRIBUTE") from error
-    if not isinstance(found, System):
-        raise UsageError(f"{reference!r} is a {type(found).__name__}, not a system")
-    return found
+    if not isinstance(system, System):
+        raise UsageError(f"{reference!r} is a {type(system).__name__}, not a system")
+    return system
 
 
 def take_snapshot(run: Run) -> RunSnapshot:
@@ -174,15 +174,15 @@ def _format_event(event: Event) -> str:
 def describe_difference(first: RunSnapshot, second: RunSnapshot) -> str:
     """Describe the earliest difference in trace or history or, if both match, in the order of simulator events."""
     differences = [
-        found
+        difference
         for left, right in ((first.trace, second.trace), (first.history, second.history))
-        if (found := _first_difference(left, right)) is not None
+        if (difference := _first_difference(left, right)) is not None
     ]
     if differences:
         return min(differences)[1]
     left, right = _events(first.order), _events(second.order)
-    found = _first_difference(left, right)
-    return found[1] if found is not None else "The runs differ only in the canonical encoding of their values"
+    difference = _first_difference(left, right)
+    return difference[1] if difference is not None else "The runs differ only in the canonical encoding of their values"
 
 
 def _first_difference(first: Timeline, second: Timeline) -> tuple[int, str] | None:
@@ -206,16 +206,16 @@ def _events(order: bytes) -> Timeline:
     return tuple((time, f"event {sequence}") for time, sequence in zip(flat[::2], flat[1::2], strict=True))
 
 
-# # --- fresh process
+# --- fresh process
 
 
 def _in_fresh_process(plan: Plan, system_reference: str, hash_seed: str) -> RunSnapshot:
-    output = _from_fresh_process([(plan, system_reference)], hash_seed, "account")
+    output = _from_fresh_process([(plan, system_reference)], hash_seed, "snapshot")
     return msgspec.msgpack.decode(output, type=RunSnapshot)
 
 
 def _from_fresh_process(
-    cases: Sequence[PlanWithSystem], hash_seed: str, request: Literal["digests", "account"]
+    cases: Sequence[PlanWithSystem], hash_seed: str, request: Literal["digests", "snapshot"]
 ) -> bytes:
     """Run plans in a process with another hash seed and user, and return all digests or the first snapshot, encoded."""
     overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
@@ -236,7 +236,10 @@ def _from_fresh_process(
 
 
 def main() -> None:
-    """Run the plans from standard input and write the results to standard output; redirect other output to standard error."""
+    """Run the plans from standard input, and write the results to standard output.
+
+    Anything that the system under test prints is redirected to standard error.
+    """
     with os.fdopen(os.dup(1), "wb") as output:
         os.dup2(2, 1)
         request, *references = sys.argv[1:]
@@ -244,7 +247,7 @@ def main() -> None:
         cases = [(plan, load_system(reference)) for plan, reference in zip(plans, references, strict=True)]
         result: Any = (
             take_snapshot(run_plan(*cases[0], trace="full"))
-            if request == "account"
+            if request == "snapshot"
             else [run_plan(plan, system).digest for plan, system in cases]
         )
         output.write(msgspec.msgpack.encode(result))

@@ -1,4 +1,4 @@
-"""Shrinking and saving the failures of a run group. A smaller plan must fail in the same way and for the same reason."""
+"""Shrinking and saving the failures of a run group. A smaller plan must fail in the same way."""
 
 from __future__ import annotations
 
@@ -13,7 +13,15 @@ from ...histories.errors import NondeterministicRun
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ..plan import Expectation, Plan
-from ..shrinking.failure import NONE, Failure, Preconditions, allowed_sizes, anomaly_time_ns, reads_all, recovery_ns
+from ..shrinking.failure import (
+    NO_PRECONDITIONS,
+    Failure,
+    Preconditions,
+    allowed_sizes,
+    anomaly_time_ns,
+    reads_all,
+    recovery_ns,
+)
 from ..shrinking.shrink import ShrinkResult, shrink
 from ..simulator.run import Run, run_plan
 from .run_group import Property, RunGroup
@@ -48,9 +56,9 @@ def reproduce_failure(group: RunGroup, claim: str, kind: str, store: Store | Non
     Raises:
         NondeterministicRun: The plan does not fail again.
     """
-    reproduce, plan = _reproduction(group, claim, kind), group.plan(seed)
-    failure = reproduce.reproduce_original(plan)
-    return _save(reproduce, ShrinkResult(failure.plan, failure.run, 0), plan.seed, store)
+    reproduction, plan = _reproduction(group, claim, kind), group.plan(seed)
+    failure = reproduction.reproduce_original(plan)
+    return _save(reproduction, ShrinkResult(failure.plan, failure.run, 0), plan.seed, store)
 
 
 def shrink_failure(
@@ -63,8 +71,8 @@ def shrink_failure(
     Raises:
         NondeterministicRun: The plan does not fail again.
     """
-    reproduce, plan = _reproduction(group, claim, kind), group.plan(seed)
-    return _save(reproduce, reproduce.minimize(plan, until=until), plan.seed, store)
+    reproduction, plan = _reproduction(group, claim, kind), group.plan(seed)
+    return _save(reproduction, reproduction.minimize(plan, until=until), plan.seed, store)
 
 
 def _reproduction(group: RunGroup, claim: str, kind: str) -> Reproduction:
@@ -72,20 +80,20 @@ def _reproduction(group: RunGroup, claim: str, kind: str) -> Reproduction:
     return Reproduction(group=group, prop=prop, kind=kind)
 
 
-def _save(reproduce: Reproduction, shrunk: ShrinkResult, seed: int, store: Store | None) -> ShrunkFailure:
+def _save(reproduction: Reproduction, shrunk: ShrinkResult, seed: int, store: Store | None) -> ShrunkFailure:
     """Rerun the shrunk plan with a full trace, save it if there is a store, and return a summary."""
-    group, claim = reproduce.group, reproduce.prop.claim
+    group, claim = reproduction.group, reproduction.prop.claim
     label = "+".join((shrunk.plan.variant, *shrunk.plan.mutants))
     name = f"{label}-{claim}-{seed}"
-    minimal = msgspec.structs.replace(shrunk.plan, claims=(claim,), expect=reproduce.expected(shrunk.run))
+    minimal = msgspec.structs.replace(shrunk.plan, claims=(claim,), expect=reproduction.expected(shrunk.run))
     if store is not None:
         minimal = store.with_source(minimal, name, group.origin)
     run = run_plan(minimal, group.system, trace="full")
-    verdict = group.check(reproduce.prop, run)
+    verdict = group.check(reproduction.prop, run)
     assert isinstance(verdict, Refuted), f"{claim}: the shrunk plan no longer fails"
     operations, faults = minimal.size
     return ShrunkFailure(
-        kind=reproduce.kind,
+        kind=reproduction.kind,
         story=verdict.anomaly.explanation,
         seed=seed,
         operations=operations,
@@ -104,13 +112,13 @@ class Reproduction:
         group: The run group.
         prop: The property that must be refuted.
         kind: The anomaly kind.
-        basis: The conditions that a smaller plan must preserve.
+        preconditions: The conditions that a smaller plan must preserve.
     """
 
     group: RunGroup
     prop: Property
     kind: str
-    basis: Preconditions = NONE
+    preconditions: Preconditions = NO_PRECONDITIONS
 
     def __call__(self, plan: Plan) -> Failure | None:
         """Run a plan and return its failure, or None if it does not fail in the same way."""
@@ -121,7 +129,7 @@ class Reproduction:
         if isinstance(self.group.check_baseline(self.prop, plan), Refuted):
             return None
         retrace = partial(run_plan, plan, self.group.system, trace="full")
-        return Failure(run, anomaly_time_ns(verdict, run), retrace=retrace, preconditions=self.basis)
+        return Failure(run, anomaly_time_ns(verdict, run), retrace=retrace, preconditions=self.preconditions)
 
     def expected(self, run: Run) -> Expectation:
         """Return the expectation to store in a shrunk plan."""
@@ -156,27 +164,30 @@ class Reproduction:
         return shrink(*self.prepare_shrinking(failure, plan), until=until)
 
     def prepare_shrinking(self, failure: Failure, original: Plan) -> tuple[Failure, Reproduction]:
-        """Return the failure and predicate for shrinking, both restricted to plans that preserve the claim's preconditions.
+        """Return the failure and predicate for shrinking, restricted to plans that keep the claim's preconditions.
 
         Args:
             failure: The failure to start from.
             original: The generated plan. The failing plan may be an extended version of it.
         """
         plan, depends_on_heal = failure.plan, self._depends_on_heal(failure.run.evidence)
-        basis = Preconditions(
+        preconditions = Preconditions(
             sizes=frozenset({plan.nodes}) if self.prop.nodes else allowed_sizes(self.group.system.sizes, plan),
             recovery_ns=recovery_ns(original) if depends_on_heal else (0, 0),
             reads_all=depends_on_heal and failure.at_ns >= plan.phases.final_ns and reads_all(plan),
         )
-        return replace(failure, preconditions=basis), replace(self, basis=basis)
+        return replace(failure, preconditions=preconditions), replace(self, preconditions=preconditions)
 
     def _depends_on_heal(self, evidence: Evidence) -> bool:
-        """Return whether the claim concerns the time after the heal, that is, is not refuted without the phase events."""
+        """Return whether the claim is about the time after the heal.
+
+        It is if the checker no longer refutes it once the events that mark the phases are removed.
+        """
         history = evidence.history
         without_phases = History.of_events(
             (event for event in history if event.process != "phases"), header=history.header
         )
         try:
             return not isinstance(self.prop.checker(Evidence(without_phases, evidence.trace)), Refuted)
-        except Exception:  # noqa: BLE001  # # noqa: BLE001  # a checker may assume that phase events exist
+        except Exception:  # noqa: BLE001  # a checker may assume that phase events exist
             return True

@@ -1,4 +1,4 @@
-"""Coverage-guided search: vary earlier runs from the point at which a rare action reached a rare specification state."""
+"""Coverage-guided search: vary earlier runs from the point where a rare action reached a rare specification state."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class RunPrefix(NamedTuple):
 
 
 class GuidedSearch:
-    """Chooses which runs to vary. It must receive runs in seed order, so that its choices do not depend on the executor.
+    """Chooses which runs to vary. Runs must be added in seed order, so that the executor cannot affect its choices.
 
     Attributes:
         visits: The number of runs that visited each state.

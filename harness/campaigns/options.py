@@ -55,7 +55,7 @@ class Options:
         keeps_going: Whether to run all seeds even after a failure.
         results: With `keeps_going`, the journal file for the result of each seed. An existing one is resumed.
         shrinks: With `keeps_going`, whether to shrink the first failure of each kind at the end.
-        share_min: The share of runs that must complete the workload's minimum under faults for any claim to be upheld.
+        share_min: The fraction of runs that must reach `Workload.minimum` for any claim to be upheld.
         counts_states: Whether to measure the coverage of the specification's states. Ignored with `results`.
         is_guided: Whether to use coverage-guided search, which mutates the plans that reach new states.
     """

@@ -75,10 +75,10 @@ class ResultsFile:
                 self.written += 1
                 yield line
 
-    def write(self, done: SeedResult) -> None:
+    def write(self, seed_result: SeedResult) -> None:
         """Append the result of the next seed."""
-        assert done.seed == self._seeds[self.written], "results must be written in seed order"
-        self._file.write(_encode_line(Line(done.seed, done.result or (), done.lost)))
+        assert seed_result.seed == self._seeds[self.written], "results must be written in seed order"
+        self._file.write(_encode_line(Line(seed_result.seed, seed_result.result or (), seed_result.lost)))
         self.written += 1
 
 
@@ -120,11 +120,11 @@ def _lock(file: FileIO, path: Path) -> None:
 def _check_header(path: Path, header: bytes) -> None:
     """Raise `UsageError` unless the file starts with `header`, holds only a prefix of it, or is empty."""
     with path.open("rb") as lines:
-        found = next(lines, b"")
-    if header.startswith(found):
+        first_line = next(lines, b"")
+    if header.startswith(first_line):
         return
     try:
-        stored = msgspec.json.decode(found)
+        stored = msgspec.json.decode(first_line)
     except msgspec.DecodeError:
         stored = None
     if not isinstance(stored, dict) or "campaign" not in stored:
@@ -149,9 +149,9 @@ def _end_of_last_line(file: FileIO) -> int:
     while end > 0:
         begin = max(0, end - (1 << 16))
         file.seek(begin)
-        found = file.read(end - begin).rfind(b"\n")
-        if found >= 0:
-            return begin + found + 1
+        newline_at = file.read(end - begin).rfind(b"\n")
+        if newline_at >= 0:
+            return begin + newline_at + 1
         end = begin
     return 0
 

@@ -1,6 +1,7 @@
 """Run groups: claims that share their runs. Each run is made once and checked against all claims in the same worker.
 
-A worker returns only verdicts and counts. If a history is needed later, the run is repeated.
+A worker returns only verdicts and counts. If a history is needed later, the run is repeated. A claim is *at risk* in a
+run if its antecedent occurred, so that the run could have refuted it.
 """
 
 from __future__ import annotations
@@ -248,14 +249,14 @@ class RunGroup:
         return longer, self.check(prop, longer)
 
     def check(self, prop: Property, run: Run) -> Verdict:
-        """Check a run. A refutation becomes undecided if it also occurs without the blamed faults or without the mutants."""
+        """Check a run. A refutation is undecided if it also occurs without the mutants or the faults in `blames`."""
         verdict = self.check_without_baseline(prop, run)
         if isinstance(verdict, Refuted) and isinstance(self.check_baseline(prop, run.plan), Refuted):
             return _downgrade(verdict, run.plan.mutants, "refutes")
         return verdict
 
     def check_baseline(self, prop: Property, plan: Plan) -> Verdict | None:
-        """Return the verdict for the plan without its mutants, or None if it has none or the claim is a `sometimes` claim."""
+        """Return the verdict for the plan without its mutants, or None for no mutants or a `sometimes` claim."""
         if not plan.mutants or prop.is_sometimes:
             return None
         return self.check_without_baseline(prop, self.run(replace(plan, mutants=())))

@@ -40,22 +40,20 @@ class Runner:
     """Runs campaigns and auxiliary jobs on one executor, within a time limit.
 
     Use it as a context manager. On exit it stops the executor and removes the files of unfinished runs. It also
-    suppresses
-    a keyboard interrupt, so that the caller can report the partial results.
+    suppresses a keyboard interrupt, so that the caller can report the partial results.
 
     Attributes:
-        cut_short: Why the campaigns stopped early: the time limit (auxiliary jobs continue), the loss of all workers,
-            or
-            an interrupt. "" if they did not.
+        cut_short: Why the campaigns stopped early, or "" if they did not: the time limit (auxiliary jobs continue), the
+            loss of all workers, or an interrupt.
         is_interrupted: Whether the user interrupted the run.
     """
 
     def __init__(self, options: Options) -> None:
         self.options, self.cut_short, self.is_interrupted = options, "", False
-        self._engine, self._report = options.engine, options.progress
+        self._executor, self._report = options.engine, options.progress
         self._deadline = None if options.time_limit_s is None else time.time() + options.time_limit_s
-        self._then: dict[str, Callable[[Any], None]] = {}
-        self._needed: set[str] = set()
+        self._callbacks: dict[str, Callable[[Any], None]] = {}
+        self._required_jobs: set[str] = set()
         self._progress = CampaignProgress(0, 0, "")
         self._announced: set[str] = set()
         self._activities: dict[str, str] = {}
@@ -66,7 +64,7 @@ class Runner:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> bool:
-        self._engine.cancel()
+        self._executor.cancel()
         if self.options.store is not None:
             clear_running(self.options.store)
         self.is_interrupted = isinstance(error, KeyboardInterrupt)
@@ -79,20 +77,20 @@ class Runner:
         key: str,
         work: Callable[[int], Any],
         number: int,
-        then: Callable[[Any], None],
+        on_result: Callable[[Any], None],
         *,
         timeout_factor: int = 1,
         is_needed: bool = True,
     ) -> None:
-        """Submit an auxiliary job ahead of all others, in the current or next round. `then` receives its result.
+        """Submit an auxiliary job ahead of all others, in the current or next round. `on_result` receives its result.
 
         Raises (from the round):
             UsageError: The job killed its worker, or took `timeout_factor` times the timeout of a run.
             NoWorkers: No workers are left, and the verdicts depend on this job.
         """
-        self._then[key] = then
-        self._needed |= {key} if is_needed else set()
-        self._engine.submit(Job(key, work, (number,), timeout_factor), first=True)
+        self._callbacks[key] = on_result
+        self._required_jobs |= {key} if is_needed else set()
+        self._executor.submit(Job(key, work, (number,), timeout_factor), first=True)
 
     def check(self, groups: Sequence[RunGroup]) -> dict[str, str]:
         """Submit jobs that check that the first seed of each group gives the same run every time.
@@ -114,7 +112,7 @@ class Runner:
         The first failures of the first few systems are announced immediately.
         """
 
-        def failed(campaign: Campaign, claim: str, kind: str) -> None:
+        def on_failure(campaign: Campaign, claim: str, kind: str) -> None:
             system = campaign.group.system.name
             if claim in campaign.refuted and len(self._announced) < ANNOUNCED_MAX and system not in self._announced:
                 self._announced.add(system)
@@ -122,13 +120,13 @@ class Runner:
             self._shrink(campaign, claim, kind)
 
         while any(not campaign.is_over for campaign in campaigns) and not self.cut_short:
-            self._round(campaigns, failed)
+            self._run_round(campaigns, on_failure)
 
     def run_until_failure(self, campaigns: Sequence[Campaign]) -> None:
         """Run until each campaign is over or a claim fails, then save and shrink the most specific failure."""
         self.check([campaign.group for campaign in campaigns])
         while any(not campaign.is_over for campaign in campaigns) and not (_failures(campaigns) or self.cut_short):
-            self._round(campaigns)
+            self._run_round(campaigns)
         for failure in _failures(campaigns)[:1]:
             self._save_original(*failure)
             self._shrink(*failure)
@@ -153,28 +151,28 @@ class Runner:
 
     def finish(self) -> None:
         """Run all outstanding auxiliary jobs."""
-        self._round(())
+        self._run_round(())
 
-    def _round(
-        self, campaigns: Sequence[Campaign], failed: Callable[[Campaign, str, str], None] = lambda *_: None
+    def _run_round(
+        self, campaigns: Sequence[Campaign], on_failure: Callable[[Campaign, str, str], None] = lambda *_: None
     ) -> None:
         """Run one round of each unfinished campaign, and all auxiliary jobs."""
-        under_way = {campaign.group.name: campaign for campaign in campaigns if not campaign.is_over}
-        for campaign in under_way.values():
-            self._engine.submit(campaign.next_round())
-        if self._then and not under_way:
-            self._report(msgspec.structs.replace(self._progress, doing=self._activity(next(iter(self._then)), ())))
-        for done in self._completed():
-            if done.key in under_way:
-                campaign = under_way[done.key]
-                for claim, kind in campaign.take(done):
-                    failed(campaign, claim, kind)
+        active = {campaign.group.name: campaign for campaign in campaigns if not campaign.is_over}
+        for campaign in active.values():
+            self._executor.submit(campaign.next_round())
+        if self._callbacks and not active:
+            self._report(msgspec.structs.replace(self._progress, doing=self._activity(next(iter(self._callbacks)), ())))
+        for seed_result in self._completed():
+            if seed_result.key in active:
+                campaign = active[seed_result.key]
+                for claim, kind in campaign.take(seed_result):
+                    on_failure(campaign, claim, kind)
                 if campaign.is_over:
-                    self._engine.cancel(done.key)
+                    self._executor.cancel(seed_result.key)
             else:
-                self._finish_job(done)
-            self._check_time_limit(under_way)
-            self._report_progress(campaigns, done)
+                self._finish_job(seed_result)
+            self._check_time_limit(active)
+            self._report_progress(campaigns, seed_result)
 
     def _completed(self) -> Iterator[SeedResult]:
         """Yield finished work until there is no work or no worker left.
@@ -183,9 +181,9 @@ class Runner:
             NoWorkers: No workers are left, and the verdicts depend on an outstanding job.
         """
         try:
-            yield from self._engine.completed()
+            yield from self._executor.completed()
         except NoWorkers as error:
-            if self._needed:
+            if self._required_jobs:
                 raise
             if self.cut_short != str(error):
                 news = f"{error}; stopping with partial results"
@@ -210,27 +208,27 @@ class Runner:
         if self.cut_short:
             return
         first = campaigns[0]
-        work = partial(_results, [partial(each.group.result, each.open_claims) for each in campaigns])
-        self._engine.submit(Job(first.group.name, work, first.seeds[first.taken :]))
-        early: dict[int, SeedResult] = {}
-        for done in self._completed():
-            early[done.seed] = done
-            while not first.is_over and (due := early.pop(first.seeds[first.taken], None)):
+        work = partial(_run_all, [partial(each.group.result, each.open_claims) for each in campaigns])
+        self._executor.submit(Job(first.group.name, work, first.seeds[first.taken :]))
+        buffered: dict[int, SeedResult] = {}
+        for seed_result in self._completed():
+            buffered[seed_result.seed] = seed_result
+            while not first.is_over and (next_result := buffered.pop(first.seeds[first.taken], None)):
                 if journal:
-                    journal.write(due)
-                _distribute(campaigns, due.seed, due.result, due.lost)
+                    journal.write(next_result)
+                _distribute(campaigns, next_result.seed, next_result.result, next_result.lost)
             self._check_time_limit([first.group.name])
-            self._report_progress(campaigns, done)
+            self._report_progress(campaigns, seed_result)
 
     def _save_original(self, campaign: Campaign, claim: str, kind: str) -> None:
         """Save and announce the first failure of this kind before shrinking it, which may take long."""
         seed = campaign.tallies[claim].failures[kind]
 
-        def announce(found: ShrunkFailure) -> None:
-            campaign.minimal[claim, kind] = found
-            what = found.story[0].rstrip(":.") if found.story else kind
-            where = f"; the original run is saved in {display_path(found.folder)}" if found.folder else ""
-            news = f"{claim} failed in run {1 + campaign.seeds.index(seed):,}: {what}. Shrinking{where}"
+        def announce(failure: ShrunkFailure) -> None:
+            campaign.minimal[claim, kind] = failure
+            summary = failure.story[0].rstrip(":.") if failure.story else kind
+            where = f"; the original run is saved in {display_path(failure.folder)}" if failure.folder else ""
+            news = f"{claim} was refuted in run {1 + campaign.seeds.index(seed):,}: {summary}. Shrinking{where}"
             self._report(msgspec.structs.replace(self._progress, news=news))
 
         group = replace(campaign.group, store=None)
@@ -244,9 +242,9 @@ class Runner:
         """Announce the first sentence of a failure's explanation as soon as it is available."""
         group = replace(campaign.group, store=None)
 
-        def announce(found: ShrunkFailure) -> None:
-            what = found.story[0].rstrip(":.") if found.story else kind
-            self._report(msgspec.structs.replace(self._progress, news=f"{_subject(group)} violates {claim}: {what}"))
+        def announce(failure: ShrunkFailure) -> None:
+            summary = failure.story[0].rstrip(":.") if failure.story else kind
+            self._report(msgspec.structs.replace(self._progress, news=f"{_subject(group)} violates {claim}: {summary}"))
 
         work = partial(reproduce_failure, group, claim, kind, None)
         key = f"explaining {kind} of {claim} of {group.name}"
@@ -260,28 +258,30 @@ class Runner:
         key = f"shrinking {kind} of {claim} of {group.name}"
         self._activities[key] = f"shrinking a run of {_subject(group)}"
         seed = campaign.tallies[claim].failures[kind]
-        then = partial(campaign.minimal.__setitem__, (claim, kind))
-        self.submit(key, work, seed, then, timeout_factor=SHRINK_TIMEOUT_FACTOR, is_needed=False)
+        on_result = partial(campaign.minimal.__setitem__, (claim, kind))
+        self.submit(key, work, seed, on_result, timeout_factor=SHRINK_TIMEOUT_FACTOR, is_needed=False)
 
-    def _finish_job(self, done: SeedResult) -> None:
-        if done.lost:
-            raise UsageError(f"{done.key}: {done.lost}. Check whether a node loops forever or exits the process")
-        self._needed.discard(done.key)
-        self._then.pop(done.key)(done.result)
+    def _finish_job(self, seed_result: SeedResult) -> None:
+        if seed_result.lost:
+            raise UsageError(
+                f"{seed_result.key}: {seed_result.lost}. Check whether a node loops forever or exits the process"
+            )
+        self._required_jobs.discard(seed_result.key)
+        self._callbacks.pop(seed_result.key)(seed_result.result)
 
-    def _check_time_limit(self, under_way: Iterable[str]) -> None:
+    def _check_time_limit(self, active: Iterable[str]) -> None:
         if self._deadline is not None and time.time() > self._deadline and not self.cut_short:
             self.cut_short = "the time limit was reached"
-            for key in under_way:
-                self._engine.cancel(key)
+            for key in active:
+                self._executor.cancel(key)
 
     def _activity(self, key: str, campaigns: Sequence[Campaign]) -> str:
         """Describe the job with this key for the progress line."""
         running = (f"running {_subject(each.group)}" for each in campaigns if each.group.name == key)
         return next(running, self._activities.get(key, key))
 
-    def _report_progress(self, campaigns: Sequence[Campaign], done: SeedResult) -> None:
-        self._progress = msgspec.structs.replace(self._progress, doing=self._activity(done.key, campaigns))
+    def _report_progress(self, campaigns: Sequence[Campaign], seed_result: SeedResult) -> None:
+        self._progress = msgspec.structs.replace(self._progress, doing=self._activity(seed_result.key, campaigns))
         if campaigns:
             # Start from the previous report, so that refutations by corpus plans remain when the seeds begin.
             failures = {subject: dict(claims) for subject, claims in self._progress.failures.items()}
@@ -304,12 +304,12 @@ def _check_determinism(groups: Sequence[RunGroup], seed: int) -> dict[str, str]:
     Raises:
         NondeterministicRun: The repetitions differ.
     """
-    trials = [(group.plan(seed), f"{group.origin}:SYSTEM") for group in groups]
-    return dict(zip((group.name for group in groups), check_digests(trials), strict=True))
+    cases = [(group.plan(seed), f"{group.origin}:SYSTEM") for group in groups]
+    return dict(zip((group.name for group in groups), check_digests(cases), strict=True))
 
 
-def _results(works: Sequence[Callable[[int], RunResult]], seed: int) -> tuple[RunResult, ...]:
-    return tuple(work(seed) for work in works)
+def _run_all(functions: Sequence[Callable[[int], RunResult]], seed: int) -> tuple[RunResult, ...]:
+    return tuple(work(seed) for work in functions)
 
 
 def _distribute(campaigns: Sequence[Campaign], seed: int, results: Sequence[RunResult] | None, lost: str) -> None:
@@ -323,11 +323,11 @@ def _distribute(campaigns: Sequence[Campaign], seed: int, results: Sequence[RunR
 
 def _failures(campaigns: Sequence[Campaign]) -> list[tuple[Campaign, str, str]]:
     """Return (campaign, claim, anomaly kind) for each failure: the most specific claim first, then the lowest seed."""
-    found = [
+    ranked = [
         (each.vagueness, seed, campaign, each.claim, kind)
         for campaign in campaigns
         for each in campaign.group.properties
         if each.claim in campaign.refuted
         for kind, seed in campaign.tallies[each.claim].failures.items()
     ]
-    return [failure[2:] for failure in sorted(found, key=lambda failure: failure[:2])]
+    return [failure[2:] for failure in sorted(ranked, key=lambda failure: failure[:2])]

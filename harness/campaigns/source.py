@@ -16,7 +16,7 @@ RUNTIME_PACKAGES: Final = ("impl", "histories", "specs", "checkers", "harness", 
 """The packages of upheld that take part in running and checking."""
 
 INSTALLED: Final = "site-packages"
-"""The folder name of installed packages. They are not part of a system, even if its virtual environment is inside it."""
+"""The folder name of installed packages. They are not part of a system, even if they are inside its folder."""
 
 
 def code_digest(origins: Iterable[str]) -> str:
@@ -43,15 +43,15 @@ def _sources(origins: Sequence[str]) -> Iterator[tuple[str, Path]]:
 
 def _local_imports(file: Path) -> list[Path]:
     """Return a file and the files in its folder that it imports from, transitively."""
-    found, waiting = {file}, [import_origin(str(file))]
-    while waiting:
-        for value in list(vars(waiting.pop()).values()):
+    files, pending = {file}, [import_origin(str(file))]
+    while pending:
+        for value in list(vars(pending.pop()).values()):
             module = (
                 value if isinstance(value, ModuleType) else sys.modules.get(str(getattr(value, "__module__", None)))
             )
             path = Path(getattr(module, "__file__", None) or "/")
-            is_near = path.is_relative_to(file.parent) and INSTALLED not in path.parts
-            if module is not None and is_near and path not in found:
-                found.add(path)
-                waiting.append(module)
-    return sorted(found)
+            is_local = path.is_relative_to(file.parent) and INSTALLED not in path.parts
+            if module is not None and is_local and path not in files:
+                files.add(path)
+                pending.append(module)
+    return sorted(files)

@@ -83,14 +83,14 @@ class Store:
     def with_source(self, plan: Plan, name: str, origin: str) -> Plan:
         """Return the plan to save under `name`, with the system's module and the digest of its source code.
 
-        A module path is made relative to the run's folder, so that the file does not depend on the location of the
-        store.
+        The module's path is made relative to the run's folder, so that the plan does not depend on the store's
+        location.
         """
         folder = self.root.absolute() / plan.system / name
         module = Path(os.path.relpath(origin, folder)).as_posix() if origin.endswith(".py") else origin
-        ours = origin.partition(".")[0] == __name__.partition(".")[0]
+        is_built_in = origin.partition(".")[0] == __name__.partition(".")[0]
         source = code_digest(filter(None, [origin]))
-        return replace(plan, module="" if ours else module, expect=replace(plan.expect, source=source))
+        return replace(plan, module="" if is_built_in else module, expect=replace(plan.expect, source=source))
 
     def write(
         self, system: str, name: str, files: Mapping[str, bytes], *, world: str, plan_file: str = PLAN_FILE
@@ -127,33 +127,33 @@ class Store:
         """
         root = self.root.absolute()
         folders = {path.parent for file in ("history.jsonl", MANIFEST_FILE) for path in root.glob(f"*/*/{file}")}
-        found = [folder for folder in folders if name in {folder.name, f"{folder.parent.name}/{folder.name}"}]
+        matches = [folder for folder in folders if name in {folder.name, f"{folder.parent.name}/{folder.name}"}]
         latest = self.root / "latest"
         if name == "latest" and latest.is_dir():
-            found = [latest.resolve()]
-        if len(found) != 1:
-            problem = "holds no run" if not found else "holds several runs"
+            matches = [latest.resolve()]
+        if len(matches) != 1:
+            problem = "holds no run" if not matches else "holds several runs"
             raise UsageError(f"{self.root} {problem} {name!r}; `upheld runs` lists them")
-        return found[0]
+        return matches[0]
 
     @contextmanager
     def stream(self, plan: Plan) -> Iterator[HistoryBuilder]:
         """Yield a history builder that writes each event immediately to this process's `running-` folder."""
-        folder = self.root.absolute() / plan.system / f"{_running(os.getppid())}{os.getpid()}"
+        folder = self.root.absolute() / plan.system / f"{_running_prefix(os.getppid())}{os.getpid()}"
         folder.mkdir(parents=True, exist_ok=True)
         write_atomically(folder / "plan.json", write_plan(plan))
-        begun = folder / ".history.jsonl"
-        with begun.open("wb", buffering=0) as file:
+        temporary = folder / ".history.jsonl"
+        with temporary.open("wb", buffering=0) as file:
             file.write(jsonl.encode_header(header_of(plan)))
-            begun.replace(folder / "history.jsonl")  # the previous history stays readable until this point
+            temporary.replace(folder / "history.jsonl")  # the previous history stays readable until this point
             yield _Stream(file)
 
     def _link_latest(self, folder: Path) -> None:
         link = self.root.absolute() / "latest"
-        fresh = link.with_name(f".latest-{os.getpid()}")
-        fresh.unlink(missing_ok=True)
-        fresh.symlink_to(folder.relative_to(link.parent), target_is_directory=True)
-        fresh.replace(link)
+        temporary = link.with_name(f".latest-{os.getpid()}")
+        temporary.unlink(missing_ok=True)
+        temporary.symlink_to(folder.relative_to(link.parent), target_is_directory=True)
+        temporary.replace(link)
 
 
 class _Stream(HistoryBuilder):
@@ -185,23 +185,23 @@ def read_verdicts(folder: Path) -> list[dict[str, Any]]:
 
 def write_atomically(path: Path, content: bytes) -> None:
     """Write a file so that readers see either the old or the complete new contents."""
-    fresh = path.with_name(f".{path.name}-{os.getpid()}")
+    temporary = path.with_name(f".{path.name}-{os.getpid()}")
     try:
-        fresh.write_bytes(content)
-        fresh.replace(path)
+        temporary.write_bytes(content)
+        temporary.replace(path)
     except BaseException:
-        fresh.unlink(missing_ok=True)
+        temporary.unlink(missing_ok=True)
         raise
 
 
 def clear_running(store: Store) -> None:
     """Remove the `running-` folders of this process and its workers."""
     root, process = store.root.absolute(), os.getpid()
-    for folder in sorted({*root.glob(f"*/{_running(process)}*"), *root.glob(f"*/running-*-{process}")}):
+    for folder in sorted({*root.glob(f"*/{_running_prefix(process)}*"), *root.glob(f"*/running-*-{process}")}):
         shutil.rmtree(folder)
 
 
-def _running(process: int) -> str:
+def _running_prefix(process: int) -> str:
     return f"running-{process}-"
 
 

@@ -26,16 +26,19 @@ class Variation(msgspec.Struct, frozen=True, kw_only=True):
     moment: Moment
     fault_seed: int
 
-    def faults(self, storm: FaultGenerator) -> tuple[Fault, ...]:
-        """Return the faults of the varied plan. The old ones usually end at `moment`, so that they do not mask the new ones."""
-        storm.rng = SeededRng(stream(self.fault_seed, "variation"))
+    def faults(self, generator: FaultGenerator) -> tuple[Fault, ...]:
+        """Return the faults of the varied plan.
+
+        The original faults usually end at `moment`, so that they do not mask the new ones.
+        """
+        generator.rng = SeededRng(stream(self.fault_seed, "variation"))
         prefix = self.prefix_faults
-        if not storm.rng.happens(1, 4):
+        if not generator.rng.happens(1, 4):
             prefix = tuple((at_ns, self._truncate(at_ns, old)) for at_ns, old in prefix)
         for began_ns, fault in prefix:
             may_be_later = fault.on is not None and began_ns == self.moment.at_ns  # a new fault may come before it
-            storm.count(replace(fault, undo_after_ns=None) if may_be_later else fault, began_ns)
-        return (*(_normalize(fault) for _, fault in prefix), *aimed_faults(storm, self.moment))
+            generator.account_for(replace(fault, undo_after_ns=None) if may_be_later else fault, began_ns)
+        return (*(_normalize(fault) for _, fault in prefix), *aimed_faults(generator, self.moment))
 
     def _truncate(self, began_ns: int, fault: Fault) -> Fault:
         lasts_ns = self.moment.at_ns + 1 - began_ns

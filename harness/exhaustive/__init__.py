@@ -1,6 +1,12 @@
 """Bounded model checking of the implementation: runs real node and client code in every schedule within small bounds.
 
-There is no time. `actors` runs the code one step at a time. `automata` caches the result of each step in each state of
-an actor, and `snapshot` decides whether two states are equal. `observers` and `lockstep` do the same for checkers.
-`search` explores the product of these states, and `replay` runs a single `schedule` without any caching.
+Time is not modeled. An *actor* is a node or a client, and an *observer* is a checker that follows a schedule step by
+step.
+
+- `actors` runs the code one step at a time.
+- `automata` caches the result of each step in each state of an actor, and `snapshot` decides whether two states are
+  equal.
+- `observers` and `lockstep` do the same for checkers.
+- `search` explores the product of these states.
+- `replay` runs a single `schedule` without any caching.
 """

@@ -35,7 +35,7 @@ class Reaction:
 
     Attributes:
         sent: The messages sent.
-        seen: The notes and events, in order.
+        observations: The notes and events, in order.
         syncs: The number of disk syncs in the handler.
         findings: The exceptions in the code.
     """
@@ -90,7 +90,7 @@ class Actor(ABC):
         """Yield the enabled steps other than message deliveries."""
         return (Move("fire", self.address, name=name) for name in sorted(self._timers))
 
-    def can(self, move: Move) -> bool:
+    def is_enabled(self, move: Move) -> bool:
         """Return whether `move` is enabled, ignoring any crash within it."""
         return replace(move, crash_in_sync=0) in self.moves()
 
@@ -108,38 +108,40 @@ class Actor(ABC):
 
     def state(self) -> Hashable | None:
         """Return a snapshot of all state that affects future steps. The clock and RNG count if the code holds them."""
-        held = (self._code, self._incarnations, sorted(self._timers.items()), self._durable_state())
-        return snapshot(held, without=(self._out, self._plan.settings))
+        fields = (self._code, self._incarnations, sorted(self._timers.items()), self._durable_state())
+        return snapshot(fields, without=(self._out, self._plan.settings))
 
-    def _make(self, factory: Any, **more: Any) -> None:
+    def _create_code(self, factory: Any, **context_fields: Any) -> None:
         self._incarnations += 1
         self._code, self._timers, self._out = None, {}, RecordingOutbox()
         self.clock = TimerClock((self._incarnations - 1) * INCARNATION_OFFSET_NS)
         rng = SeededRng(stream(self._plan.seed, "dice", f"{self.name}/{self._incarnations}"))
-        context = Context(self.address, self._plan.node_ids, self.clock, rng, settings=self._plan.settings, **more)
+        context = Context(
+            self.address, self._plan.node_ids, self.clock, rng, settings=self._plan.settings, **context_fields
+        )
         try:
             self._code = factory(context)
         except Exception as error:  # noqa: BLE001  # any exception in a factory is a finding
-            self._note("crash", self._found(error))
+            self._note("crash", self._record_finding(error))
 
     def _handle(self, move: Move | None, handler: str, *arguments: Any) -> None:
         """Call a handler and apply its effects, up to the crash if there is one."""
         if self._code is None:
             return
-        out, why, last_sync = self._out, "", move.crash_in_sync if move else 0
+        out, reason, last_sync = self._out, "", move.crash_in_sync if move else 0
         try:
             getattr(self._code, handler)(*arguments, out)
         except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
-            why, last_sync = self._found(error), 1
+            reason, last_sync = self._record_finding(error), 1
         effects, out.effects = out.effects, []
-        syncs = [place for place, effect in enumerate(effects) if effect.name == "sync"]
+        syncs = [index for index, effect in enumerate(effects) if effect.name == "sync"]
         for effect in effects[: syncs[last_sync - 1]] if 0 < last_sync <= len(syncs) else effects:
             if out is self._out:
-                self._carry_out(effect, move)
+                self._apply_effect(effect, move)
         if last_sync and out is self._out:
-            self._crash(why or "crash", restarts=move is not None)
+            self._crash(reason or "crash", restarts=move is not None)
 
-    def _carry_out(self, effect: Effect, move: Move | None) -> None:
+    def _apply_effect(self, effect: Effect, move: Move | None) -> None:
         match effect.name, effect.arguments:
             case "send", (to, message):
                 require_immutable(type(message))
@@ -155,12 +157,12 @@ class Actor(ABC):
             case "note", (kind, *facts):
                 self._note(kind, *facts)
             case _:
-                self._own_effect(effect, move)
+                self._apply_own_effect(effect, move)
 
     def _note(self, kind: str, *facts: Any) -> None:
         self._reaction.seen.append(Note(0, self.address, kind, tuple(map(freeze, facts))))
 
-    def _found(self, error: Exception) -> str:
+    def _record_finding(self, error: Exception) -> str:
         if isinstance(error, UpheldError | MemoryError):
             raise error
         self._reaction.findings.append(f"{type(error).__name__}: {error} ({locate_error(error)})")
@@ -175,11 +177,11 @@ class Actor(ABC):
         """Take a step that is specific to this kind of actor."""
 
     @abstractmethod
-    def _own_effect(self, effect: Effect, move: Move | None) -> None:
+    def _apply_own_effect(self, effect: Effect, move: Move | None) -> None:
         """Apply an effect that is specific to this kind of actor."""
 
     @abstractmethod
-    def _crash(self, why: str, *, restarts: bool) -> None:
+    def _crash(self, reason: str, *, restarts: bool) -> None:
         """End the current incarnation."""
 
     @abstractmethod

@@ -30,13 +30,13 @@ class NodeActor(Actor):
 
     def _start_incarnation(self) -> None:
         self._note("restart" if self._incarnations else "start")
-        self._make(self._variant.nodes, stored=self._disk.stored)
+        self._create_code(self._variant.nodes, stored=self._disk.stored)
         self._handle(None, "on_start")
 
     def _take(self, move: Move) -> None:
         self._crash(move.do, restarts=True)
 
-    def _own_effect(self, effect: Effect, move: Move | None) -> None:
+    def _apply_own_effect(self, effect: Effect, move: Move | None) -> None:
         match effect.name:
             case "store":
                 self._disk.store(*effect.arguments)
@@ -46,9 +46,9 @@ class NodeActor(Actor):
                 self._disk.flush()
                 self._reaction.syncs += move is not None
 
-    def _crash(self, why: str, *, restarts: bool) -> None:
+    def _crash(self, reason: str, *, restarts: bool) -> None:
         if self._code is not None:
-            self._note("crash", why)
+            self._note("crash", reason)
         self._disk.crash()
         self._code, self._timers = None, {}
         if restarts:
@@ -64,38 +64,38 @@ class ClientActor(Actor):
     def __init__(self, name: str, plan: Plan, variant: Variant) -> None:
         super().__init__(name, plan, variant)
         self._number = int(name.removeprefix("c"))
-        self._left = [each for each in plan.operations if each.client == self._number]
-        self._open: Invocation | None = None
+        self._remaining = [each for each in plan.operations if each.client == self._number]
+        self._pending: Invocation | None = None
         self._observed: dict[Any, Value] = {}
 
     def moves(self) -> Iterator[Move]:
-        """Yield timers and the next operation. Abandoning the last one would show checkers nothing."""
+        """Yield the timers and the next operation. The last operation is never abandoned, as it can stay pending."""
         yield from super().moves()
-        if self._left and self._open:
+        if self._remaining and self._pending:
             yield Move("give-up", self.address)
-        elif self._left:
-            planned = self._left[0]
+        elif self._remaining:
+            planned = self._remaining[0]
             body = ", ".join(to_json(freeze(part)) for part in (planned.key, planned.argument) if part is not None)
             for node in self._plan.node_ids if planned.node == ANY_NODE else (planned.node,):
                 yield Move("invoke", self.address, node, planned.action, body)
 
     def _start_incarnation(self) -> None:
         self.address = f"{self.name}.{self._incarnations + 1}" if self._incarnations else self.name
-        self._make(self._variant.client)
+        self._create_code(self._variant.client)
 
     def _take(self, move: Move) -> None:
         if move.do == "give-up":
             self._give_up("timeout")
             return
-        planned = self._left.pop(0)
+        planned = self._remaining.pop(0)
         key = freeze(planned.key)
         argument = resolve(planned.argument, self._observed.get(identity(key)))
-        self._open = Invocation(planned.action, key, argument, move.peer)
+        self._pending = Invocation(planned.action, key, argument, move.peer)
         self._record(Kind.INVOKE, value=MISSING if argument is None else argument, node=move.peer or None)
-        self._handle(move, "on_invoke", self._open)
+        self._handle(move, "on_invoke", self._pending)
 
-    def _own_effect(self, effect: Effect, move: Move | None) -> None:
-        if effect.name != "complete" or self._open is None:
+    def _apply_own_effect(self, effect: Effect, move: Move | None) -> None:
+        if effect.name != "complete" or self._pending is None:
             return
         outcome, result = effect.arguments[0], freeze(effect.arguments[1])
         node = move.peer if move and move.do == "deliver" else None
@@ -103,34 +103,34 @@ class ClientActor(Actor):
             case "ok":
                 self._record(Kind.OK, value=result, node=node)
                 if result is not None and not isinstance(result, bool):
-                    self._observed[identity(self._open.key)] = result
+                    self._observed[identity(self._pending.key)] = result
             case "fail":
                 self._record(Kind.FAIL, error=result, node=node)
             case "info":
                 self._give_up(result)
             case _:
                 raise UsageError(f"{self.name} completes an operation with {outcome!r}; use ok, fail or info")
-        self._open = None
+        self._pending = None
 
-    def _crash(self, why: str, *, restarts: bool) -> None:  # noqa: ARG002  # a client is always replaced
-        self._note("crash", why)
+    def _crash(self, reason: str, *, restarts: bool) -> None:  # noqa: ARG002  # a client is always replaced
+        self._note("crash", reason)
         self._give_up("the client crashed")
 
-    def _give_up(self, why: Value) -> None:
-        self._record(Kind.INFO, error=why)
-        self._open = None
+    def _give_up(self, reason: Value) -> None:
+        self._record(Kind.INFO, error=reason)
+        self._pending = None
         self._start_incarnation()
 
     def _record(self, kind: Kind, **fields: Any) -> None:
-        if self._open is not None:
+        if self._pending is not None:
             clients = max(each.client for each in self._plan.operations) + 1
-            fields |= {"action": self._open.action, "key": self._open.key, "session": self._number}
+            fields |= {"action": self._pending.action, "key": self._pending.key, "session": self._number}
             self._reaction.seen.append(
                 Event(process=self._number + (self._incarnations - 1) * clients, kind=kind, **fields)
             )
 
     def _durable_state(self) -> Any:
-        return len(self._left), self._open, self._observed
+        return len(self._remaining), self._pending, self._observed
 
 
 def actors_of(plan: Plan, variant: Variant) -> list[Actor]:

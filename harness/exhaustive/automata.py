@@ -40,26 +40,25 @@ class Automaton:
         self.is_opaque = False
         self._actor = actor
         self._repeated: set[Move] = set()
-        self._number(actor, ())
+        self._intern(actor, ())
 
-    def after(self, state: int, move: Move, message: Message | None) -> tuple[int, Reaction]:
+    def step(self, state: int, move: Move, message: Message | None) -> tuple[int, Reaction]:
         """Return the successor state and the effects of a step.
 
         Raises:
             NondeterministicRun: The same steps had different effects earlier.
         """
         past = self.states[state].past
-        actor = self._after(past)
+        actor = self._replay(past)
         reaction = self._take(actor, move, message)
         past = (*past, (move, message, reaction))
-        if (
-            move not in self._repeated
-        ):  # repeat each step once to detect nondeterminism, even if it leads to no new state
+        if move not in self._repeated:
+            # Repeat each step once to detect nondeterminism, even if it leads to no new state.
             self._repeated.add(move)
-            self._after(past)
-        return self._number(actor, past), reaction
+            self._replay(past)
+        return self._intern(actor, past), reaction
 
-    def _after(self, past: Past) -> Actor:
+    def _replay(self, past: Past) -> Actor:
         actor = self._actor.fresh_copy()
         if actor.start() != self.started:
             raise self._nondeterminism("two starts had different effects")
@@ -69,14 +68,14 @@ class Automaton:
         return actor
 
     def _take(self, actor: Actor, move: Move, message: Message | None) -> Reaction:
-        if message is None and not actor.can(move):
+        if message is None and not actor.is_enabled(move):
             raise self._nondeterminism("the same steps set different timers")
         return actor.take(move, message)
 
-    def _nondeterminism(self, how: str) -> NondeterministicRun:
-        return NondeterministicRun(self._actor.name, f"{how}; do not store state in a module or class")
+    def _nondeterminism(self, symptom: str) -> NondeterministicRun:
+        return NondeterministicRun(self._actor.name, f"{symptom}; do not store state in a module or class")
 
-    def _number(self, actor: Actor, past: Past) -> int:
+    def _intern(self, actor: Actor, past: Past) -> int:
         key = actor.state()
         self.is_opaque |= key is None
         return self.states.number(key, ActorState(past, actor.address, tuple(actor.moves())))

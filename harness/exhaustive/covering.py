@@ -1,4 +1,7 @@
-"""State subsumption: among states with equal actors and observers, skip those that an earlier state covers."""
+"""State subsumption: among states with equal actors and observers, skip those that an earlier state covers.
+
+A state *covers* another if it has a superset of its messages in flight, and at least as much left of each bound.
+"""
 
 from __future__ import annotations
 
@@ -20,31 +23,37 @@ LINEAR_SCAN_MAX: Final = 16
 class Covering(list[Resources]):
     """The resources of the visited states that have the same actors and observers."""
 
-    __slots__ = ("_holders", "_indexed")
+    __slots__ = ("_entries_by_message", "_indexed")
 
     def admit(self, resources: Resources) -> bool:
         """Add `resources` unless an existing entry covers them, and return whether they were added."""
-        bag, left, turn = resources
-        for other_bag, other_left, other_turn in self if len(self) <= LINEAR_SCAN_MAX else self._holding(bag):
-            if bag & other_bag == bag and other_turn in {ANY_ACTOR, turn} and all(map(ge, other_left, left)):
+        messages, remaining, next_actor = resources
+        for other_messages, other_remaining, other_actor in (
+            self if len(self) <= LINEAR_SCAN_MAX else self._entries_containing(messages)
+        ):
+            if (
+                messages & other_messages == messages
+                and other_actor in {ANY_ACTOR, next_actor}
+                and all(map(ge, other_remaining, remaining))
+            ):
                 return False
         self.append(resources)
         if len(self) == LINEAR_SCAN_MAX:
-            self._holders: dict[int, int] = {}
+            self._entries_by_message: dict[int, int] = {}
             self._indexed = 0
         return True
 
-    def _holding(self, bag: int) -> Iterator[Resources]:
-        """Yield the entries that contain all messages in `bag`. The index maps each message to a bit set of entries."""
-        holders = self._holders
-        for place in range(self._indexed, len(self)):
-            for bit in bits_of(self[place][0]):
-                holders[bit] = holders.get(bit, 0) | 1 << place
+    def _entries_containing(self, messages: int) -> Iterator[Resources]:
+        """Yield the entries that contain all of `messages`. The index maps each message to a bit set of entries."""
+        entries_by_message = self._entries_by_message
+        for index in range(self._indexed, len(self)):
+            for bit in bits_of(self[index][0]):
+                entries_by_message[bit] = entries_by_message.get(bit, 0) | 1 << index
         self._indexed = len(self)
-        places = (1 << len(self)) - 1
-        for bit in bits_of(bag):
-            places &= holders.get(bit, 0)
-        return (self[place.bit_length() - 1] for place in bits_of(places))
+        candidates = (1 << len(self)) - 1
+        for bit in bits_of(messages):
+            candidates &= entries_by_message.get(bit, 0)
+        return (self[index.bit_length() - 1] for index in bits_of(candidates))
 
 
 class ExactSet(set[Resources]):

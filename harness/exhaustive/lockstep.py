@@ -1,4 +1,8 @@
-"""Incremental trace validation during the search: each step of a node must be allowed by the protocol."""
+"""Incremental trace validation during the search: each step of a node must be allowed by the protocol.
+
+The *reader* is the trace mapping's `read` generator, which turns notes into events. The *frontier* is the set of
+protocol states that are consistent with the events so far.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +23,7 @@ from .numbering import Numbering
 from .observer import Halt
 from .snapshot import snapshot
 
-Place: TypeAlias = tuple[int, int]
+Position: TypeAlias = tuple[int, int]
 """The position in one protocol run: the state of the mapping's reader, and the set of possible protocol states."""
 
 Numbers: TypeAlias = tuple[int, ...]
@@ -37,43 +41,45 @@ class LockStep:
     def __init__(self, mapping: TraceMapping, nodes: tuple[str, ...]) -> None:
         self._mapping, self._header = mapping, next(notes(Trace(nodes=nodes)))
         self._run_of = get_run_of(mapping)
-        self._followers: dict[Hashable, _Follower] = {}
-        self._states: Numbering[dict[Any, tuple[_Follower, Place]]] = Numbering()
+        self._validators: dict[Hashable, _RunValidator] = {}
+        self._states: Numbering[dict[Any, tuple[_RunValidator, Position]]] = Numbering()
         self._states.number(frozenset(), {})
-        self._parts = cache(self._by_run)
+        self._parts = cache(self._group_by_run)
 
-    def heeds(self, seen: Observation, /) -> bool:
-        """Return whether `seen` is a note that belongs to a protocol run."""
-        return isinstance(seen, Note) and (self._run_of is None or self._run_of(_to_event(seen)) is not None)
+    def is_relevant(self, observations: Observation, /) -> bool:
+        """Return whether the observation is a note that belongs to a protocol run."""
+        return isinstance(observations, Note) and (
+            self._run_of is None or self._run_of(_to_event(observations)) is not None
+        )
 
-    def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
+    def advance(self, state: int, observations: tuple[Observation, ...], /) -> int | Halt:
         runs = dict(self._states[state])
-        for run, part in self._parts(seen).items():
-            follower, before = runs.get(run) or (self._follower(part[0]), (0, 0))
-            place = follower.after(before, part)
-            if isinstance(place, Halt):
-                return place
-            runs[run] = follower, place
+        for run, part in self._parts(observations).items():
+            follower, previous = runs.get(run) or (self._validator_for(part[0]), (0, 0))
+            position = follower.advance(previous, part)
+            if isinstance(position, Halt):
+                return position
+            runs[run] = follower, position
         return self._states.number(frozenset(runs.items()), runs)
 
-    def _by_run(self, seen: tuple[Note, ...]) -> dict[Any, tuple[Note, ...]]:
+    def _group_by_run(self, observations: tuple[Note, ...]) -> dict[Any, tuple[Note, ...]]:
         parts: dict[Any, tuple[Note, ...]] = {}
-        for note in seen:
+        for note in observations:
             run = self._run_of and self._run_of(_to_event(note))
             parts[run] = (*parts.get(run, ()), note)
         return parts
 
-    def _follower(self, first: Note) -> _Follower:
-        if first not in self._followers:
-            self._followers[first] = (
-                _Follower(for_first_event(self._mapping, _to_event(first)), ())
+    def _validator_for(self, first: Note) -> _RunValidator:
+        if first not in self._validators:
+            self._validators[first] = (
+                _RunValidator(for_first_event(self._mapping, _to_event(first)), ())
                 if self._run_of
-                else _Follower(for_first_event(self._mapping, self._header), (self._header,))
+                else _RunValidator(for_first_event(self._mapping, self._header), (self._header,))
             )
-        return self._followers[first]
+        return self._validators[first]
 
 
-class _Follower:
+class _RunValidator:
     """Validates one protocol run across all schedules.
 
     Args:
@@ -84,46 +90,53 @@ class _Follower:
     def __init__(self, mapping: TraceMapping, header: tuple[Event, ...]) -> None:
         self._mapping, self._validator = mapping, new_validator(mapping)
         self._events: Numbering[Event] = Numbering()
-        self._readings: Numbering[tuple[tuple[Event, ...], int]] = Numbering()
-        self._readings.number(None, (header, 0))
+        self._reader_states: Numbering[tuple[tuple[Event, ...], int]] = Numbering()
+        self._reader_states.number(None, (header, 0))
         self._frontiers: Numbering[tuple[Any, ...]] = Numbering()
-        self._frontier((self._validator.rules.initial,))
-        self._read, self._follow = cache(self._read_on), cache(self._follow_one)
+        self._intern_frontier((self._validator.rules.initial,))
+        self._read, self._follow = cache(self._advance_reader), cache(self._follow_one)
 
-    def after(self, place: Place, seen: tuple[Note, ...]) -> Place | Halt:
+    def advance(self, position: Position, observations: tuple[Note, ...]) -> Position | Halt:
         """Return the position after these notes. Buffered events must also fit, because the trace may end here."""
-        reading, given, held_back = self._read(place[0], seen)
-        frontier = self._through(place[1], given)
+        reader_state, emitted, buffered = self._read(position[0], observations)
+        frontier = self._follow_all(position[1], emitted)
         if isinstance(frontier, Halt):
             return frontier
-        end = self._through(frontier, held_back)
-        return end if isinstance(end, Halt) else (reading, frontier)
+        end = self._follow_all(frontier, buffered)
+        return end if isinstance(end, Halt) else (reader_state, frontier)
 
-    def _through(self, frontier: int, events: Numbers) -> int | Halt:
+    def _follow_all(self, frontier: int, events: Numbers) -> int | Halt:
         for event in events:
-            after = self._follow(frontier, event)
-            if isinstance(after, Halt):
-                return after
-            frontier = after
+            successor = self._follow(frontier, event)
+            if isinstance(successor, Halt):
+                return successor
+            frontier = successor
         return frontier
 
     def _follow_one(self, frontier: int, event: int) -> int | Halt:
         validator = replace(self._validator, states=dict.fromkeys(self._frontiers[frontier]))
         validator.follow(self._events[event])
-        return Halt(validator.end.doubt) if validator.end else self._frontier(tuple(validator.states))
+        return Halt(validator.end.doubt) if validator.end else self._intern_frontier(tuple(validator.states))
 
-    def _frontier(self, states: tuple[Any, ...]) -> int:
+    def _intern_frontier(self, states: tuple[Any, ...]) -> int:
         return self._frontiers.number(frozenset(states), states)
 
-    def _read_on(self, reading: int, seen: tuple[Note, ...]) -> tuple[int, Numbers, Numbers]:
+    def _advance_reader(self, reader_state: int, observations: tuple[Note, ...]) -> tuple[int, Numbers, Numbers]:
         """Return the reader's state after these notes, the events that it emits, and those that it buffers."""
-        past, done = self._readings[reading]
-        past = (*past, *map(_to_event, seen))
-        memory, given, held_back = _read_until_blocked(self._mapping, past)
-        new, last = (
-            tuple(self._events.number(snapshot(each), each) for each in some) for some in (given[done:], held_back)
+        past, emitted_count = self._reader_states[reader_state]
+        past = (*past, *map(_to_event, observations))
+        reader_snapshot, emitted, buffered = _read_until_blocked(self._mapping, past)
+        new_numbers, buffered_numbers = (
+            tuple(self._events.number(snapshot(each), each) for each in events)
+            for events in (emitted[emitted_count:], buffered)
         )
-        return self._readings.number(None if memory is None else (memory, last), (past, len(given))), new, last
+        return (
+            self._reader_states.number(
+                None if reader_snapshot is None else (reader_snapshot, buffered_numbers), (past, len(emitted))
+            ),
+            new_numbers,
+            buffered_numbers,
+        )
 
 
 def _read_until_blocked(
@@ -133,26 +146,28 @@ def _read_until_blocked(
     if (read := get_read(mapping)) is None:
         return (), list(past), []
     events: list[Event] = []
-    memory: Hashable | None = None
-    given = 0
+    reader_snapshot: Hashable | None = None
+    emitted = 0
 
     def source() -> Iterator[Event]:
-        nonlocal memory, given
+        nonlocal reader_snapshot, emitted
         yield from past
-        given = len(events)
+        emitted = len(events)
         yield IDLE
         frame = inspect.currentframe()
-        askers = takewhile(
+        reader_frames = takewhile(
             lambda each: each[0].f_code is not _read_until_blocked.__code__, walk_stack(frame and frame.f_back)
         )
-        variables = [(asker.f_lasti, sorted(asker.f_locals.items())) for asker, _ in askers]
-        if given:  # otherwise it may be collecting all notes where no variable shows them
-            memory = snapshot(variables, without=(fed,))
+        variables = [(reader_frame.f_lasti, sorted(reader_frame.f_locals.items())) for reader_frame, _ in reader_frames]
+        if (
+            emitted
+        ):  # if nothing was emitted, the reader may be collecting notes in a way that its variables do not show
+            reader_snapshot = snapshot(variables, without=(stream,))
 
-    fed = source()
-    for event in read(fed):
+    stream = source()
+    for event in read(stream):
         events.append(event)  # noqa: PERF402  # `source` reads the length during the loop
-    return memory, events[:given], list(read(iter(past)))[given:]
+    return reader_snapshot, events[:emitted], list(read(iter(past)))[emitted:]
 
 
 def _to_event(note: Note) -> Event:
@@ -162,4 +177,7 @@ def _to_event(note: Note) -> Event:
 
 
 IDLE: Final = _to_event(Note(0, "n1", "timer", ("",)))
-"""A note that can appear anywhere in a full trace. It overwrites the last real note in the reader's loop variables."""
+"""A filler note that can appear anywhere in a full trace.
+
+It replaces the last real note in the reader's loop variables, so that equivalent reader states have equal snapshots.
+"""

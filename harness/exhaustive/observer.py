@@ -1,4 +1,7 @@
-"""Checkers as automata. Their state is part of the search state, so schedules that they distinguish are never merged."""
+"""Observers: checkers that follow a schedule step by step.
+
+Their state is part of the search state, so schedules that they distinguish are never merged.
+"""
 
 from __future__ import annotations
 
@@ -11,17 +14,17 @@ from .actor import Observation
 class Halt(NamedTuple):
     """The end of checking for a schedule: undecided for the given reason, or refuted if the reason is empty."""
 
-    doubt: str = ""
+    undecided_reason: str = ""
 
 
 class Observer(Protocol):
     """A checker that follows schedules step by step. Its states are numbers, starting at 0."""
 
-    def heeds(self, seen: Observation, /) -> bool:
+    def is_relevant(self, observation: Observation, /) -> bool:
         """Return whether this observation can affect the observer in any state."""
         ...
 
-    def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
+    def advance(self, state: int, observations: tuple[Observation, ...], /) -> int | Halt:
         """Return the state after the relevant observations of one step."""
         ...
 

@@ -54,12 +54,12 @@ class RecordingObserver:
         self._checker, self._plan = checker, plan
         self._histories: list[tuple[Observation, ...]] = [()]
 
-    def heeds(self, seen: Observation, /) -> bool:
-        return isinstance(seen, Event) or not isinstance(self._checker, OnHistory)
+    def is_relevant(self, observation: Observation, /) -> bool:
+        return isinstance(observation, Event) or not isinstance(self._checker, OnHistory)
 
-    def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
+    def advance(self, state: int, observations: tuple[Observation, ...], /) -> int | Halt:
         """Return a new state. States are never merged."""
-        past = self._histories[state] + seen
+        past = self._histories[state] + observations
         match self._checker(evidence_of(self._plan, [(each,) for each in past])):
             case Refuted():
                 return Halt()
@@ -72,8 +72,7 @@ class RecordingObserver:
 class MonitorObserver:
     """Tracks the state of a safety property's monitor.
 
-    The insertion order of the monitor's dictionaries is ignored, as long as the monitor has only looked up keys in
-    them.
+    The insertion order of the monitor's dictionaries is ignored until the monitor iterates over one of them.
     """
 
     def __init__(self, checker: SafetyProperty, nodes: tuple[str, ...]) -> None:
@@ -81,53 +80,55 @@ class MonitorObserver:
         self._tables = [
             name for name, value in vars(checker.monitor(nodes)).items() if type(value) is dict and not value
         ]
-        self._forget()
+        self._reset()
 
-    def _forget(self) -> None:
+    def _reset(self) -> None:
         self._pasts: Numbering[tuple[Note, ...]] = Numbering()
-        self._pasts.number(self._key(self._monitor()), ())
+        self._pasts.number(self._key(self._new_monitor()), ())
 
-    def heeds(self, seen: Observation, /) -> bool:
-        return isinstance(seen, Note) and (not self._checker.observed_notes or seen.kind in self._checker.heeds)
+    def is_relevant(self, observation: Observation, /) -> bool:
+        return isinstance(observation, Note) and (
+            not self._checker.observed_notes or observation.kind in self._checker.heeds
+        )
 
-    def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
+    def advance(self, state: int, observations: tuple[Observation, ...], /) -> int | Halt:
         """Return the monitor's state after these notes.
 
         Raises:
-            StartOver: The monitor iterated over a dictionary, so its order matters.
+            RestartSearch: The monitor iterated over a dictionary, so its order matters.
         """
-        past = (*self._pasts[state], *(note for note in seen if isinstance(note, Note)))
-        monitor = self._monitor()
+        past = (*self._pasts[state], *(note for note in observations if isinstance(note, Note)))
+        monitor = self._new_monitor()
         tables = {name: vars(monitor)[name] for name in self._tables}
         try:
             is_refuted = any(monitor.observe(replace(note, time=NO_TIME)) for note in past)
             key = self._key(monitor)
             is_refuted = is_refuted or monitor.conclude() is not None
         except _TimeRead:  # every explanation reads the time
-            timed = Trace((replace(note, time=place) for place, note in enumerate(past)), nodes=self._nodes)
+            timed = Trace((replace(note, time=index) for index, note in enumerate(past)), nodes=self._nodes)
             return Halt("" if isinstance(self._checker.check(timed), Refuted) else "its checker measures time")
         if any(table.is_iterated for table in tables.values()):
             self._tables = [name for name, table in tables.items() if not table.is_iterated]
-            self._forget()
+            self._reset()
             raise RestartSearch
         return Halt() if is_refuted else self._pasts.number(key, past)
 
-    def _monitor(self) -> SafetyProperty:
+    def _new_monitor(self) -> SafetyProperty:
         monitor = self._checker.monitor(self._nodes)
         vars(monitor).update({name: _WatchedDict() for name in self._tables})
         return monitor
 
     @staticmethod
     def _key(monitor: SafetyProperty) -> Hashable | None:
-        held = {
+        fields = {
             name: sorted(dict.items(value), key=lambda item: repr(item[0])) if type(value) is _WatchedDict else value
             for name, value in vars(monitor).items()
             if name != "judged"
         }
-        return snapshot(held, without=(NO_TIME,))
+        return snapshot(fields, without=(NO_TIME,))
 
 
-def _iterating(name: str) -> Callable[..., Any]:
+def _record_iteration(name: str) -> Callable[..., Any]:
     def method(self: _WatchedDict) -> Any:
         self.is_iterated = True
         return getattr(dict, name)(self)
@@ -139,8 +140,8 @@ class _WatchedDict(dict[Any, Any]):
     """A dictionary that records whether its order has been observed."""
 
     is_iterated = False
-    __iter__, __reversed__, popitem = map(_iterating, ("__iter__", "__reversed__", "popitem"))
-    keys, values, items = map(_iterating, ("keys", "values", "items"))
+    __iter__, __reversed__, popitem = map(_record_iteration, ("__iter__", "__reversed__", "popitem"))
+    keys, values, items = map(_record_iteration, ("keys", "values", "items"))
 
 
 class _TimeRead(Exception):

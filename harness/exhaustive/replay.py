@@ -25,48 +25,48 @@ class UntimedCluster:
 
     Attributes:
         actors: The actors by name.
-        flight: The messages that were sent and not yet delivered.
+        in_flight: The messages that were sent and not yet delivered.
         reactions: The effects of the start and of each step since.
     """
 
     def __init__(self, plan: Plan, variant: Variant) -> None:
         self.actors = {actor.name: actor for actor in actors_of(plan, variant)}
         self.reactions = [merge_reactions(actor.start() for actor in self.actors.values())]
-        self.flight = list(self.reactions[0].sent)
+        self.in_flight = list(self.reactions[0].sent)
 
     def take(self, move: Move) -> bool:
         """Take a step, and return whether it was possible."""
         actor, reaction = self.actors[move.at.partition(".")[0]], None
-        if actor.can(move):
+        if actor.is_enabled(move):
             reaction = actor.take(move)
-        elif move.do == "deliver" and actor.address == move.at and (envelope := self._delivered(move)):
+        elif move.do == "deliver" and actor.address == move.at and (envelope := self._take_message(move)):
             reaction = actor.take(move, envelope.message)
         self.reactions.append(reaction or Reaction())
-        self.flight += self.reactions[-1].sent
+        self.in_flight += self.reactions[-1].sent
         return reaction is not None
 
-    def _delivered(self, move: Move) -> Envelope | None:
+    def _take_message(self, move: Move) -> Envelope | None:
         """Return the message that `move` delivers. If the code has changed, use the oldest of its type on that link."""
-        between = [(place, each.delivery()) for place, each in enumerate(self.flight) if each.to == move.at]
-        alike = [
-            (each.body != move.body, place)
-            for place, each in between
+        incoming = [(index, each.delivery()) for index, each in enumerate(self.in_flight) if each.to == move.at]
+        candidates = [
+            (each.body != move.body, index)
+            for index, each in incoming
             if (each.peer, each.name) == (move.peer, move.name)
         ]
-        if not alike:
+        if not candidates:
             return None
-        _, place = min(alike)
-        return self.flight[place] if move.stays else self.flight.pop(place)
+        _, index = min(candidates)
+        return self.in_flight[index] if move.stays else self.in_flight.pop(index)
 
 
 def merge_reactions(reactions: Iterable[Reaction]) -> Reaction:
     """Merge several reactions into one."""
-    whole = Reaction()
+    merged = Reaction()
     for each in reactions:
-        whole.sent += each.sent
-        whole.seen += each.seen
-        whole.findings += each.findings
-    return whole
+        merged.sent += each.sent
+        merged.seen += each.seen
+        merged.findings += each.findings
+    return merged
 
 
 def run_schedule(plan: ScheduledPlan, system: System) -> tuple[Run, tuple[int, ...]]:
@@ -79,9 +79,9 @@ def run_schedule(plan: ScheduledPlan, system: System) -> tuple[Run, tuple[int, .
     variant = system.variant(plan.variant, plan.mutants)
     plan = replace(plan, settings={**variant.settings, **plan.settings})
     with determinism_guards(plan, (variant.nodes, variant.client)):
-        world = UntimedCluster(plan, variant)
-        skipped = tuple(number for number, move in enumerate(plan.schedule, 1) if not world.take(move))
-    evidence, whole = evidence_of(plan, [each.seen for each in world.reactions]), merge_reactions(world.reactions)
+        cluster = UntimedCluster(plan, variant)
+        skipped = tuple(number for number, move in enumerate(plan.schedule, 1) if not cluster.take(move))
+    evidence, merged = evidence_of(plan, [each.seen for each in cluster.reactions]), merge_reactions(cluster.reactions)
     order = array("q", skipped)
     run = Run(
         plan=plan,
@@ -90,8 +90,8 @@ def run_schedule(plan: ScheduledPlan, system: System) -> tuple[Run, tuple[int, .
         order=order,
         fired={},
         busy={},
-        findings=tuple(whole.findings),
-        messages=len(whole.sent),
+        findings=tuple(merged.findings),
+        messages=len(merged.sent),
     )
     return run, skipped
 

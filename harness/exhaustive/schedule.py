@@ -39,14 +39,14 @@ class Move(msgspec.Struct, frozen=True, omit_defaults=True):
     crash_in_sync: int = 0
 
     def __str__(self) -> str:
-        does = {
+        description = {
             "invoke": f"invokes {self.name}({self.body})" + (f" at {self.peer}" if self.peer else ""),
             "give-up": "abandons its operation",
             "deliver": f"receives {'a copy of ' if self.stays else ''}{self.name} from {self.peer}",
             "fire": f"times out ({self.name})",
             "crash": "crashes and restarts",
         }[self.do]
-        return f"{self.at} {does}" + (
+        return f"{self.at} {description}" + (
             f", crashes in sync {self.crash_in_sync} and restarts" if self.crash_in_sync else ""
         )
 

@@ -68,8 +68,8 @@ class ScheduleSearch:
         self.steps, self.is_refuted, self.cut_short = 0, False, ""
         self._parents: list[int] = []
         self._transitions: list[Transition] = []
-        self._known: dict[Parts, Covering | ExactSet] = defaultdict(Covering if options.reduces else ExactSet)
-        self._waiting: deque[tuple[Parts, Resources]] = deque()
+        self._visited: dict[Parts, Covering | ExactSet] = defaultdict(Covering if options.reduces else ExactSet)
+        self._queue: deque[tuple[Parts, Resources]] = deque()
 
     @property
     def states(self) -> int:
@@ -83,17 +83,17 @@ class ScheduleSearch:
 
     def path(self, state: int) -> list[Transition]:
         """Return the steps that first led to `state`."""
-        found = []
+        transitions = []
         while state:
-            found.append(self._transitions[state - 1])
+            transitions.append(self._transitions[state - 1])
             state = self._parents[state - 1]
-        return found[::-1]
+        return transitions[::-1]
 
     def run(self, bounds: ScheduleBounds, deadline: float) -> None:
         """Search until all states are visited, a claim is refuted, or a limit is reached."""
         self._begin(bounds)
         options, state = self._options, 0
-        while self._waiting and not self.is_refuted:
+        while self._queue and not self.is_refuted:
             if self.states > options.states_max:
                 self.cut_short = f"there are more than {options.states_max:,} states; lower --bounds or raise --states"
                 return
@@ -104,45 +104,48 @@ class ScheduleSearch:
                     return
                 if options.progress:
                     options.progress(self.states, self.depth)
-            self._expand(state, *self._waiting.popleft())
+            self._expand(state, *self._queue.popleft())
             state += 1
 
     def _begin(self, bounds: ScheduleBounds) -> None:
         space = self.space
-        sent = space.flight.numbers(space.started.sent)
+        sent = space.encoding.numbers(space.started.sent)
         if len(sent) > bounds.messages:
             raise UsageError(f"the nodes send {len(sent)} messages when they start; raise the bound on messages")
-        left = tuple(getattr(bounds, name) - (len(sent) if name == "messages" else 0) for name in CONSUMABLE_BOUNDS)
-        parts = (*(0 for _ in space.automata), space.observed(0, space.sight(space.started.seen)))
-        self._admit(parts, (space.flight.with_sent(0, sent), left, ANY_ACTOR))
+        remaining = tuple(
+            getattr(bounds, name) - (len(sent) if name == "messages" else 0) for name in CONSUMABLE_BOUNDS
+        )
+        parts = (*(0 for _ in space.automata), space.observed(0, space.intern_observations(space.started.seen)))
+        self._admit(parts, (space.encoding.with_sent(0, sent), remaining, ANY_ACTOR))
         self.is_refuted = parts[-1] == REFUTED
 
     def _expand(self, state: int, parts: Parts, resources: Resources) -> None:
-        space, flight, reduces = self.space, self.space.flight, self._options.reduces
-        bag, left, turn = resources
-        actors: Sequence[int] = range(len(space.automata)) if turn == ANY_ACTOR else (turn,)
+        space, encoding, reduces = self.space, self.space.encoding, self._options.reduces
+        messages, remaining, next_actor = resources
+        actors: Sequence[int] = range(len(space.automata)) if next_actor == ANY_ACTOR else (next_actor,)
         for actor in actors:
             address = space.automata[actor].states[parts[actor]].address
-            after = list(parts)
-            for bit, transition in space.steps(actor, parts[actor], bag & flight.to.get(address, 0), left):
+            successor = list(parts)
+            for bit, transition in space.steps(actor, parts[actor], messages & encoding.to.get(address, 0), remaining):
                 self.steps += 1
-                _, _, after[actor], sent, seen, then_left = transition
-                after[-1] = space.observed(parts[-1], seen) if seen else parts[-1]
-                then_bag = flight.with_sent(bag ^ bit, sent) if sent else bag ^ bit
+                _, _, successor[actor], sent, observation_id, next_remaining = transition
+                successor[-1] = space.observed(parts[-1], observation_id) if observation_id else parts[-1]
+                next_messages = encoding.with_sent(messages ^ bit, sent) if sent else messages ^ bit
                 if self._admit(
-                    tuple(after), (then_bag, then_left, ANY_ACTOR if sent or seen or not reduces else actor)
+                    tuple(successor),
+                    (next_messages, next_remaining, ANY_ACTOR if sent or observation_id or not reduces else actor),
                 ):
                     self._parents.append(state)
                     self._transitions.append(transition)
-                    if after[-1] == REFUTED:
+                    if successor[-1] == REFUTED:
                         self.is_refuted = True
                         return
 
     def _admit(self, parts: Parts, resources: Resources) -> bool:
         """Enqueue a state if it is new, and return whether it is."""
-        if not self._known[parts].admit(resources):
+        if not self._visited[parts].admit(resources):
             return False
-        self._waiting.append((parts, resources))
+        self._queue.append((parts, resources))
         return True
 
 
@@ -160,9 +163,9 @@ def search(
     deadline = inf if options.seconds_max is None else monotonic() + options.seconds_max
     while True:  # restarts at most once for each dictionary of a monitor
         with suppress(RestartSearch), collector_paused(), determinism_guards(plan, (variant.nodes, variant.client)):
-            found = ScheduleSearch(StateSpace(plan, variant, bounds, observers), options)
+            result = ScheduleSearch(StateSpace(plan, variant, bounds, observers), options)
             try:
-                found.run(bounds, deadline)
+                result.run(bounds, deadline)
             except KeyboardInterrupt:
-                found.cut_short = INTERRUPTED
-            return found
+                result.cut_short = INTERRUPTED
+            return result

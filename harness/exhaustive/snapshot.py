@@ -43,7 +43,7 @@ class _Walk:
     """One traversal of an object graph. Mutable objects are numbered on first visit."""
 
     def __init__(self, without: Iterable[Any]) -> None:
-        self._met = {id(each): (number, each) for number, each in enumerate(without)}
+        self._visited = {id(each): (number, each) for number, each in enumerate(without)}
 
     def of(self, value: Any) -> Any:
         kind = type(value)
@@ -53,8 +53,8 @@ class _Walk:
             return kind, repr(value)
         if isinstance(value, tuple):
             return kind, *map(self.of, value)
-        if id(value) in self._met:
-            return "again", self._met[id(value)][0]
+        if id(value) in self._visited:
+            return "again", self._visited[id(value)][0]
         if isinstance(value, Struct) and value.__struct_config__.frozen:
             return kind, *map(self.of, structs.astuple(value))
         if kind is types.MethodType:
@@ -62,50 +62,50 @@ class _Walk:
         if kind is Map or kind is types.MappingProxyType:
             return kind, *map(self.of, value.items())
         if kind is frozenset:
-            return kind, self._unordered(value)
+            return kind, self._snapshot_set(value)
         if isinstance(value, (Enum, *CONSTANT)):
             return kind, value
-        self._met[id(value)] = len(self._met), value  # holds a reference, so that the id is not reused
-        return kind, self._inside(value, kind)
+        self._visited[id(value)] = len(self._visited), value  # holds a reference, so that the id is not reused
+        return kind, self._snapshot_contents(value, kind)
 
-    def _inside(self, value: Any, kind: Any) -> Any:
+    def _snapshot_contents(self, value: Any, kind: Any) -> Any:
         if kind is dict:
             return *map(self.of, value), *map(self.of, value.values())
         if kind is list:
             return tuple(map(self.of, value))
         if kind is set:
-            return self._unordered(value)
+            return self._snapshot_set(value)
         if kind is types.FunctionType:
-            held = (value.__closure__, value.__defaults__, value.__kwdefaults__, value.__dict__)
-            return value.__code__, id(value.__globals__), self.of(held) if any(held) else None
+            captured = (value.__closure__, value.__defaults__, value.__kwdefaults__, value.__dict__)
+            return value.__code__, id(value.__globals__), self.of(captured) if any(captured) else None
         if kind is types.BuiltinFunctionType:
             return value.__name__, self.of(value.__self__)
         if kind is types.CellType:
             return self.of(tuple(gc.get_referents(value)))
         if kind is types.CoroutineType or kind is types.GeneratorType:
-            return self._suspended(value, value.cr_frame if kind is types.CoroutineType else value.gi_frame)
+            return self._snapshot_coroutine(value, value.cr_frame if kind is types.CoroutineType else value.gi_frame)
         if kind is Random:
             return hash(value.getstate()[1]), value.gauss_next
         if kind.__new__ is object.__new__ and not any(base.__flags__ & BUILT_IN for base in kind.__mro__[:-1]):
             return self.of(object.__getstate__(value))
-        return self._reduced(value)
+        return self._snapshot_by_reduce(value)
 
-    def _unordered(self, elements: Iterable[Any]) -> Hashable:
-        met = len(self._met)
-        found = frozenset(map(self.of, elements))
-        if len(self._met) > met:
+    def _snapshot_set(self, elements: Iterable[Any]) -> Hashable:
+        visited_count = len(self._visited)
+        snapshots = frozenset(map(self.of, elements))
+        if len(self._visited) > visited_count:
             raise TypeError("mutable objects in a set cannot be numbered in a stable order")
-        return found
+        return snapshots
 
-    def _suspended(self, task: Any, frame: types.FrameType | None) -> Any:
+    def _snapshot_coroutine(self, task: Any, frame: types.FrameType | None) -> Any:
         """Return a coroutine's position and variables. Only the GC exposes its stack, which holds loop iterators."""
         if frame is None:
             return None
         variables = frame.f_locals
-        held = tuple(each for each in gc.get_referents(task) if each is not frame and each is not variables)
-        return frame.f_code, frame.f_lasti, self.of(tuple(sorted(variables.items()))), self.of(held)
+        referents = tuple(each for each in gc.get_referents(task) if each is not frame and each is not variables)
+        return frame.f_code, frame.f_lasti, self.of(tuple(sorted(variables.items()))), self.of(referents)
 
-    def _reduced(self, value: Any) -> Any:
+    def _snapshot_by_reduce(self, value: Any) -> Any:
         """Return the pickle state of a deque, an iterator or another type implemented in C."""
         try:
             reduced = value.__reduce_ex__(4)

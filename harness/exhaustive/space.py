@@ -43,16 +43,16 @@ class Transition(NamedTuple):
         move, reaction: The step and its visible effects.
         target: The actor's next state.
         sent: The numbers of the messages sent.
-        seen: The number of the relevant observations, or 0 if there are none.
-        left: The remaining bounds after the step.
+        observation_id: The number of the relevant observations, or 0 if there are none.
+        remaining: The remaining bounds after the step.
     """
 
     move: Move
     reaction: Reaction
     target: int
     sent: tuple[int, ...]
-    seen: int
-    left: Amounts
+    observation_id: int
+    remaining: Amounts
 
 
 def bits_of(bits: int) -> Iterator[int]:
@@ -83,16 +83,16 @@ class MessageEncoding:
     def numbers(self, envelopes: Iterable[Envelope]) -> tuple[int, ...]:
         return tuple(self.envelopes.number(snapshot(each), each) for each in envelopes)
 
-    def with_sent(self, bag: int, messages: Iterable[int]) -> int:
-        """Return `bag` with one more copy of each message."""
+    def with_sent(self, multiset: int, messages: Iterable[int]) -> int:
+        """Return `multiset` with one more copy of each message."""
         for message in messages:
-            bit = self._first_copy.get(message) or self._first_copy.setdefault(message, self._bit(message))
-            while bag & bit:
-                bit = self.next_copy.get(bit) or self.next_copy.setdefault(bit, self._bit(message))
-            bag |= bit
-        return bag
+            bit = self._first_copy.get(message) or self._first_copy.setdefault(message, self._allocate_bit(message))
+            while multiset & bit:
+                bit = self.next_copy.get(bit) or self.next_copy.setdefault(bit, self._allocate_bit(message))
+            multiset |= bit
+        return multiset
 
-    def _bit(self, message: int) -> int:
+    def _allocate_bit(self, message: int) -> int:
         bit, to = 1 << len(self.message_of), self.envelopes[message].to
         self.message_of[bit] = message
         self.to[to] = self.to.get(to, 0) | bit
@@ -105,12 +105,12 @@ class StateSpace:
     Attributes:
         automata: The automata of the nodes, then of the clients.
         started: The combined effects of starting all actors.
-        flight: The message encoding.
+        encoding: The message encoding.
         steps: Given an actor, its state, its inbox and the remaining bounds, returns its transitions, each with the bit
             of the message that it consumes.
         observed: Given the observer state and an observation number, returns the next state or REFUTED.
-        watched: The combined observer states, by number. An observer that gave up has the state None.
-        doubts: The reason why an observer gave up, by claim.
+        observer_states: The combined observer states, by number. An observer that gave up has the state None.
+        undecided_reasons: The reason why an observer gave up, by claim.
         reached: The bounds that have blocked a step.
         findings: The exceptions in handlers.
     """
@@ -120,63 +120,79 @@ class StateSpace:
     ) -> None:
         self.automata = [Automaton(actor) for actor in actors_of(plan, variant)]
         self.started = merge_reactions(each.started for each in self.automata)
-        self.flight = MessageEncoding()
+        self.encoding = MessageEncoding()
         self.doubts: dict[str, str] = {}
         self.reached: set[str] = set()
         self.findings = set(self.started.findings)
         self._terms = bounds.terms
-        self._observers = [(claim, each) for claim, some in observers.items() for each in some]
-        self.watched: Numbering[tuple[int | None, ...]] = Numbering()
-        self.watched.number((0,) * len(self._observers), (0,) * len(self._observers))
+        self._observers = [(claim, each) for claim, claim_observers in observers.items() for each in claim_observers]
+        self.observer_states: Numbering[tuple[int | None, ...]] = Numbering()
+        self.observer_states.number((0,) * len(self._observers), (0,) * len(self._observers))
         self._parts: Numbering[tuple[Observation, ...]] = Numbering()
-        self._sights: Numbering[tuple[int, ...]] = Numbering()
-        self.sight(())
-        self.steps, self.observed = cache(self._steps), cache(self._observed)
-        self._inputs, self._taken, self._one = cache(self._with_input), cache(self._take), cache(self._observed_by)
+        self._observation_ids: Numbering[tuple[int, ...]] = Numbering()
+        self.intern_observations(())
+        self.steps, self.observed = cache(self._steps), cache(self._advance_observers)
+        self._inputs, self._cached_take, self._step_observer = (
+            cache(self._transitions_for_input),
+            cache(self._take),
+            cache(self._advance_observer),
+        )
 
     # --- actors
 
-    def _steps(self, actor: int, state: int, inbox: int, left: Amounts) -> list[tuple[int, Transition]]:
-        found = []
+    def _steps(self, actor: int, state: int, inbox: int, remaining: Amounts) -> list[tuple[int, Transition]]:
+        steps = []
         for bit in bits_of(inbox):
-            if not inbox & self.flight.next_copy.get(bit, 0):
-                transitions = self._inputs(actor, state, self.flight.message_of[bit], left)
-                found += [(0 if transition.move.stays else bit, transition) for transition in transitions]
-        found += [(0, transition) for transition in self._inputs(actor, state, None, left)]
-        return sorted(found, key=lambda each: each[1].move.crash_in_sync)  # prefer the simpler of two failures
+            if not inbox & self.encoding.next_copy.get(bit, 0):
+                transitions = self._inputs(actor, state, self.encoding.message_of[bit], remaining)
+                steps += [(0 if transition.move.stays else bit, transition) for transition in transitions]
+        steps += [(0, transition) for transition in self._inputs(actor, state, None, remaining)]
+        return sorted(steps, key=lambda each: each[1].move.crash_in_sync)  # prefer the simpler of two failures
 
-    def _with_input(self, actor: int, state: int, message: int | None, left: Amounts) -> list[Transition]:
+    def _transitions_for_input(
+        self, actor: int, state: int, message: int | None, remaining: Amounts
+    ) -> list[Transition]:
         """Return the transitions that deliver `message`, or the local transitions if it is None."""
         moves = self.automata[actor].states[state].moves
         if message is not None:
-            delivery = self.flight.envelopes[message].delivery()
+            delivery = self.encoding.envelopes[message].delivery()
             moves = (delivery, replace(delivery, stays=True))
-        return [transition for move in moves for transition in self._variants(actor, state, move, message, left)]
+        return [
+            transition
+            for move in moves
+            for transition in self._transitions_with_crashes(actor, state, move, message, remaining)
+        ]
 
-    def _variants(self, actor: int, state: int, move: Move, message: int | None, left: Amounts) -> Iterator[Transition]:
+    def _transitions_with_crashes(
+        self, actor: int, state: int, move: Move, message: int | None, remaining: Amounts
+    ) -> Iterator[Transition]:
         """Yield the complete step, and the step with a crash in each of its syncs, within the bounds."""
-        if self._paid(left, move, 0) is None:
+        if self._consume_bounds(remaining, move, 0) is None:
             return
-        transition = self._taken(actor, state, move, message)
+        transition = self._cached_take(actor, state, move, message)
         if self._is_beyond_terms(transition.reaction):
             self.reached.add("terms")
-        elif (after := self._paid(left, move, len(transition.sent))) is not None:
+        elif (next_remaining := self._consume_bounds(remaining, move, len(transition.sent))) is not None:
             self.findings.update(transition.reaction.findings)
-            yield transition._replace(left=after)
+            yield transition._replace(remaining=next_remaining)
         for sync in range(0 if move.crash_in_sync else transition.reaction.syncs):
-            yield from self._variants(actor, state, replace(move, crash_in_sync=sync + 1), message, left)
+            yield from self._transitions_with_crashes(
+                actor, state, replace(move, crash_in_sync=sync + 1), message, remaining
+            )
 
     def _take(self, actor: int, state: int, move: Move, message: int | None) -> Transition:
-        delivered: Message | None = None if message is None else self.flight.envelopes[message].message
-        target, reaction = self.automata[actor].after(state, move, delivered)
-        return Transition(move, reaction, target, self.flight.numbers(reaction.sent), self.sight(reaction.seen), ())
+        delivered: Message | None = None if message is None else self.encoding.envelopes[message].message
+        target, reaction = self.automata[actor].step(state, move, delivered)
+        return Transition(
+            move, reaction, target, self.encoding.numbers(reaction.sent), self.intern_observations(reaction.seen), ()
+        )
 
-    def _paid(self, left: Amounts, move: Move, sent: int) -> Amounts | None:
+    def _consume_bounds(self, remaining: Amounts, move: Move, sent: int) -> Amounts | None:
         costs = (move.do == "crash" or move.crash_in_sync > 0, move.do in {"fire", "give-up"}, move.stays, sent)
-        after = tuple(map(sub, left, costs))
-        if min(after) >= 0:
-            return after
-        self.reached.update(name for name, amount in zip(CONSUMABLE_BOUNDS, after, strict=True) if amount < 0)
+        next_remaining = tuple(map(sub, remaining, costs))
+        if min(next_remaining) >= 0:
+            return next_remaining
+        self.reached.update(name for name, amount in zip(CONSUMABLE_BOUNDS, next_remaining, strict=True) if amount < 0)
         return None
 
     def _is_beyond_terms(self, reaction: Reaction) -> bool:
@@ -185,30 +201,30 @@ class StateSpace:
 
     # --- observers
 
-    def sight(self, seen: Sequence[Observation]) -> int:
-        """Return the number that identifies each observer's relevant part of `seen`."""
-        heeded = (tuple(filter(observer.heeds, seen)) for _, observer in self._observers)
-        parts = tuple(self._parts.number(snapshot(part), part) for part in heeded)
-        return self._sights.number(parts, parts)
+    def intern_observations(self, seen: Sequence[Observation]) -> int:
+        """Return the number that identifies each observer's relevant part of the observations."""
+        relevant = (tuple(filter(observer.is_relevant, seen)) for _, observer in self._observers)
+        parts = tuple(self._parts.number(snapshot(part), part) for part in relevant)
+        return self._observation_ids.number(parts, parts)
 
-    def _observed(self, watched: int, sight: int) -> int:
-        states = list(self.watched[watched])
-        for place, part in enumerate(self._sights[sight]):
-            if part and states[place] is not None:
-                states[place] = self._one(place, states[place], part)
-        return REFUTED if REFUTED in states else self.watched.number(tuple(states), tuple(states))
+    def _advance_observers(self, combined_state: int, observation_id: int) -> int:
+        states = list(self.observer_states[combined_state])
+        for index, part in enumerate(self._observation_ids[observation_id]):
+            if part and states[index] is not None:
+                states[index] = self._step_observer(index, states[index], part)
+        return REFUTED if REFUTED in states else self.observer_states.number(tuple(states), tuple(states))
 
-    def _observed_by(self, place: int, state: int, part: int) -> int | None:
-        claim, observer = self._observers[place]
+    def _advance_observer(self, index: int, state: int, part: int) -> int | None:
+        claim, observer = self._observers[index]
         try:
-            after = observer.after(state, self._parts[part])
+            successor = observer.advance(state, self._parts[part])
         except (RestartSearch, MemoryError):
             raise
         except Exception as error:  # noqa: BLE001  # the checker may require a timed run
-            after = Halt(describe_checker_error(error))
-        if not isinstance(after, Halt):
-            return after
-        if not after.doubt:
+            successor = Halt(describe_checker_error(error))
+        if not isinstance(successor, Halt):
+            return successor
+        if not successor.undecided_reason:
             return REFUTED
-        self.doubts.setdefault(claim, after.doubt)
+        self.doubts.setdefault(claim, successor.undecided_reason)
         return None

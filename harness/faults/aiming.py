@@ -37,16 +37,16 @@ def aimed_faults(generator: FaultGenerator, moment: Moment) -> list[Fault]:
     """
     rng = generator.rng
     generator.earliest_ns = moment.at_ns + 1
-    aims = {aim: weight for kind, aim, weight in AIMS if kind in generator.kinds}
-    faults = rng.weighted(aims)(generator, moment) if aims and rng.happens(7, 8) else []
+    strategies = {strategy: weight for kind, strategy, weight in TARGETING_STRATEGIES if kind in generator.kinds}
+    faults = rng.weighted(strategies)(generator, moment) if strategies and rng.happens(7, 8) else []
     if not faults:
         return [fault for fault in draw_faults(generator) if (fault.at_ns or 0) > moment.at_ns]
     if rng.happens(2, 3):
-        faults += _replacement(generator, moment, _soon_after(generator, faults[0].at_ns or generator.earliest_ns))
+        faults += _draw_replacement(generator, moment, _soon_after(generator, faults[0].at_ns or generator.earliest_ns))
     return faults
 
 
-def _isolation(generator: FaultGenerator, moment: Moment) -> list[Fault]:
+def _draw_isolation(generator: FaultGenerator, moment: Moment) -> list[Fault]:
     """Isolate the leader, the moment's node or a random node in a minority until the heal, at once or soon after."""
     rng = generator.rng
     node = rng.choice((LEADER, LEADER, moment.node, rng.choice(generator.names)))
@@ -56,7 +56,7 @@ def _isolation(generator: FaultGenerator, moment: Moment) -> list[Fault]:
     return [Fault(fault="partition", at_ns=at_ns, sides=(side,), one_way=rng.happens(1, 8))]
 
 
-def _restarts(generator: FaultGenerator, moment: Moment) -> list[Fault]:
+def _draw_restarts(generator: FaultGenerator, moment: Moment) -> list[Fault]:
     """Crash and immediately restart the node at this note and at later ones of its kind, on this or any node."""
     times = generator.rng.between(*RESTARTS)
     if generator.rng.happens(3, 4) and generator.reserve_downtime(times, moment.at_ns, generator.heal_ns):
@@ -69,15 +69,15 @@ def _restarts(generator: FaultGenerator, moment: Moment) -> list[Fault]:
     return [Fault(fault="crash", on=on, undo_after_ns=0) for on in series]
 
 
-def _replacement(generator: FaultGenerator, moment: Moment, at_ns: int) -> list[Fault]:
+def _draw_replacement(generator: FaultGenerator, moment: Moment, at_ns: int) -> list[Fault]:
     """Replace the moment's node or a random one with a new node. As always, only initial nodes leave."""
-    is_own = generator.rng.happens(1, 2) and moment.node in generator.names
-    node = moment.node if is_own else generator.rng.choice(generator.names)
+    targets_moment_node = generator.rng.happens(1, 2) and moment.node in generator.names
+    node = moment.node if targets_moment_node else generator.rng.choice(generator.names)
     faults = []
     if "leave" in generator.kinds and generator.reserve_departure(node, at_ns):
         faults.append(Fault(fault="leave", at_ns=at_ns, nodes=(node,)))
     if "join" in generator.kinds:
-        faults.append(Fault(fault="join", at_ns=at_ns, joins=generator.newcomer()))
+        faults.append(Fault(fault="join", at_ns=at_ns, joins=generator.next_node_name()))
     return faults
 
 
@@ -86,5 +86,5 @@ def _soon_after(generator: FaultGenerator, at_ns: int) -> int:
     return at_ns + generator.rng.below(1 + (generator.heal_ns - at_ns) // 4)
 
 
-AIMS: Final = (("partition", _isolation, 5), ("crash", _restarts, 3))
+TARGETING_STRATEGIES: Final = (("partition", _draw_isolation, 5), ("crash", _draw_restarts, 3))
 """The targeting strategies: the required fault kind, the generating function and its weight."""

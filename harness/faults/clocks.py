@@ -26,10 +26,10 @@ def _check_drift(fault: Fault) -> str:
 
 def _draw_strobe(generator: FaultGenerator) -> list[Fault]:
     count = generator.rng.logarithmic(1, 1_000)
-    return [replace(_jump(generator, "clock-strobe"), undo_after_ns=generator.lasts_ns(), count=count)]
+    return [replace(_draw_jump(generator, "clock-strobe"), undo_after_ns=generator.draw_duration_ns(), count=count)]
 
 
-def _jump(generator: FaultGenerator, kind: str) -> Fault:
+def _draw_jump(generator: FaultGenerator, kind: str) -> Fault:
     """Draw a clock jump of 1 ms to 10 s, forward or backward."""
     sign = 1 if generator.rng.happens(1, 2) else -1
     return Fault(
@@ -42,18 +42,26 @@ def _jump(generator: FaultGenerator, kind: str) -> Fault:
 
 def _draw_drift(generator: FaultGenerator) -> list[Fault]:
     faster = generator.rng.happens(1, 2)
-    by = generator.rng.rate("0.0001", "0.5")
+    deviation = generator.rng.rate("0.0001", "0.5")
     drift = generator.timed_fault("clock-drift")
-    return [replace(drift, nodes=(generator.rng.choice(generator.names),), rate=round(1 + by if faster else 1 - by, 6))]
+    return [
+        replace(
+            drift,
+            nodes=(generator.rng.choice(generator.names),),
+            rate=round(1 + deviation if faster else 1 - deviation, 6),
+        )
+    ]
 
 
 KINDS: Final = (
     FaultKind(
         name="clock-offset",
         does="the wall clocks of the nodes are offset by `amount_ns`",
-        inverse="the offset is removed",
+        inverse="the clocks jump back by the same amount",
         reads=("nodes", "amount_ns"),
-        draw=lambda generator: [replace(_jump(generator, "clock-offset"), undo_after_ns=generator.lasts_ns())],
+        draw=lambda generator: [
+            replace(_draw_jump(generator, "clock-offset"), undo_after_ns=generator.draw_duration_ns())
+        ],
         problem=_check_jump,
     ),
     FaultKind(
@@ -69,13 +77,13 @@ KINDS: Final = (
         does="the wall clocks of the nodes jump permanently by `amount_ns`, forward or backward",
         inverse="",
         reads=("nodes", "amount_ns"),
-        draw=lambda generator: [_jump(generator, "clock-step")],
+        draw=lambda generator: [_draw_jump(generator, "clock-step")],
         problem=_check_jump,
     ),
     FaultKind(
         name="clock-strobe",
         does="the wall clocks of the nodes jump back and forth by `amount_ns`, `count` times per second",
-        inverse="the clocks are correct again",
+        inverse="the jumps leave no lasting offset",
         reads=("nodes", "amount_ns", "count"),
         draw=_draw_strobe,
         problem=_check_strobe,

@@ -14,10 +14,10 @@ from .kind import FaultKind, needs_amount, needs_rate
 
 def _draw_torn(generator: FaultGenerator) -> list[Fault]:
     nodes = generator.one_or_all()
-    return [Fault(fault="torn", at_ns=0, nodes=nodes), *_crash_at_a_write(generator, nodes or generator.names)]
+    return [Fault(fault="torn", at_ns=0, nodes=nodes), *_draw_crash_during_write(generator, nodes or generator.names)]
 
 
-def _crash_at_a_write(generator: FaultGenerator, nodes: tuple[str, ...]) -> list[Fault]:
+def _draw_crash_during_write(generator: FaultGenerator, nodes: tuple[str, ...]) -> list[Fault]:
     """Draw a crash during a write, without which no write is torn."""
     node = generator.rng.choice(nodes)
     if "crash" not in generator.kinds or not generator.reserve_downtime(1, 0, generator.heal_ns):
@@ -47,12 +47,12 @@ def _draw_rot(generator: FaultGenerator) -> list[Fault]:
     node = generator.rng.choice(generator.names)
     if not generator.reserve_data_loss(node):
         return []
-    return _with_a_crash(generator, Fault(fault="rot", nodes=(node,), rate=generator.rng.rate("0.02", "1")))
+    return _pair_with_crash(generator, Fault(fault="rot", nodes=(node,), rate=generator.rng.rate("0.02", "1")))
 
 
-def _with_a_crash(generator: FaultGenerator, fault: Fault) -> list[Fault]:
+def _pair_with_crash(generator: FaultGenerator, fault: Fault) -> list[Fault]:
     """Pair a fault that takes effect at startup with a crash, so that the node restarts while it is active."""
-    at_ns, lasts_ns = generator.begin_ns(), generator.lasts_ns()
+    at_ns, lasts_ns = generator.begin_ns(), generator.draw_duration_ns()
     if "crash" not in generator.kinds or not generator.reserve_downtime(1, at_ns, at_ns + lasts_ns):
         return []
     crash = Fault(fault="crash", at_ns=at_ns, undo_after_ns=lasts_ns // 2, nodes=fault.nodes)
@@ -62,8 +62,8 @@ def _with_a_crash(generator: FaultGenerator, fault: Fault) -> list[Fault]:
 KINDS: Final = (
     FaultKind(
         name="torn",
-        does="a crash preserves a prefix of the node's unsynced writes and corrupts the key of the next one",
-        inverse="a crash loses all unsynced writes",
+        does="a crash keeps the node's unsynced writes up to a random point, corrupts the write at that point and loses the rest",
+        inverse="later crashes lose all unsynced writes; corrupt keys remain so until they are rewritten",
         reads=("nodes",),
         draw=_draw_torn,
         most=1,
@@ -87,7 +87,7 @@ KINDS: Final = (
     FaultKind(
         name="disk-slow",
         does="syncs on the nodes take `amount_ns` longer",
-        inverse="syncs take their normal time",
+        inverse="a sync that is in progress still takes the longer time",
         reads=("nodes", "amount_ns"),
         draw=_draw_slow,
         problem=needs_amount,
@@ -97,7 +97,7 @@ KINDS: Final = (
         does="a starting node cannot read its disk and crashes immediately",
         inverse="reads succeed and the crashed nodes restart",
         reads=("nodes",),
-        draw=lambda generator: _with_a_crash(
+        draw=lambda generator: _pair_with_crash(
             generator, Fault(fault="read-error", nodes=(generator.rng.choice(generator.names),))
         ),
     ),

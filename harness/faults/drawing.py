@@ -23,36 +23,36 @@ def draw_faults(generator: FaultGenerator) -> tuple[Fault, ...]:
     A kind that does not fit the fault budget is replaced by another.
     """
     rng = generator.rng
-    wanted = rng.weighted(KIND_COUNT_WEIGHTS)
+    kind_count = rng.weighted(KIND_COUNT_WEIGHTS)
     enabled: list[str] = []
     faults: list[Fault] = []
     for kind in _by_weight(generator):
-        if len(enabled) == wanted:
+        if len(enabled) == kind_count:
             break
-        times = rng.between(1, _count_max(generator, kind))
-        drawn = [fault for _ in range(times) for fault in FAULTS[kind].draw(generator)]
+        draw_count = rng.between(1, _count_max(generator, kind))
+        drawn = [fault for _ in range(draw_count) for fault in FAULTS[kind].draw(generator)]
         if drawn:
             enabled.append(kind)
             faults += drawn
     for _ in range(LASTING_MAX if enabled else 0):
         if _active_ns(generator, faults) < generator.heal_ns // 3:
-            generator.tempo_ms, generator.is_lasting = generator.heal_ns // MS, True
+            generator.typical_duration_ms, generator.is_lasting = generator.heal_ns // MS, True
             faults += FAULTS[rng.choice(enabled)].draw(generator)
     return tuple(sorted(faults, key=lambda fault: fault.at_ns or 0))
 
 
 def _by_weight(generator: FaultGenerator) -> Iterator[str]:
     """Yield all kinds in a weighted random order."""
-    left = {kind: FAULTS[kind].weight for kind in generator.kinds}
-    while left:
-        kind = generator.rng.weighted(left)
-        del left[kind]
+    remaining = {kind: FAULTS[kind].weight for kind in generator.kinds}
+    while remaining:
+        kind = generator.rng.weighted(remaining)
+        del remaining[kind]
         yield kind
 
 
 def _count_max(generator: FaultGenerator, kind: str) -> int:
     """Return the maximum number of faults of a kind. Shorter faults allow more."""
-    return min(FAULTS[kind].most, max(3, generator.heal_ns // (generator.tempo_ms * MS)))
+    return min(FAULTS[kind].most, max(3, generator.heal_ns // (generator.typical_duration_ms * MS)))
 
 
 def _active_ns(generator: FaultGenerator, faults: Iterable[Fault]) -> int:

@@ -39,7 +39,7 @@ STOPPING: Final = frozenset({"crash", "crash-loop", "fsync-error", "disk-full", 
 """The fault kinds that can keep a node down while they are active."""
 
 
-def in_order(names: Iterable[str]) -> tuple[str, ...]:
+def sort_nodes(names: Iterable[str]) -> tuple[str, ...]:
     """Return the node names sorted by number."""
     return tuple(sorted(names, key=lambda name: int(name[1:])))
 
@@ -49,14 +49,14 @@ class Bounds(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         down_max: The maximum number of nodes that are down at once.
-        lost_max: The maximum number of nodes that leave, crash permanently or lose data on disk.
-        is_operated: Whether an operator can change the membership.
+        lost_max: The maximum number of nodes that are removed or lose data on disk.
+        has_operator: Whether the system has an operator (`Variant.operator`), so that its membership can change.
         is_unbounded: Whether faults may exceed the system's fault budget.
     """
 
     down_max: int
     lost_max: int = 0
-    is_operated: bool = False
+    has_operator: bool = False
     is_unbounded: bool = False
 
 
@@ -68,10 +68,10 @@ class FaultGenerator:
         kinds: The allowed fault kinds.
         names, clients: The nodes and clients that faults may affect.
         earliest_ns, heal_ns: The interval in which faults start.
-        tempo_ms: The typical duration of a fault.
+        typical_duration_ms: The typical duration of a fault.
         bounds: The limits on the faults.
         is_lasting: Whether the next fault must be long. A run is vacuous unless operations overlap with faults.
-        gone: The nodes that are permanently lost by the end of the run.
+        removed: The nodes that leave, are replaced or crash permanently by the end of the run.
     """
 
     def __init__(
@@ -88,8 +88,8 @@ class FaultGenerator:
         self.rng, self.kinds, self.bounds = rng, kinds, bounds
         self.names, self.clients, self.heal_ns = names, clients, heal_ns
         self.earliest_ns, self.is_lasting = 0, False
-        self.gone: list[str] = []
-        self.tempo_ms = rng.logarithmic(20, 6 * timeout_ns // MS)
+        self.removed: list[str] = []
+        self.typical_duration_ms = rng.logarithmic(20, 6 * timeout_ns // MS)
         self._down: list[tuple[int, int]] = []
         self._lost: list[str] = []
         self._newcomers = 0
@@ -98,13 +98,13 @@ class FaultGenerator:
         """Draw a start time before the heal."""
         return self.earliest_ns + self.rng.between(0, (self.heal_ns - self.earliest_ns) // MS) * MS
 
-    def lasts_ns(self) -> int:
-        """Draw a duration between a third of `tempo_ms` and three times it. The heal ends a fault early."""
-        return self.rng.logarithmic(self.tempo_ms // 3, 3 * self.tempo_ms) * MS
+    def draw_duration_ns(self) -> int:
+        """Draw a duration between a third of the typical one and three times it. The heal ends a fault early."""
+        return self.rng.logarithmic(self.typical_duration_ms // 3, 3 * self.typical_duration_ms) * MS
 
     def timed_fault(self, kind: str) -> Fault:
         """Draw a fault with a random start time and duration."""
-        return Fault(fault=kind, at_ns=self.begin_ns(), undo_after_ns=self.lasts_ns())
+        return Fault(fault=kind, at_ns=self.begin_ns(), undo_after_ns=self.draw_duration_ns())
 
     def reserve_for(self, fault: Fault, count: int = 1) -> bool:
         """Call `reserve_downtime` for the duration of `fault`."""
@@ -119,18 +119,18 @@ class FaultGenerator:
         """Draw the k-th occurrence of a random event, and possibly the 2k-th, 3k-th and so on."""
         rng = self.rng
         if rng.happens(1, 2):
-            event, largest = rng.choice(EFFECTS), 200
+            event, k_max = rng.choice(EFFECTS), 200
         else:
-            event, largest = f"note:{rng.weighted(NOTES)}", 10
-        k = rng.logarithmic(1, largest)
+            event, k_max = f"note:{rng.weighted(NOTES)}", 10
+        k = rng.logarithmic(1, k_max)
         count = rng.between(2, 12) if rng.happens(1, 2) else 1
-        return [Occurrence(node, event, k * time) for time in range(1, count + 1)]
+        return [Occurrence(node, event, k * multiple) for multiple in range(1, count + 1)]
 
     def one_or_leader(self) -> str:
         """Draw either the leader placeholder or a random node."""
         return LEADER if self.rng.happens(1, 2) else self.rng.choice(self.names)
 
-    def newcomer(self) -> str:
+    def next_node_name(self) -> str:
         """Return a name for the next node that joins."""
         self._newcomers += 1
         return f"n{len(self.names) + self._newcomers}"
@@ -152,30 +152,34 @@ class FaultGenerator:
         return node in self._lost
 
     def reserve_departure(self, node: str, at_ns: int) -> bool:
-        """Count `node` as permanently lost from `at_ns` on. Return False if that would exceed the bounds."""
-        if node in self.gone or not self.reserve_data_loss(node) or not self.reserve_downtime(1, at_ns, self.heal_ns):
+        """Count `node` as removed from `at_ns` on. Return False if that would exceed the bounds."""
+        if (
+            node in self.removed
+            or not self.reserve_data_loss(node)
+            or not self.reserve_downtime(1, at_ns, self.heal_ns)
+        ):
             return False
-        self.gone.append(node)
+        self.removed.append(node)
         return True
 
-    def count(self, fault: Fault, begin_ns: int) -> None:
+    def account_for(self, fault: Fault, begin_ns: int) -> None:
         """Account for a fault from another generator with the same parameters, which started at `begin_ns`."""
         end_ns = self.heal_ns if fault.undo_after_ns is None else begin_ns + fault.undo_after_ns
-        is_gone = fault.fault == "leave" or bool(fault.joins and fault.nodes)
+        is_removed = fault.fault == "leave" or bool(fault.joins and fault.nodes)
         if fault.joins:
             self._newcomers = max(self._newcomers, int(fault.joins[1:]) - len(self.names))
-        if is_gone or fault.fault == "rot":
+        if is_removed or fault.fault == "rot":
             self._lost += [node for node in fault.nodes if node not in self._lost]
-        if is_gone:
-            self.gone += fault.nodes
+        if is_removed:
+            self.removed += fault.nodes
             self._down.append((begin_ns, self.heal_ns))
         elif fault.fault in STOPPING:
             self._down += [(begin_ns, end_ns)] * max(1, len(fault.nodes))
 
     def draw_permanent_crashes(self) -> tuple[str, ...]:
-        """Draw the nodes that crash permanently at the heal. Together with other lost nodes they are a minority."""
-        most = min(self.bounds.lost_max, (len(self.names) - 1) // 2) - len(self._lost)
-        count = self.rng.between(0, max(0, most))
-        left = [name for name in self.names if name not in self._lost]
-        self.gone += (names := in_order(self.rng.shuffled(left)[:count]))
+        """Draw the nodes that crash permanently at the heal, within what is left of `lost_max` and a minority."""
+        count_max = min(self.bounds.lost_max, (len(self.names) - 1) // 2) - len(self._lost)
+        count = self.rng.between(0, max(0, count_max))
+        candidates = [name for name in self.names if name not in self._lost]
+        self.removed += (names := sort_nodes(self.rng.shuffled(candidates)[:count]))
         return names

@@ -30,10 +30,10 @@ class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
     Attributes:
         name: The name used in plans, budgets and reports.
         does: A one-sentence description of the effect.
-        inverse: A one-sentence description of undoing the fault, or "" if it is permanent.
+        inverse: A one-sentence description of what happens when the fault ends, or "" if it is permanent.
         reads: The fields of `plan.Fault` that it uses, besides those for its start and end.
         draw: Draws one fault or a related series. Returns an empty list if the fault budget does not allow it.
-        problem: Validates a fault. Returns an error message that reads on from the fault's name, or "".
+        problem: Validates a fault. Returns an error message, to be printed after the fault's name, or "".
         most: The maximum number of draws per plan.
         weight: The relative probability that a plan includes this kind.
     """

@@ -17,7 +17,7 @@ def _check_limit(fault: Fault) -> str:
     return "" if fault.count > 0 else "needs a `count` of at least 1"
 
 
-def _on_messages(
+def _draw_link_fault(
     generator: FaultGenerator, kind: str, *, rate: float = 0.0, most_ms: int = 0, count: int = 0
 ) -> list[Fault]:
     amount_ns = generator.rng.logarithmic(2, most_ms) * MS if most_ms else 0
@@ -32,16 +32,16 @@ KINDS: Final = (
     _probabilistic(
         name="loss",
         does="each message to or from the nodes is lost with probability `rate`",
-        inverse="messages are no longer lost",
+        inverse="lost messages are not sent again",
         reads=("nodes", "rate"),
-        draw=lambda generator: _on_messages(generator, "loss", rate=generator.rng.rate("0.005", "0.4")),
+        draw=lambda generator: _draw_link_fault(generator, "loss", rate=generator.rng.rate("0.005", "0.4")),
         weight=3,
     ),
     _probabilistic(
         name="duplication",
         does="with probability `rate` a message to or from the nodes arrives again, up to `amount_ns` later",
-        inverse="each message arrives once",
-        draw=lambda generator: _on_messages(
+        inverse="copies that are in flight still arrive",
+        draw=lambda generator: _draw_link_fault(
             generator, "duplication", rate=generator.rng.rate("0.01", "0.5"), most_ms=1_000
         ),
         weight=2,
@@ -49,8 +49,10 @@ KINDS: Final = (
     _probabilistic(
         name="delay",
         does="with probability `rate` a message to or from the nodes is delayed by up to `amount_ns` and may be overtaken",
-        inverse="messages have their normal delay",
-        draw=lambda generator: _on_messages(generator, "delay", rate=generator.rng.rate("0.02", "1"), most_ms=1_000),
+        inverse="messages that are in flight keep their extra delay",
+        draw=lambda generator: _draw_link_fault(
+            generator, "delay", rate=generator.rng.rate("0.02", "1"), most_ms=1_000
+        ),
         weight=3,
     ),
     _probabilistic(
@@ -59,8 +61,8 @@ KINDS: Final = (
             "with probability `rate` a message to or from the nodes is held until a later one on its link overtakes "
             "it, for at most `amount_ns`; FIFO links are not affected"
         ),
-        inverse="held messages are delivered and no more are held",
-        draw=lambda generator: _on_messages(
+        inverse="held messages are delivered at once",
+        draw=lambda generator: _draw_link_fault(
             generator, "reordering", rate=generator.rng.rate("0.02", "1"), most_ms=1_000
         ),
         weight=2,
@@ -71,21 +73,23 @@ KINDS: Final = (
             "messages to or from the nodes get an extra delay with a mean of about `amount_ns`: the median is about "
             "half of that, the 99.9th percentile 30 times and the maximum 50 times"
         ),
-        inverse="messages have their normal delay",
+        inverse="messages that are in flight keep their extra delay",
         reads=("nodes", "amount_ns"),
-        draw=lambda generator: _on_messages(generator, "heavy-tail", most_ms=50),
+        draw=lambda generator: _draw_link_fault(generator, "heavy-tail", most_ms=50),
         most=2,
     ),
     _limit(
         name="bandwidth",
         does="each link to or from the nodes transmits messages one at a time, at `count` bytes of JSON per second",
-        inverse="queued messages are sent at once and the limit is removed",
-        draw=lambda generator: _on_messages(generator, "bandwidth", count=generator.rng.logarithmic(1_000, 1_000_000)),
+        inverse="queued messages are sent at once",
+        draw=lambda generator: _draw_link_fault(
+            generator, "bandwidth", count=generator.rng.logarithmic(1_000, 1_000_000)
+        ),
     ),
     _limit(
         name="queue",
         does="each link to or from the nodes holds at most `count` messages in flight and drops the rest",
-        inverse="the limit is removed",
-        draw=lambda generator: _on_messages(generator, "queue", count=generator.rng.logarithmic(1, 16)),
+        inverse="dropped messages are not sent again",
+        draw=lambda generator: _draw_link_fault(generator, "queue", count=generator.rng.logarithmic(1, 16)),
     ),
 )

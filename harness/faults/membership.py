@@ -1,7 +1,8 @@
 """Membership faults: nodes that join, leave or lose their disk.
 
-The cluster manages its own membership, so the operator (`Variant.operator`) requests every change. A fault that cannot
-be undone counts as active until its `undo_after_ns` or the heal.
+The system under test manages its own membership, so every change is requested by the operator (`Variant.operator`), a
+client that acts as its administrator. A fault that cannot be undone counts as active until its `undo_after_ns` or the
+heal.
 """
 
 from __future__ import annotations
@@ -25,12 +26,12 @@ def needs_operator(fault: Fault) -> bool:
 
 
 def _check_join(fault: Fault) -> str:
-    return "" if fault.joins else "needs the name of the node that `joins`"
+    return "" if fault.joins else "needs the name of the new node in `joins`"
 
 
 def _check_one_node(fault: Fault) -> str:
-    here = fault.on is not None and not fault.nodes
-    return "" if len(fault.nodes) == 1 or here else "must name exactly one node"
+    targets_trigger_node = fault.on is not None and not fault.nodes
+    return "" if len(fault.nodes) == 1 or targets_trigger_node else "must name exactly one node"
 
 
 def _check_rollback(fault: Fault) -> str:
@@ -41,34 +42,40 @@ def _check_rollback(fault: Fault) -> str:
 
 
 def _draw_join(generator: FaultGenerator) -> list[Fault]:
-    return [replace(generator.timed_fault("join"), joins=generator.newcomer())] if generator.bounds.is_operated else []
+    return (
+        [replace(generator.timed_fault("join"), joins=generator.next_node_name())]
+        if generator.bounds.has_operator
+        else []
+    )
 
 
 def _draw_leave(generator: FaultGenerator) -> list[Fault]:
     """Draw the departure of one node, or of as many at once as the fault budget allows."""
-    if not generator.bounds.is_operated:
+    if not generator.bounds.has_operator:
         return []
-    at_ns, lasts_ns = generator.begin_ns(), generator.lasts_ns()
-    wanted = generator.rng.shuffled(generator.names)[: 1 if generator.rng.happens(1, 2) else len(generator.names)]
-    going = [node for node in wanted if generator.reserve_departure(node, at_ns)]
-    return [Fault(fault="leave", at_ns=at_ns, undo_after_ns=lasts_ns, nodes=(node,)) for node in going]
+    at_ns, lasts_ns = generator.begin_ns(), generator.draw_duration_ns()
+    candidates = generator.rng.shuffled(generator.names)[: 1 if generator.rng.happens(1, 2) else len(generator.names)]
+    leaving = [node for node in candidates if generator.reserve_departure(node, at_ns)]
+    return [Fault(fault="leave", at_ns=at_ns, undo_after_ns=lasts_ns, nodes=(node,)) for node in leaving]
 
 
 def _draw_lost_disk(generator: FaultGenerator, kind: str, amount_ns: int) -> list[Fault]:
     """Draw a disk loss. Outside the fault budget, the node may restart under its old name."""
     node, at_ns = generator.rng.choice(generator.names), generator.begin_ns()
-    lost = Fault(fault=kind, at_ns=at_ns, undo_after_ns=generator.lasts_ns(), nodes=(node,), amount_ns=amount_ns)
-    if generator.bounds.is_unbounded and (not generator.bounds.is_operated or generator.rng.happens(1, 2)):
-        return [lost]
-    if not generator.bounds.is_operated or not generator.reserve_departure(node, at_ns):
+    disk_loss = Fault(
+        fault=kind, at_ns=at_ns, undo_after_ns=generator.draw_duration_ns(), nodes=(node,), amount_ns=amount_ns
+    )
+    if generator.bounds.is_unbounded and (not generator.bounds.has_operator or generator.rng.happens(1, 2)):
+        return [disk_loss]
+    if not generator.bounds.has_operator or not generator.reserve_departure(node, at_ns):
         return []
-    return [replace(lost, joins=generator.newcomer())]
+    return [replace(disk_loss, joins=generator.next_node_name())]
 
 
 KINDS: Final = (
     FaultKind(
         name="join",
-        does="the node that `joins` starts with an empty disk, and the operator asks to add it",
+        does="a new node, named in `joins`, starts with an empty disk; a simulated administrator asks the cluster to add it",
         inverse="",
         reads=("joins",),
         draw=_draw_join,
@@ -78,7 +85,7 @@ KINDS: Final = (
     ),
     FaultKind(
         name="leave",
-        does="the operator asks to remove the node, which stops permanently once that succeeds",
+        does="a simulated administrator asks the cluster to remove the node, which stops permanently once that succeeds",
         inverse="",
         reads=("nodes",),
         draw=_draw_leave,
@@ -88,8 +95,9 @@ KINDS: Final = (
     ),
     FaultKind(
         name="wipe",
-        does="the node crashes and loses its disk permanently; the operator asks to replace it with the node that `joins`",
-        inverse="if no node joins, the same node restarts with an empty disk",
+        does="the node crashes and loses its disk permanently; if `joins` names a new node, a simulated administrator "
+        "asks the cluster to use it as the replacement",
+        inverse="if there is no replacement, the same node restarts with an empty disk",
         reads=("nodes", "joins"),
         draw=lambda generator: _draw_lost_disk(generator, "wipe", 0),
         problem=_check_one_node,
@@ -97,9 +105,9 @@ KINDS: Final = (
     ),
     FaultKind(
         name="rollback",
-        does="the node crashes and its disk reverts to its state `amount_ns` earlier; the operator asks to replace it "
-        "with the node that `joins`, which gets that disk",
-        inverse="if no node joins, the same node restarts with that disk",
+        does="the node crashes and its disk reverts to its state `amount_ns` earlier; if `joins` names a new node, it "
+        "gets that disk, and a simulated administrator asks the cluster to use it as the replacement",
+        inverse="if there is no replacement, the same node restarts with that disk",
         reads=("nodes", "joins", "amount_ns"),
         draw=lambda generator: _draw_lost_disk(generator, "rollback", generator.rng.logarithmic(10, 2_000) * MS),
         problem=_check_rollback,

@@ -8,41 +8,42 @@ from msgspec.structs import replace
 
 from ...impl.node import MS
 from ..plan import LEADER, Fault
-from .generator import FaultGenerator, in_order
+from .generator import FaultGenerator, sort_nodes
 from .kind import FaultKind, needs_amount
 
 
 def _draw_crash(generator: FaultGenerator) -> list[Fault]:
     if generator.is_lasting:
-        return _within_budget(
-            generator, (generator.rng.choice(generator.names),), generator.begin_ns(), generator.lasts_ns()
+        return _crash_if_within_budget(
+            generator, (generator.rng.choice(generator.names),), generator.begin_ns(), generator.draw_duration_ns()
         )
     shape = generator.rng.weighted({"event": 6, "one": 1, "leader": 3, "all": 1, "some": 1})
     if shape == "event":
-        return _crash_on_event(generator)
+        return _draw_crash_on_event(generator)
     lasts_ns = _restart_ns(generator)
     at_ns = generator.begin_ns()
     if shape == "leader":
-        return _within_budget(generator, (LEADER,), at_ns, lasts_ns)
+        return _crash_if_within_budget(generator, (LEADER,), at_ns, lasts_ns)
     count = {"one": 1, "some": generator.rng.between(1, len(generator.names)), "all": len(generator.names)}[shape]
     count = max(1, min(count, generator.bounds.down_max))
-    nodes = in_order(generator.rng.shuffled(generator.names)[:count])
-    return _within_budget(generator, nodes, at_ns, lasts_ns)
+    nodes = sort_nodes(generator.rng.shuffled(generator.names)[:count])
+    return _crash_if_within_budget(generator, nodes, at_ns, lasts_ns)
 
 
-def _within_budget(generator: FaultGenerator, nodes: tuple[str, ...], at_ns: int, lasts_ns: int) -> list[Fault]:
+def _crash_if_within_budget(
+    generator: FaultGenerator, nodes: tuple[str, ...], at_ns: int, lasts_ns: int
+) -> list[Fault]:
     crash = Fault(fault="crash", at_ns=at_ns, undo_after_ns=lasts_ns, nodes=nodes)
     return [crash] if generator.reserve_for(crash, len(nodes)) else []
 
 
-def _crash_on_event(generator: FaultGenerator) -> list[Fault]:
+def _draw_crash_on_event(generator: FaultGenerator) -> list[Fault]:
     rng = generator.rng
     node = "*" if rng.happens(1, 4) else rng.choice(generator.names)
     series = generator.series(node)
     restart_ns = rng.logarithmic(1, 20) * MS if rng.happens(1, 2) else _restart_ns(generator)
-    if not generator.reserve_downtime(
-        len(series) if node == "*" else 1, 0, generator.heal_ns
-    ):  # it could start at any time
+    # The event could occur at any time, so downtime is reserved for the whole fault phase.
+    if not generator.reserve_downtime(len(series) if node == "*" else 1, 0, generator.heal_ns):
         return []
     return [Fault(fault="crash", on=on, undo_after_ns=restart_ns) for on in series]
 
@@ -69,7 +70,7 @@ def _draw_pause(generator: FaultGenerator) -> list[Fault]:
     pause = generator.timed_fault("pause")
     if rng.happens(1, 4):
         count = rng.between(1, len(generator.names))
-        return [replace(pause, nodes=in_order(rng.shuffled(generator.names)[:count]))]
+        return [replace(pause, nodes=sort_nodes(rng.shuffled(generator.names)[:count]))]
     return [replace(pause, nodes=(generator.one_or_leader(),))]
 
 
@@ -100,8 +101,8 @@ KINDS: Final = (
     ),
     FaultKind(
         name="pause",
-        does="the nodes freeze: messages, timers and sync completions wait, even across a crash; clocks keep running",
-        inverse="the nodes resume and handle the waiting inputs in order",
+        does="the nodes freeze while their clocks keep running; messages, timers and sync completions queue up, and a node that restarts stays paused",
+        inverse="the nodes resume and handle the queued inputs in order",
         reads=("nodes",),
         draw=_draw_pause,
         most=12,
@@ -110,7 +111,7 @@ KINDS: Final = (
     FaultKind(
         name="slow-node",
         does="the nodes take `amount_ns` to handle each input, and later inputs queue up",
-        inverse="the nodes handle inputs instantly",
+        inverse="the nodes finish their current input, then handle the queued ones at once",
         reads=("nodes", "amount_ns"),
         draw=_draw_slow_node,
         problem=needs_amount,

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from ...impl.node import MS
 from ..plan import LEADER, Fault
 from ..randomness import SeededRng
-from .generator import FaultGenerator, in_order
+from .generator import FaultGenerator, sort_nodes
 from .kind import FaultKind
 
 Sides = tuple[tuple[str, ...], ...]
@@ -32,14 +32,14 @@ class Shape(msgspec.Struct, frozen=True, kw_only=True):
         name: The common name of the shape.
         does: A one-sentence description of which nodes can communicate.
         cuts: Returns a partition of this shape for the given shuffled nodes.
-        least: The minimum number of nodes.
+        nodes_min: The minimum number of nodes.
         weight: The relative probability of drawing this shape.
     """
 
     name: str
     does: str
     cuts: Callable[[SeededRng, Sequence[str]], Cut]
-    least: int = 2
+    nodes_min: int = 2
     weight: int = 1
 
 
@@ -56,7 +56,7 @@ def _minority(rng: SeededRng, nodes: Sequence[str]) -> Cut:
 
 
 def _two_sides(nodes: Sequence[str], size: int) -> Cut:
-    return Cut(sides=(in_order(nodes[:size]), in_order(nodes[size:])))
+    return Cut(sides=(sort_nodes(nodes[:size]), sort_nodes(nodes[size:])))
 
 
 def _leader(_: SeededRng, __: Sequence[str]) -> Cut:
@@ -66,8 +66,12 @@ def _leader(_: SeededRng, __: Sequence[str]) -> Cut:
 def _bridge(_: SeededRng, nodes: Sequence[str]) -> Cut:
     """Split the nodes into two halves that are connected only through the first node."""
     half = len(nodes) // 2
-    one, other = nodes[1 : half + 1], nodes[half + 1 :]
-    return Cut(links=tuple(link for here in one for there in other for link in (f"{here}>{there}", f"{there}>{here}")))
+    left_half, right_half = nodes[1 : half + 1], nodes[half + 1 :]
+    return Cut(
+        links=tuple(
+            link for left in left_half for right in right_half for link in (f"{left}>{right}", f"{right}>{left}")
+        )
+    )
 
 
 def _ring(_: SeededRng, nodes: Sequence[str]) -> Cut:
@@ -77,12 +81,12 @@ def _ring(_: SeededRng, nodes: Sequence[str]) -> Cut:
     """
     size = len(nodes)
     reach = (size // 2 + 1) // 2
-    heard = {0, 1} if size == 3 else {step % size for step in range(-reach, reach + 1)}
+    audible_offsets = {0, 1} if size == 3 else {step % size for step in range(-reach, reach + 1)}
     return Cut(
         links=tuple(
             f"{nodes[sender]}>{nodes[receiver]}"
             for sender, receiver in permutations(range(size), 2)
-            if (sender - receiver) % size not in heard
+            if (sender - receiver) % size not in audible_offsets
         )
     )
 
@@ -95,18 +99,18 @@ def _random(rng: SeededRng, nodes: Sequence[str]) -> Cut:
 
 
 SHAPES: Final = (
-    Shape(name="one node", does="one node is isolated from the others", cuts=_one_node, least=1, weight=2),
+    Shape(name="one node", does="one node is isolated from the others", cuts=_one_node, nodes_min=1, weight=2),
     Shape(name="halves", does="two sides whose sizes differ by at most one", cuts=_halves, weight=2),
     Shape(
         name="majority and minority",
         does="more than half of the nodes on one side, and less than half on the other",
         cuts=_minority,
-        least=3,
+        nodes_min=3,
         weight=2,
     ),
-    Shape(name="bridge", does="two halves that only one node connects", cuts=_bridge, least=3),
-    Shape(name="majorities ring", does="every node hears a majority, no two the same one", cuts=_ring, least=3),
-    Shape(name="leader isolated", does="the most recent leader is isolated", cuts=_leader, least=1, weight=5),
+    Shape(name="bridge", does="two halves that only one node connects", cuts=_bridge, nodes_min=3),
+    Shape(name="majorities ring", does="every node hears a majority, no two the same one", cuts=_ring, nodes_min=3),
+    Shape(name="leader isolated", does="the most recent leader is isolated", cuts=_leader, nodes_min=1, weight=5),
     Shape(name="random cut", does="a random set of directed links is cut", cuts=_random),
 )
 """The shapes of generated partitions. A handwritten plan may use any other shape."""
@@ -118,7 +122,7 @@ SLOW_MAX_MS: Final = 500
 MODES: Final[Mapping[Literal["drop", "hold", "slow"], int]] = {"drop": 5, "hold": 3, "slow": 1}
 
 
-def _problem(fault: Fault) -> str:
+def _check_partition(fault: Fault) -> str:
     if fault.cut and (fault.sides or fault.one_way):
         return "cannot combine a `cut` with `sides` or `one_way`"
     for link in fault.cut:
@@ -132,7 +136,7 @@ def _problem(fault: Fault) -> str:
 
 def _draw(generator: FaultGenerator) -> list[Fault]:
     rng = generator.rng
-    shape = rng.weighted({shape: shape.weight for shape in SHAPES if shape.least <= len(generator.names)})
+    shape = rng.weighted({shape: shape.weight for shape in SHAPES if shape.nodes_min <= len(generator.names)})
     cut = shape.cuts(rng, rng.shuffled(generator.names))
     if rng.happens(1, 4):
         cut = with_clients(rng, cut, generator.names, generator.clients)
@@ -140,7 +144,7 @@ def _draw(generator: FaultGenerator) -> list[Fault]:
     mode = rng.weighted(MODES)
     fault = Fault(
         fault="partition",
-        undo_after_ns=generator.lasts_ns(),
+        undo_after_ns=generator.draw_duration_ns(),
         sides=sides,
         cut=cut.links,
         mode=mode,
@@ -155,17 +159,17 @@ def _draw(generator: FaultGenerator) -> list[Fault]:
 def with_clients(rng: SeededRng, cut: Cut, nodes: Sequence[str], clients: Sequence[str]) -> Cut:
     """Put each client on a random side. If the partition is a set of links, a client shares a random node's cuts."""
     if not cut.links:
-        both = [list(side) for side in (*cut.sides, ())][:2]
+        sides = [list(side) for side in (*cut.sides, ())][:2]
         for client in clients:
-            both[rng.below(2)].append(client)
-        return Cut(sides=tuple(tuple(side) for side in both))
+            sides[rng.below(2)].append(client)
+        return Cut(sides=tuple(tuple(side) for side in sides))
     links = list(cut.links)
     for client in clients:
-        links += _beside(client, rng.choice(nodes), cut.links)
+        links += _links_like_node(client, rng.choice(nodes), cut.links)
     return Cut(links=tuple(links))
 
 
-def _beside(client: str, node: str, links: Sequence[str]) -> Iterator[str]:
+def _links_like_node(client: str, node: str, links: Sequence[str]) -> Iterator[str]:
     """Yield the links of `client` that correspond to the cut links of `node`."""
     for link in links:
         sender, receiver = link.split(">")
@@ -185,7 +189,7 @@ KINDS: Final = (
         inverse="the network heals and held messages are sent",
         reads=("sides", "cut", "mode", "one_way", "amount_ns"),
         draw=_draw,
-        problem=_problem,
+        problem=_check_partition,
         most=20,
         weight=8,
     ),

@@ -73,7 +73,7 @@ class _Scope:
         alternative = " (or simulate the call with --determinism virtual)" if target.substitute is not None else ""
         caught = NondeterministicRun(
             f"{self._plan.system} ({self._plan.variant})",
-            f"{target.shown} is called at {call.site}; use {target.instead} instead{alternative}",
+            f"{target.display_name} is called at {call.site}; use {target.alternative} instead{alternative}",
         )
         self.caught = self.caught or caught
         raise caught
@@ -89,26 +89,26 @@ class _Scope:
 _scopes: Final[dict[int, list[_Scope]]] = {}
 """The active scopes by thread, innermost last."""
 
-_replaced: Final[list[tuple[Any, str, Guard]]] = []
+_patched: Final[list[tuple[Any, str, Guard]]] = []
 """The patched attributes as (owner, name, original), in the order of patching."""
 
 _guards: Final[dict[Guarded, tuple[Guard, Guard]]] = {}
 """The (original, guard) pairs. A new guard is created if other code has patched the original."""
 
-_changing: Final = threading.Lock()
+_patch_lock: Final = threading.Lock()
 
 
 @contextmanager
 def _activate(scope: _Scope, modules: Iterable[ModuleType]) -> Iterator[None]:
     thread = get_ident()
-    with _changing:
+    with _patch_lock:
         _scopes.setdefault(thread, []).append(scope)
     try:
-        with _changing:
-            _replace(modules)
+        with _patch_lock:
+            _install_guards(modules)
         yield
     finally:
-        with _changing:
+        with _patch_lock:
             _scopes[thread].remove(scope)
             if not _scopes[thread]:
                 del _scopes[thread]
@@ -116,29 +116,29 @@ def _activate(scope: _Scope, modules: Iterable[ModuleType]) -> Iterator[None]:
                 _restore()
 
 
-def _replace(modules: Iterable[ModuleType]) -> None:
+def _install_guards(modules: Iterable[ModuleType]) -> None:
     """Install the guards that are not yet installed."""
-    if not _replaced:
+    if not _patched:
         for target in GUARDED:
             owner, original = target.find()
             if original is not None:
-                _put(owner, target.attribute, original, _guard_of(target, original))
+                _patch(owner, target.attribute, original, _guard_of(target, original))
     by_identity = {id(original): guard for original, guard in _guards.values()}
     for module in modules:
         for name, value in list(vars(module).items()):
             guard = by_identity.get(id(value))
             if guard is not None:
-                _put(module, name, value, guard)
+                _patch(module, name, value, guard)
 
 
-def _put(owner: Any, name: str, original: Guard, guard: Guard) -> None:
-    _replaced.append((owner, name, original))
+def _patch(owner: Any, name: str, original: Guard, guard: Guard) -> None:
+    _patched.append((owner, name, original))
     setattr(owner, name, guard)
 
 
 def _restore() -> None:
-    while _replaced:
-        owner, name, original = _replaced.pop()
+    while _patched:
+        owner, name, original = _patched.pop()
         setattr(owner, name, original)
 
 
@@ -151,13 +151,13 @@ def _guard_of(target: Guarded, original: Guard) -> Guard:
 
 def _new_guard(target: Guarded, original: Guard) -> Guard:
     @wraps(original)
-    def guard(*arguments: Any, **named: Any) -> Any:
+    def guard(*arguments: Any, **keywords: Any) -> Any:
         scopes = _scopes.get(get_ident())
-        if scopes and target.offends(*arguments, **named):
+        if scopes and target.is_nondeterministic(*arguments, **keywords):
             call = call_of(_caller())
             if call is not None:
-                return scopes[-1].intercept(target, original, call)(*arguments, **named)
-        return original(*arguments, **named)
+                return scopes[-1].intercept(target, original, call)(*arguments, **keywords)
+        return original(*arguments, **keywords)
 
     return guard
 
@@ -171,7 +171,7 @@ def modules_of(factories: Iterable[Any]) -> list[ModuleType]:
     """Return the modules that define these factories and, for classes, their base classes."""
     names: dict[str, None] = {}
     for factory in factories:
-        cached = factory.func if isinstance(factory, partial) else factory
-        for part in cached.__mro__ if isinstance(cached, type) else (cached,):
+        function = factory.func if isinstance(factory, partial) else factory
+        for part in function.__mro__ if isinstance(function, type) else (function,):
             names[str(getattr(part, "__module__", ""))] = None
     return [module for name in names if name != "builtins" and (module := sys.modules.get(name)) is not None]

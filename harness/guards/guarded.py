@@ -56,19 +56,19 @@ class Guarded:
         module: The module that defines it.
         owner: The class that defines it, or "" for a function.
         attribute: Its name in the module or class.
-        shown: Its name in error messages.
-        instead: The alternative that a node should use.
+        display_name: Its name in error messages.
+        alternative: The alternative that a node should use.
         substitute: The replacement in virtual mode, or None if it is forbidden in both modes.
-        offends: Returns whether a call with the given arguments is nondeterministic.
+        is_nondeterministic: Returns whether a call with the given arguments is nondeterministic.
     """
 
     module: str
     owner: str
     attribute: str
-    shown: str
-    instead: str
+    display_name: str
+    alternative: str
     substitute: Substitute | None = None
-    offends: Callable[..., bool] = _always
+    is_nondeterministic: Callable[..., bool] = _always
 
     def find(self) -> tuple[Any, Function | None]:
         """Return the owner and the function. The function is None if it is unavailable or not imported."""
@@ -96,15 +96,15 @@ def _wall(caller: Caller, _: Function) -> Function:
     return lambda: caller.clock.wall_ns() / SECOND
 
 
-def _counted_ns(caller: Caller, _: Function) -> Function:
+def _monotonic_ns(caller: Caller, _: Function) -> Function:
     return lambda: caller.clock.monotonic_ns()  # noqa: PLW0108  # as above
 
 
-def _counted(caller: Caller, _: Function) -> Function:
+def _monotonic(caller: Caller, _: Function) -> Function:
     return lambda: caller.clock.monotonic_ns() / SECOND
 
 
-def _by_number_ns(caller: Caller, _: Function) -> Function:
+def _clock_gettime_ns(caller: Caller, _: Function) -> Function:
     def read(clock: int) -> int:
         is_wall = clock == getattr(time, "CLOCK_REALTIME", None)
         return caller.clock.wall_ns() if is_wall else caller.clock.monotonic_ns()
@@ -112,24 +112,24 @@ def _by_number_ns(caller: Caller, _: Function) -> Function:
     return read
 
 
-def _by_number(caller: Caller, original: Function) -> Function:
-    return lambda clock: _by_number_ns(caller, original)(clock) / SECOND
+def _clock_gettime(caller: Caller, original: Function) -> Function:
+    return lambda clock: _clock_gettime_ns(caller, original)(clock) / SECOND
 
 
-def _date(caller: Caller, _: Function) -> Function:
+def _gmtime(caller: Caller, _: Function) -> Function:
     """Return the node's date. Simulated nodes use UTC."""
     return lambda *_: time.gmtime(caller.clock.wall_ns() // SECOND)
 
 
-def _date_in_words(caller: Caller, _: Function) -> Function:
+def _asctime(caller: Caller, _: Function) -> Function:
     return lambda *_: time.asctime(time.gmtime(caller.clock.wall_ns() // SECOND))
 
 
-def _formatted(caller: Caller, original: Function) -> Function:
-    return lambda form: original(form, time.gmtime(caller.clock.wall_ns() // SECOND))
+def _strftime(caller: Caller, original: Function) -> Function:
+    return lambda template: original(template, time.gmtime(caller.clock.wall_ns() // SECOND))
 
 
-def _now(*arguments: Any) -> bool:
+def _has_no_time(*arguments: Any) -> bool:
     """Return whether a date function is called without a time, so that it reads the clock."""
     return not arguments or arguments[0] is None
 
@@ -143,19 +143,19 @@ COUNTING: Final = ("monotonic", "perf_counter", "process_time", "thread_time")
 CLOCKS: Final[Mapping[str, tuple[Substitute, Callable[..., bool]]]] = {
     "time": (_wall, _always),
     "time_ns": (_wall_ns, _always),
-    **dict.fromkeys(COUNTING, (_counted, _always)),
-    **{f"{name}_ns": (_counted_ns, _always) for name in COUNTING},
-    "clock_gettime": (_by_number, _always),
-    "clock_gettime_ns": (_by_number_ns, _always),
-    **dict.fromkeys(("gmtime", "localtime"), (_date, _now)),
-    **dict.fromkeys(("ctime", "asctime"), (_date_in_words, _now)),
-    "strftime": (_formatted, _formats_now),
+    **dict.fromkeys(COUNTING, (_monotonic, _always)),
+    **{f"{name}_ns": (_monotonic_ns, _always) for name in COUNTING},
+    "clock_gettime": (_clock_gettime, _always),
+    "clock_gettime_ns": (_clock_gettime_ns, _always),
+    **dict.fromkeys(("gmtime", "localtime"), (_gmtime, _has_no_time)),
+    **dict.fromkeys(("ctime", "asctime"), (_asctime, _has_no_time)),
+    "strftime": (_strftime, _formats_now),
 }
 
 
 def _clocks() -> Iterator[Guarded]:
-    for name, (substitute, offends) in CLOCKS.items():
-        yield Guarded("time", "", name, f"time.{name}", CLOCK, substitute, offends)
+    for name, (substitute, is_nondeterministic) in CLOCKS.items():
+        yield Guarded("time", "", name, f"time.{name}", CLOCK, substitute, is_nondeterministic)
 
 
 # --- randomness
@@ -169,7 +169,7 @@ def _bytes(caller: Caller, _: Function) -> Function:
     return lambda size, _flags=0: caller.rng.randbytes(size)
 
 
-def _seeded(caller: Caller, original: Function) -> Function:
+def _seed_from_stream(caller: Caller, original: Function) -> Function:
     return lambda generator, *_, **__: original(generator, caller.rng.getrandbits(128))
 
 
@@ -177,7 +177,7 @@ def _has_no_seed(_: Random, a: Any = None, *__: Any, **___: Any) -> bool:
     return a is None
 
 
-def _through(_: Caller, original: Function) -> Function:
+def _unchanged(_: Caller, original: Function) -> Function:
     """Return the original, whose source of randomness is already guarded."""
     return original
 
@@ -186,11 +186,11 @@ def _random_sources() -> Iterator[Guarded]:
     for name in random.__all__:
         if name[0].islower():
             yield Guarded("random", "", name, f"random.{name}", RNG, _rng(name))
-    yield Guarded("random", "Random", "seed", "random.Random without a seed", RNG, _seeded, _has_no_seed)
+    yield Guarded("random", "Random", "seed", "random.Random without a seed", RNG, _seed_from_stream, _has_no_seed)
     for name in secrets.__all__:
         if name[0].islower() and name != "compare_digest":
-            yield Guarded("secrets", "", name, f"secrets.{name}", RNG, _through)
-    yield Guarded("uuid", "", "uuid4", "uuid.uuid4", RNG, _through)
+            yield Guarded("secrets", "", name, f"secrets.{name}", RNG, _unchanged)
+    yield Guarded("uuid", "", "uuid4", "uuid.uuid4", RNG, _unchanged)
     for name in ("uuid1", "uuid6", "uuid7"):  # they keep the last timestamp in module state
         yield Guarded("uuid", "", name, f"uuid.{name}", RNG)
     yield Guarded("random", "", "_urandom", "random.SystemRandom", RNG, _bytes)

@@ -37,17 +37,17 @@ def call_of(frame: FrameType) -> CallSite | None:
     """
     if _module_of(frame).startswith("logging"):
         return None
-    found = frame
-    at: FrameType | None = frame
-    while at is not None:
-        module = _module_of(at)
+    best = frame
+    current: FrameType | None = frame
+    while current is not None:
+        module = _module_of(current)
         if module.startswith(HARNESS) and not module.startswith(GUARDS):
-            return _call(at, f"{found.f_code.co_filename}:{found.f_lineno}")
-        if at.f_code.co_filename.startswith("<frozen importlib"):
+            return _call_site(current, f"{best.f_code.co_filename}:{best.f_lineno}")
+        if current.f_code.co_filename.startswith("<frozen importlib"):
             return None
-        if _distance(at) < _distance(found):
-            found = at
-        at = at.f_back
+        if _distance(current) < _distance(best):
+            best = current
+        current = current.f_back
     return None
 
 
@@ -55,9 +55,9 @@ def _module_of(frame: FrameType) -> str:
     return str(frame.f_globals.get("__name__", ""))
 
 
-def _call(frame: FrameType, site: str) -> CallSite | None:
+def _call_site(frame: FrameType, site: str) -> CallSite | None:
     """Return the call site if this harness frame is calling into a node or client."""
-    for name in ("self", "life", "incarnation"):
+    for name in ("self", "incarnation"):
         owner: Any = frame.f_locals.get(name)
         if hasattr(owner, "address") and hasattr(owner, "clock"):  # an incarnation or a machine
             return CallSite(owner.address, owner.clock, site)

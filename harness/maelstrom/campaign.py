@@ -16,7 +16,7 @@ from ..campaigns.store import Store, clear_running
 from ..plan import Plan, Timing, write_plan
 from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..shrinking.failure import Failure, Preconditions, allowed_sizes, anomaly_time_ns, recovery_ns
-from ..shrinking.shrink import FRUGAL, shrink
+from ..shrinking.shrink import CHEAP_STRATEGIES, shrink
 from .plans import Setup, read_settings
 from .runs import ProgramRun
 from .workloads import workload_named
@@ -43,24 +43,26 @@ def run_campaign(
     chooser = _TimeModeChooser(list(modes), is_forced, store, progress)
     result = None
     for runs, seed in enumerate(seeds, 1):
-        made = chooser.run(setup.plan(seed))
-        if made.anomaly == "not-started" and not made.run.evidence.trace.of_kind("restart"):
-            assert isinstance(made.verdict, Refuted)
-            raise UsageError("\n    ".join((f"the program does not start: {made.verdict.anomaly}", *made.log_tail)))
-        folder = MaelstromWorld.save(made, store.root, _name(made))
-        if result is None or made.anomaly or not isinstance(result.checked.verdict, Undecided):
-            result = MaelstromResult(made, folder)
+        checked = chooser.run(setup.plan(seed))
+        if checked.anomaly == "not-started" and not checked.run.evidence.trace.of_kind("restart"):
+            assert isinstance(checked.verdict, Refuted)
+            raise UsageError(
+                "\n    ".join((f"the program does not start: {checked.verdict.anomaly}", *checked.log_tail))
+            )
+        folder = MaelstromWorld.save(checked, store.root, _name(checked))
+        if result is None or checked.anomaly or not isinstance(result.checked.verdict, Undecided):
+            result = MaelstromResult(checked, folder)
         result = dataclasses.replace(result, runs=runs, rejected_modes=tuple(chooser.rejected_modes))
-        if made.anomaly:
-            return result if made.program.time == "real" else _Shrinker(result, starts_max, progress).smallest(store)
+        if checked.anomaly:
+            return result if checked.program.time == "real" else _Shrinker(result, starts_max, progress).shrink(store)
     assert result is not None, "seeds must not be empty"
     return result
 
 
-def _name(made: ProgramRun) -> str:
+def _name(checked: ProgramRun) -> str:
     """Return a folder name that is unique to this run of this program."""
-    plan = made.run.plan
-    content = write_plan(replace(plan, program=replace(made.program, home="."))) + made.run.digest.encode()
+    plan = checked.run.plan
+    content = write_plan(replace(plan, program=replace(checked.program, home="."))) + checked.run.digest.encode()
     return f"{plan.workload}-{plan.seed}-{blake2b(content, digest_size=4).hexdigest()}"
 
 
@@ -81,7 +83,7 @@ class _TimeModeChooser:
         plan = replace(plan, program=replace(plan.program, time=mode))
         try:
             with self.store.stream(plan) as history:
-                made = MaelstromWorld(takes_offer=not self.is_forced, history=history).run(plan)
+                checked = MaelstromWorld(takes_offer=not self.is_forced, history=history).run(plan)
         except UsageError as error:
             clear_running(self.store)
             if not isinstance(error, UncontrolledTime):
@@ -94,47 +96,47 @@ class _TimeModeChooser:
             self.rejected_modes = [] if error.instead == "says" else [*self.rejected_modes, str(error)]
             return self.run(plan)
         clear_running(self.store)
-        return made
+        return checked
 
 
 class _Shrinker:
     """Shrinks a failure within a limit on process starts."""
 
-    def __init__(self, trial: MaelstromResult, starts_max: int, progress: Callable[[str], None]) -> None:
-        plan = trial.checked.run.plan
-        self._trial, self._progress = trial, progress
+    def __init__(self, result: MaelstromResult, starts_max: int, progress: Callable[[str], None]) -> None:
+        plan = result.checked.run.plan
+        self._result, self._progress = result, progress
         self._starts, self._starts_max = 0, starts_max
-        self._latest = trial.checked
-        is_about_end = workload_named(plan.workload).converges and trial.checked.verdict.checker not in {
+        self._latest = result.checked
+        needs_final_reads = workload_named(plan.workload).converges and result.checked.verdict.checker not in {
             "protocol",
             "availability",
         }
-        self._basis = Preconditions(
+        self._preconditions = Preconditions(
             sizes=allowed_sizes(tuple(range(plan.nodes)), plan),
-            recovery_ns=recovery_ns(plan) if is_about_end else (0, 0),
-            reads_all=is_about_end,
+            recovery_ns=recovery_ns(plan) if needs_final_reads else (0, 0),
+            reads_all=needs_final_reads,
         )
 
-    def smallest(self, store: Store) -> MaelstromResult:
+    def shrink(self, store: Store) -> MaelstromResult:
         """Return the result with the shrunk failure, which is run once more to check that it is reproducible."""
-        found = made = self._trial.checked
-        is_of_share = found.anomaly == "unavailable" and read_settings(found.run.plan).availability < 1
-        shrinks, repeats = self._starts_max > 0 and not is_of_share, False
+        original = final = self._result.checked
+        depends_on_ratio = original.anomaly == "unavailable" and read_settings(original.run.plan).availability < 1
+        shrinks, repeats = self._starts_max > 0 and not depends_on_ratio, False
         with suppress(NondeterministicRun, UncontrolledTime):
             if shrinks:
                 shrink(
-                    self._failure(found),
+                    self._failure(original),
                     self._reproduce,
-                    is_spent=lambda: self._starts >= self._starts_max,
-                    strategies=FRUGAL,
+                    is_out_of_budget=lambda: self._starts >= self._starts_max,
+                    strategies=CHEAP_STRATEGIES,
                 )
-            made = MaelstromWorld(trace="full").run(self._latest.run.plan)
-            repeats = made.run.digest == self._latest.run.digest
-        made = made if repeats else self._latest
+            final = MaelstromWorld(trace="full").run(self._latest.run.plan)
+            repeats = final.run.digest == self._latest.run.digest
+        final = final if repeats else self._latest
         return dataclasses.replace(
-            self._trial,
-            checked=made,
-            folder=MaelstromWorld.save(made, store.root, _name(made)),
+            self._result,
+            checked=final,
+            folder=MaelstromWorld.save(final, store.root, _name(final)),
             repeats=repeats,
             starts=self._starts,
             hit_start_limit=shrinks and self._starts >= self._starts_max,
@@ -145,13 +147,13 @@ class _Shrinker:
             f"shrinking: {self._latest.run.plan.size[0]} operations, {self._starts} of {self._starts_max} starts"
         )
         self._starts += plan.nodes  # counted even if the run raises
-        made = MaelstromWorld().run(plan)
-        self._starts += made.starts - plan.nodes
-        if made.anomaly != self._trial.checked.anomaly:
+        checked = MaelstromWorld().run(plan)
+        self._starts += checked.starts - plan.nodes
+        if checked.anomaly != self._result.checked.anomaly:
             return None
-        self._latest = made
-        return self._failure(made)
+        self._latest = checked
+        return self._failure(checked)
 
-    def _failure(self, made: ProgramRun) -> Failure:
-        assert isinstance(made.verdict, Refuted)
-        return Failure(made.run, anomaly_time_ns(made.verdict, made.run), preconditions=self._basis)
+    def _failure(self, checked: ProgramRun) -> Failure:
+        assert isinstance(checked.verdict, Refuted)
+        return Failure(checked.run, anomaly_time_ns(checked.verdict, checked.run), preconditions=self._preconditions)

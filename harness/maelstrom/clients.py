@@ -39,7 +39,7 @@ class RpcClient(ABC):
     """Sends the requests of an operation to its node, one at a time."""
 
     def __init__(self, context: Context) -> None:
-        self._node, self._msg_id, self._asked = context.peers[0], 0, ""
+        self._node, self._msg_id, self._request_type = context.peers[0], 0, ""
         self._exchange: Exchange | None = None
 
     @abstractmethod
@@ -49,10 +49,10 @@ class RpcClient(ABC):
     def on_invoke(self, invocation: Invocation, out: ClientOutbox, /) -> None:
         self._node = invocation.node or self._node
         self._exchange = self.perform(invocation.action, invocation.key, invocation.argument)
-        self._ask(next(self._exchange), out)
+        self._send_request(next(self._exchange), out)
 
-    def _ask(self, request: Fields, out: ClientOutbox) -> None:
-        self._msg_id, self._asked = self._msg_id + 1, request["type"]
+    def _send_request(self, request: Fields, out: ClientOutbox) -> None:
+        self._msg_id, self._request_type = self._msg_id + 1, request["type"]
         out.send(self._node, body_of({**request, "msg_id": self._msg_id}))
 
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox, /) -> None:
@@ -63,25 +63,27 @@ class RpcClient(ABC):
             return
         exchange, self._exchange = self._exchange, None
         try:
-            self._ask(self._next(exchange, reply), out)
+            self._send_request(self._resume(exchange, reply), out)
             self._exchange = exchange
         except StopIteration as end:
             out.complete("ok", end.value)
         except ErrorReply as error:
-            out.complete("fail" if error.code in DEFINITE or self._asked == "read" else "info", str(error))
+            out.complete("fail" if error.code in DEFINITE or self._request_type == "read" else "info", str(error))
         except ValueError as error:
             out.note(
-                "misbehaved", "malformed-reply", f"{sender} answered {self._asked} with {quoted(message.json)}: {error}"
+                "misbehaved",
+                "malformed-reply",
+                f"{sender} answered {self._request_type} with {quoted(message.json)}: {error}",
             )
             out.complete("info", "a malformed reply")
 
-    def _next(self, exchange: Exchange, reply: Fields) -> Fields:
+    def _resume(self, exchange: Exchange, reply: Fields) -> Fields:
         if _field(reply, "in_reply_to", int) != self._msg_id:
             raise ValueError(f"`in_reply_to` must be {self._msg_id}")
         if reply.get("type") == "error":
             return exchange.throw(ErrorReply(reply))
-        if reply.get("type") != f"{self._asked}_ok":
-            raise ValueError(f"`type` must be {self._asked}_ok or error")
+        if reply.get("type") != f"{self._request_type}_ok":
+            raise ValueError(f"`type` must be {self._request_type}_ok or error")
         return exchange.send(reply)
 
     def on_timer(self, name: str, out: ClientOutbox, /) -> None:  # noqa: B027  # required by the client protocol
@@ -137,13 +139,13 @@ class TxnClient(RpcClient):
 
     def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
         steps = _field((yield {"type": action, "txn": argument}), "txn", list[tuple[str, Any, Any]])
-        if not same(freeze([(do, key, None if do == "r" else value) for do, key, value in steps]), argument):
+        if not same(freeze([(kind, key, None if kind == "r" else value) for kind, key, value in steps]), argument):
             raise ValueError(f"`txn` must have the steps of {to_json(argument)}")
         return steps
 
 
 class KafkaClient(RpcClient):
-    """The kafka client. It sends, and polls its assigned logs from their committed offsets, committing what it polls."""
+    """The kafka client. It polls its assigned logs from their committed offsets, and commits what it has polled."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -168,6 +170,6 @@ class KafkaClient(RpcClient):
             self._offsets |= {log: max(self._offsets.get(log, 0), offset + 1) for log, offset in highest.items()}
             return [["poll", {log: polled[log] for log in highest}]]
         committed = _field((yield {"type": "list_committed_offsets", "keys": argument}), "offsets", dict[str, int])
-        known = committed | self._offsets if action == "assign" else {}
-        self._offsets = {log: known.get(log, 0) for log in argument}
+        start_offsets = committed | self._offsets if action == "assign" else {}
+        self._offsets = {log: start_offsets.get(log, 0) for log in argument}
         return argument

@@ -22,7 +22,7 @@ from .wire import from_wire, to_wire
 ACTIONS: Final = {"read": "get", "write": "put"}
 """The actions that correspond to lin-kv's request types. Any other type is used as the action."""
 
-GIVE_UP: Final = "gateway: give up"
+TIMEOUT_TIMER: Final = "gateway: give up"
 
 
 class LocalEndpoint:
@@ -39,7 +39,7 @@ class LocalEndpoint:
         self.serving: tuple[NodeId, Fields] | None = None
 
     def send(self, to: NodeId, message: Message, /) -> None:
-        self._gateway.carry(self.address, to, message)
+        self._gateway.route(self.address, to, message)
 
     def set_timer(self, name: str, delay_ns: int, /) -> None:
         self.timers[name] = self._gateway.context.clock.monotonic_ns() + delay_ns
@@ -62,13 +62,13 @@ class LocalEndpoint:
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:
         """Reply to the request that is being served."""
         if self.serving is not None:
-            (asker, request), self.serving = self.serving, None
-            self.cancel_timer(GIVE_UP)
+            (requester, request), self.serving = self.serving, None
+            self.cancel_timer(TIMEOUT_TIMER)
             self._gateway.emit(
-                asker, {**_reply(request["type"], outcome, result), "in_reply_to": request.get("msg_id")}
+                requester, {**_reply(request["type"], outcome, result), "in_reply_to": request.get("msg_id")}
             )
             if outcome == "info":
-                del self._gateway.residents[self.address]
+                del self._gateway.endpoints[self.address]
 
 
 def _reply(action: str, outcome: Outcome, result: Value) -> Fields:
@@ -102,10 +102,10 @@ class Gateway:
         self.context, self.emit, self._variant, self._timeout_ns = context, emit, variant, timeout_ns
         self._local: deque[tuple[NodeId, NodeId, Message]] = deque()
         self._node = LocalEndpoint(self, context.id, variant.nodes(replace(context, stored=disk.stored)), disk)
-        self.residents = {context.id: self._node}
+        self.endpoints = {context.id: self._node}
         self._node.code.on_start(self._node)
 
-    def carry(self, sender: NodeId, to: NodeId, message: Message) -> None:
+    def route(self, sender: NodeId, to: NodeId, message: Message) -> None:
         """Send a message within this process or to another node."""
         node = to.partition("/")[0]
         if node == self.context.id:
@@ -122,17 +122,19 @@ class Gateway:
             argument = (body.get("from"), body.get("to")) if action == "cas" else body.get("value")
             client = self._free_client()
             client.serving = sender, body
-            client.set_timer(GIVE_UP, self._timeout_ns)
-            asked = Invocation(ACTIONS.get(action, action), freeze(body.get("key")), freeze(argument), self.context.id)
-            client.code.on_invoke(asked, client)
+            client.set_timer(TIMEOUT_TIMER, self._timeout_ns)
+            invocation = Invocation(
+                ACTIONS.get(action, action), freeze(body.get("key")), freeze(argument), self.context.id
+            )
+            client.code.on_invoke(invocation, client)
 
     def _free_client(self) -> LocalEndpoint:
-        for resident in self.residents.values():
-            if resident is not self._node and resident.serving is None:
-                return resident
+        for endpoint in self.endpoints.values():
+            if endpoint is not self._node and endpoint.serving is None:
+                return endpoint
         address = f"{self.context.id}/{self.context.rng.below(1 << 48):x}"  # unique across restarts
         code = self._variant.client(replace(self.context, id=address))
-        return self.residents.setdefault(address, LocalEndpoint(self, address, code, NodeFile(None)))
+        return self.endpoints.setdefault(address, LocalEndpoint(self, address, code, NodeFile(None)))
 
     def work(self) -> int | None:
         """Handle all local messages and expired timers. Return the nanoseconds until the next timer, if any."""
@@ -140,19 +142,19 @@ class Gateway:
         while True:
             while self._local:
                 sender, to, message = self._local.popleft()
-                if receiver := self.residents.get(to):
+                if receiver := self.endpoints.get(to):
                     receiver.code.on_message(sender, message, receiver)
             timers = [
-                (due, each.address, name) for each in self.residents.values() for name, due in each.timers.items()
+                (due, each.address, name) for each in self.endpoints.values() for name, due in each.timers.items()
             ]
             if not timers:
                 return None
             due, address, name = min(timers)
             if due > now:
                 return due - now
-            resident = self.residents[address]
-            resident.cancel_timer(name)
-            if name == GIVE_UP:
-                resident.complete("info", "timeout")
+            endpoint = self.endpoints[address]
+            endpoint.cancel_timer(name)
+            if name == TIMEOUT_TIMER:
+                endpoint.complete("info", "timeout")
             else:
-                resident.code.on_timer(name, resident)
+                endpoint.code.on_timer(name, endpoint)

@@ -24,14 +24,14 @@ class KeyLimits:
 class KeyPool:
     """The active keys."""
 
-    def __init__(self, limits: KeyLimits, draw: SeededRng) -> None:
-        self.limits, self.draw = limits, draw
+    def __init__(self, limits: KeyLimits, rng: SeededRng) -> None:
+        self.limits, self.rng = limits, rng
         self.keys = list(range(limits.count))
         self._written: Counter[int] = Counter()
 
     def read(self) -> int:
         """Return a random active key."""
-        return self.draw.choice(self.keys)
+        return self.rng.choice(self.keys)
 
     def write(self) -> tuple[int, int]:
         """Return a random active key and its next value: 1, 2, ..."""
@@ -52,41 +52,43 @@ def generates(_: KeyPool) -> Iterator[Invocation]:
 
 def elements(add: str, pool: KeyPool) -> Iterator[Invocation]:
     """Yield additions of new elements and reads, equally often."""
-    fresh = count()
+    values = count()
     while True:
-        yield Invocation(add, argument=next(fresh)) if pool.draw.happens(1, 2) else Invocation("read")
+        yield Invocation(add, argument=next(values)) if pool.rng.happens(1, 2) else Invocation("read")
 
 
-def deltas(least: int, pool: KeyPool) -> Iterator[Invocation]:
+def deltas(delta_min: int, pool: KeyPool) -> Iterator[Invocation]:
     """Yield small additions and reads, equally often."""
     while True:
-        yield Invocation("add", argument=pool.draw.between(least, 4)) if pool.draw.happens(1, 2) else Invocation("read")
+        yield (
+            Invocation("add", argument=pool.rng.between(delta_min, 4)) if pool.rng.happens(1, 2) else Invocation("read")
+        )
 
 
 def registers(pool: KeyPool) -> Iterator[Invocation]:
     """Yield reads (half), writes and compare-and-sets. Most of the latter expect the key's likely current value."""
     likely: dict[int, int] = {}
     while True:
-        if pool.draw.happens(1, 2):
+        if pool.rng.happens(1, 2):
             yield Invocation("read", pool.read())
             continue
         key, value = pool.write()
-        if pool.draw.happens(1, 8):
-            yield Invocation("cas", key, (pool.draw.below(value), value))
+        if pool.rng.happens(1, 8):
+            yield Invocation("cas", key, (pool.rng.below(value), value))
             continue
-        swaps = key in likely and pool.draw.happens(1, 2)
-        yield Invocation("cas", key, (likely[key], value)) if swaps else Invocation("write", key, value)
+        is_cas = key in likely and pool.rng.happens(1, 2)
+        yield Invocation("cas", key, (likely[key], value)) if is_cas else Invocation("write", key, value)
         likely[key] = value
 
 
 def transactions(write: str, pool: KeyPool) -> Iterator[Invocation]:
     """Yield transactions in which half of the steps are reads."""
     while True:
-        steps = range(pool.draw.between(1, pool.limits.steps_max))
+        steps = range(pool.rng.between(1, pool.limits.steps_max))
         yield Invocation(
             "txn",
             argument=tuple(
-                ("r", pool.read(), None) if pool.draw.happens(1, 2) else (write, *pool.write()) for _ in steps
+                ("r", pool.read(), None) if pool.rng.happens(1, 2) else (write, *pool.write()) for _ in steps
             ),
         )
 
@@ -94,15 +96,15 @@ def transactions(write: str, pool: KeyPool) -> Iterator[Invocation]:
 def logs(pool: KeyPool) -> Iterator[Invocation]:
     """Yield sends, polls and occasional reassignments."""
     while True:
-        match pool.draw.weighted({"send": 3, "poll": 3, "assign": 1}):
+        match pool.rng.weighted({"send": 3, "poll": 3, "assign": 1}):
             case "send":
                 key, value = pool.write()
                 yield Invocation("send", argument=(("send", str(key), value),))
             case "poll":
                 yield Invocation("poll", argument=(("poll",),))
             case _:
-                some = pool.draw.shuffled(pool.keys)[: pool.draw.between(1, len(pool.keys))]
-                yield Invocation("assign", argument=tuple(map(str, sorted(some))))
+                assigned = pool.rng.shuffled(pool.keys)[: pool.rng.between(1, len(pool.keys))]
+                yield Invocation("assign", argument=tuple(map(str, sorted(assigned))))
 
 
 def final_read(_: Sequence[Invocation]) -> list[Invocation]:

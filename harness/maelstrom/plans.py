@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from ...histories.errors import UsageError, no_such
 from ...impl.node import MS, SECOND, Invocation
-from ..faults.generator import in_order
+from ..faults.generator import sort_nodes
 from ..faults.partitions import SHAPES
 from ..plan import Delay, Fault, Link, Phases, Plan, PlannedOperation, Program
 from ..randomness import SeededRng, stream
@@ -44,14 +44,14 @@ def read_settings(plan: Plan) -> MaelstromSettings:
         UsageError: The settings are invalid.
     """
     try:
-        terms = msgspec.convert(plan.settings, MaelstromSettings)
+        settings = msgspec.convert(plan.settings, MaelstromSettings)
     except msgspec.ValidationError as error:
         raise UsageError(f"invalid plan settings: {error}") from error
-    if terms.topology not in TOPOLOGIES:
-        raise no_such("topology", terms.topology, TOPOLOGIES)
-    if terms.consistency and not workload_named(plan.workload).has_models:
+    if settings.topology not in TOPOLOGIES:
+        raise no_such("topology", settings.topology, TOPOLOGIES)
+    if settings.consistency and not workload_named(plan.workload).has_models:
         raise UsageError(f"{plan.workload} has its own checker; --consistency-models is for lin-kv and transactions")
-    return terms
+    return settings
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -89,12 +89,16 @@ class Setup:
             # Otherwise clients would still be waiting for the old process while the new one runs.
             timeout_ns = min(timeout_ns, self._half_ns)
         timeout_ns = self.timeout_ns or max(timeout_ns, 10 * self.latency_ns)
-        draw = SeededRng(stream(seed, "operations"))
-        asked = list(zip(self._times(draw), workload.generator(KeyPool(self.keys, draw)), strict=False))
-        operations = [_planned(draw.below(clients), at_ns, each, nodes) for at_ns, each in asked]
-        last = workload.final([each for _, each in asked]) if workload.final else []
-        final_ns = self.limit_ns + (self.recovery_ns if last else 0)
-        operations += [_planned(client, final_ns + MS, each, nodes) for client in range(self.nodes) for each in last]
+        rng = SeededRng(stream(seed, "operations"))
+        invocations = list(zip(self._times(rng), workload.generator(KeyPool(self.keys, rng)), strict=False))
+        operations = [_plan_operation(rng.below(clients), at_ns, each, nodes) for at_ns, each in invocations]
+        final_invocations = workload.final([each for _, each in invocations]) if workload.final else []
+        final_ns = self.limit_ns + (self.recovery_ns if final_invocations else 0)
+        operations += [
+            _plan_operation(client, final_ns + MS, each, nodes)
+            for client in range(self.nodes)
+            for each in final_invocations
+        ]
         faults = [fault for name in self.nemeses for fault in self._faults(name, nodes, SeededRng(stream(seed, name)))]
         return replace(
             plan,
@@ -111,28 +115,30 @@ class Setup:
         """Half the nemesis interval: the minimum duration of a fault and of the calm period before it."""
         return max(1, min(self.interval_ns, self.limit_ns // 3) // 2)
 
-    def _times(self, draw: SeededRng) -> Iterator[int]:
+    def _times(self, rng: SeededRng) -> Iterator[int]:
         at_ns = 0
         while (
             self.rate
-            and (at_ns := at_ns + 1 + int(min(self.limit_ns, draw.random() * 2 * SECOND / self.rate))) < self.limit_ns
+            and (at_ns := at_ns + 1 + int(min(self.limit_ns, rng.random() * 2 * SECOND / self.rate))) < self.limit_ns
         ):
             yield at_ns
 
-    def _faults(self, nemesis: str, nodes: Sequence[str], draw: SeededRng) -> Iterator[Fault]:
+    def _faults(self, nemesis: str, nodes: Sequence[str], rng: SeededRng) -> Iterator[Fault]:
         """Alternate calm periods and faults of about one interval each. Even a short run gets one fault."""
         if nemesis not in NEMESES:
             raise no_such("nemesis", nemesis, NEMESES)
         half_ns, at_ns = self._half_ns, 0
-        while (at_ns := at_ns + draw.between(half_ns, 3 * half_ns)) < self.limit_ns:
-            lasts_ns, some = draw.between(half_ns, 3 * half_ns), draw.shuffled(nodes)
+        while (at_ns := at_ns + rng.between(half_ns, 3 * half_ns)) < self.limit_ns:
+            lasts_ns, shuffled = rng.between(half_ns, 3 * half_ns), rng.shuffled(nodes)
             fault = Fault(fault=NEMESES[nemesis], at_ns=at_ns, undo_after_ns=lasts_ns)
             if nemesis == "partition":  # a program does not report its leader
-                shapes = [shape for shape in SHAPES if shape.least <= len(nodes) and "leader" not in shape.name]
-                cut = draw.weighted({shape: shape.weight for shape in shapes}).cuts(draw, some)
+                shapes = [shape for shape in SHAPES if shape.nodes_min <= len(nodes) and "leader" not in shape.name]
+                cut = rng.weighted({shape: shape.weight for shape in shapes}).cuts(rng, shuffled)
                 yield replace(fault, sides=cut.sides, cut=cut.links)
             else:
-                yield replace(fault, nodes=in_order(some[: 1 if nemesis == "wipe" else draw.between(1, len(nodes))]))
+                yield replace(
+                    fault, nodes=sort_nodes(shuffled[: 1 if nemesis == "wipe" else rng.between(1, len(nodes))])
+                )
             at_ns += lasts_ns
 
     def _links(self, nodes: Sequence[str]) -> dict[str, Link]:
@@ -145,12 +151,16 @@ class Setup:
         }
         if self.latency_shape not in delays:
             raise no_such("distribution of latency", self.latency_shape, delays)
-        far = [
+        remote_links = [
             f"{one}>{other}" for one, other in permutations((*nodes, *SERVICES), 2) if one in nodes or other in nodes
         ]
-        return {"*": LOCAL_LINK} | dict.fromkeys(far if mean_ns else (), Link(delay=delays[self.latency_shape]))
+        return {"*": LOCAL_LINK} | dict.fromkeys(
+            remote_links if mean_ns else (), Link(delay=delays[self.latency_shape])
+        )
 
 
-def _planned(client: int, at_ns: int, asked: Invocation, nodes: Sequence[str]) -> PlannedOperation:
+def _plan_operation(client: int, at_ns: int, invocation: Invocation, nodes: Sequence[str]) -> PlannedOperation:
     """Return the planned operation. Each client always uses the same node."""
-    return PlannedOperation(client, at_ns, asked.action, asked.key, asked.argument, nodes[client % len(nodes)])
+    return PlannedOperation(
+        client, at_ns, invocation.action, invocation.key, invocation.argument, nodes[client % len(nodes)]
+    )

@@ -70,12 +70,12 @@ def run_program(
         UncontrolledTime: The plan's time mode does not work for the program.
         UsageError: The plan is invalid.
     """
-    workload, terms = workload_named(plan.workload), read_settings(plan)
+    workload, settings = workload_named(plan.workload), read_settings(plan)
 
     def greetings(context: Context) -> list[Fields]:
         if plan.workload != "broadcast":
             return []
-        return [{"type": "topology", "topology": neighbors(terms.topology, context.peers)}]
+        return [{"type": "topology", "topology": neighbors(settings.topology, context.peers)}]
 
     host = ProgramHost(greetings, takes_offer=takes_offer)
     variant = Variant(
@@ -88,8 +88,8 @@ def run_program(
         advice = " Raise --events-max to run longer" if "cut off" in run.findings[0] else ""
         verdict = Undecided(run.findings[0] + advice, checker="protocol")
     if verdict is None:
-        seen = run.evidence.history
-        verdict = with_availability(workload.check(seen, terms.consistency), seen, terms.availability)
+        recorded = run.evidence.history
+        verdict = with_availability(workload.check(recorded, settings.consistency), recorded, settings.availability)
     return ProgramRun(run, verdict, host.logs, host.starts)
 
 

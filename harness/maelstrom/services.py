@@ -53,17 +53,17 @@ class Service(ABC):
         """Return the reply to a supported request."""
 
 
-def _apply(request: Fields, held: Any) -> tuple[Fields, Any]:
-    """Apply a request to the value `held` (or MISSING). Return the reply, and the value to write (or MISSING)."""
+def _apply(request: Fields, current: Any) -> tuple[Fields, Any]:
+    """Apply a request to the `current` value (or MISSING). Return the reply, and the value to write (or MISSING)."""
     action = request["type"]
     if action == "write":
         return {"type": "write_ok"}, freeze(request.get("value"))
-    if held is MISSING and not (action == "cas" and request.get("create_if_not_exists")):
+    if current is MISSING and not (action == "cas" and request.get("create_if_not_exists")):
         return error_body(Error.KEY_DOES_NOT_EXIST, "key does not exist"), MISSING
     if action == "read":
-        return {"type": "read_ok", "value": held}, MISSING
-    if held is not MISSING and not same(held, freeze(request.get("from"))):
-        return error_body(Error.PRECONDITION_FAILED, f"the key holds {to_json(held)}"), MISSING
+        return {"type": "read_ok", "value": current}, MISSING
+    if current is not MISSING and not same(current, freeze(request.get("from"))):
+        return error_body(Error.PRECONDITION_FAILED, f"the key holds {to_json(current)}"), MISSING
     return {"type": "cas_ok"}, freeze(request.get("to"))
 
 

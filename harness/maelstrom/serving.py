@@ -72,13 +72,13 @@ class NodeProcess:
         Raises:
             UsageError: A line is not a message, or the first message is not `init`.
         """
-        rest = (line for line in lines if line.strip())
-        for line in rest:
+        nonblank = (line for line in lines if line.strip())
+        for line in nonblank:
             wake_ns = self._step(line)
             if self._last.monotonic_ns is None:
-                self._serve_by_the_clock(rest, wake_ns)
+                self._serve_in_real_time(nonblank, wake_ns)
 
-    def _serve_by_the_clock(self, lines: Iterable[bytes], wake_ns: int | None) -> None:
+    def _serve_in_real_time(self, lines: Iterable[bytes], wake_ns: int | None) -> None:
         inbox: SimpleQueue[bytes | None] = SimpleQueue()
 
         def listen() -> None:
@@ -101,10 +101,10 @@ class NodeProcess:
     def _step(self, line: bytes) -> int | None:
         if line:
             try:
-                self._take(msgspec.json.decode(line, type=_Input))
+                self._handle_input(msgspec.json.decode(line, type=_Input))
             except msgspec.DecodeError as error:
-                wanted = "a message" if self._gateway else "the message init"
-                raise UsageError(f"standard input: expected {wanted} of Maelstrom's protocol: {error}") from error
+                expected = "a message" if self._gateway else "the message init"
+                raise UsageError(f"standard input: expected {expected} of Maelstrom's protocol: {error}") from error
         assert self._gateway is not None
         wake_ns = self._gateway.work()
         if self.is_cooperative:
@@ -113,7 +113,7 @@ class NodeProcess:
         self._output.clear()
         return wake_ns
 
-    def _take(self, message: _Input) -> None:
+    def _handle_input(self, message: _Input) -> None:
         self._last = message
         if not isinstance(message.body.get("type"), str):
             raise msgspec.ValidationError("its body has no `type`")

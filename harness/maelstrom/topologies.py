@@ -10,13 +10,13 @@ Adjacent: TypeAlias = Callable[[int, int, int], bool]
 """Given two node indices in ascending order and the cluster size, returns whether the nodes are neighbors."""
 
 
-def _grid(one: int, later: int, size: int) -> bool:
+def _grid(first: int, second: int, size: int) -> bool:
     side = isqrt(size - 1) + 1
-    return later - one == side or (later - one == 1 and later % side > 0)
+    return second - first == side or (second - first == 1 and second % side > 0)
 
 
 def _tree(children: int) -> Adjacent:
-    return lambda one, later, _: (later - 1) // children == one
+    return lambda first, second, _: (second - 1) // children == first
 
 
 TOPOLOGIES: Final[Mapping[str, Adjacent]] = {

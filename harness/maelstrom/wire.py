@@ -60,7 +60,7 @@ def _name_of(value: object) -> str:
 
 def _class(name: str, base: type) -> Any:
     module, _, path = name.partition(":")
-    found: Any = reduce(lambda owner, part: getattr(owner, part, None), path.split("."), sys.modules.get(module))
-    if not (isinstance(found, type) and issubclass(found, base)):
+    target: Any = reduce(lambda owner, part: getattr(owner, part, None), path.split("."), sys.modules.get(module))
+    if not (isinstance(target, type) and issubclass(target, base)):
         raise TypeError(f"{name} is not a {base.__name__} that this node knows")
-    return found
+    return target

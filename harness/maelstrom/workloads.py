@@ -49,9 +49,9 @@ def _set(add: str, element: str, elements: str) -> MaelstromWorkload:
     return _converging(partial(operations.elements, add), client, lambda history, _: check_delivery(add, history))
 
 
-def _counter(least: int) -> MaelstromWorkload:
+def _counter(delta_min: int) -> MaelstromWorkload:
     client = partial(PlainClient, {"add": "delta"}, {"read": ("value", int)})
-    return _converging(partial(operations.deltas, least), client, lambda history, _: FinalSums().check(history))
+    return _converging(partial(operations.deltas, delta_min), client, lambda history, _: FinalSums().check(history))
 
 
 def _transactions(write: str, model: str | None) -> MaelstromWorkload:

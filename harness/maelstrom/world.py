@@ -43,7 +43,7 @@ class MaelstromResult:
 
 @dataclass(frozen=True, kw_only=True)
 class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
-    """Runs the program that a plan names. A replay is exact in virtual time. The fields are options of `run_program`."""
+    """Runs the program that a plan names, with the options of `run_program`. A replay is exact in virtual time."""
 
     name = "maelstrom"
     faults = frozenset(FAULTS) - {"rollback", *(kind.name for kind in disks.KINDS)}

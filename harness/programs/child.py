@@ -45,7 +45,7 @@ class Child:
 
     def __init__(self) -> None:
         self.closing = ExitStack()
-        self._theirs = self.closing.enter_context(ExitStack())
+        self._child_ends = self.closing.enter_context(ExitStack())
         self._stdin, self.input = self.pair(*os.pipe())
         self._stdout, self.output = self.pair(*reversed(os.pipe()))
         os.set_blocking(self.input, False)
@@ -57,7 +57,7 @@ class Child:
 
     def pair(self, theirs: int, ours: int) -> tuple[int, int]:
         """Register the ends of a channel: `theirs` is closed once the process has started, and `ours` when it ends."""
-        self._theirs.callback(os.close, theirs)
+        self._child_ends.callback(os.close, theirs)
         self.closing.callback(os.close, ours)
         return theirs, ours
 
@@ -75,7 +75,7 @@ class Child:
         Raises:
             UsageError: The process cannot be started.
         """
-        leash, _ = self.pair(*os.pipe())
+        death_pipe, _ = self.pair(*os.pipe())
         seeds = {"UPHELD_SEED": f"{launch.seed}", "PYTHONHASHSEED": f"{launch.seed % 2**32}"}
         try:
             with _fixed_addresses():
@@ -86,17 +86,17 @@ class Child:
                     stderr=launch.log,
                     cwd=launch.folder,
                     env={**os.environ, **seeds, "UPHELD_DISK": ".", **environment},
-                    pass_fds=(leash, *fds),
+                    pass_fds=(death_pipe, *fds),
                     start_new_session=True,
                 )
         except OSError as error:
             advice = "If it is a script, check its #! line or name its interpreter, as in --bin 'python node.py'"
             raise UsageError(f"{launch.command[0]} cannot be started: {error.strerror}. {advice}") from error
         if sys.platform == "linux":  # the kernel kills the group when our end closes, however we die
-            fcntl.fcntl(leash, fcntl.F_SETOWN, -self.pid)
-            fcntl.fcntl(leash, fcntl.F_SETSIG, signal.SIGKILL)
-            fcntl.fcntl(leash, fcntl.F_SETFL, os.O_ASYNC)
-        self._theirs.close()
+            fcntl.fcntl(death_pipe, fcntl.F_SETOWN, -self.pid)
+            fcntl.fcntl(death_pipe, fcntl.F_SETSIG, signal.SIGKILL)
+            fcntl.fcntl(death_pipe, fcntl.F_SETFL, os.O_ASYNC)
+        self._child_ends.close()
 
     @property
     def pid(self) -> int:
@@ -104,9 +104,9 @@ class Child:
         assert self._process is not None
         return self._process.pid
 
-    def write(self, more: bytes = b"") -> bool:
+    def write(self, data: bytes = b"") -> bool:
         """Write as much pending input as the pipe accepts, and return whether anything was written."""
-        self.unsent += more
+        self.unsent += data
         if not self.unsent:
             return False
         try:
@@ -130,14 +130,14 @@ class Child:
         except BlockingIOError:
             return []
         if not chunk:
-            raise Misbehaviour("node-exited", self._ending())
+            raise Misbehaviour("node-exited", self._describe_exit())
         self._unread += chunk
         if b"\n" not in chunk:
             return []
         *lines, self._unread = self._unread.split(b"\n")
         return [bytes(line) for line in lines if line.strip()]
 
-    def _ending(self) -> str:
+    def _describe_exit(self) -> str:
         assert self._process is not None
         try:
             status = self._process.wait(EXIT_TIMEOUT_S)
@@ -163,9 +163,9 @@ class Child:
 def _fixed_addresses() -> Iterator[None]:
     """Disable address randomization for the processes that this thread starts, if the system allows it."""
     personality = getattr(ctypes.CDLL(None), "personality", lambda _: 0)
-    before = personality(0xFFFFFFFF)
-    personality(before | ADDR_NO_RANDOMIZE)
+    previous = personality(0xFFFFFFFF)
+    personality(previous | ADDR_NO_RANDOMIZE)
     try:
         yield
     finally:
-        personality(before)
+        personality(previous)

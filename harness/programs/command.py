@@ -25,13 +25,13 @@ def resolve_command(program: Program) -> list[str]:
     if not program.command:
         raise UsageError("the command is empty; pass the node program, as in --bin ./node")
     home, (name, *arguments) = Path(program.home).absolute(), program.command
-    found = shutil.which(home / name) or (None if os.sep in name else shutil.which(name))
-    if found is None and not (home / name).is_file():
+    executable = shutil.which(home / name) or (None if os.sep in name else shutil.which(name))
+    if executable is None and not (home / name).is_file():
         raise UsageError(f"there is no program {name} in {home.resolve()} or on the PATH")
-    return [str(Path(found or home / name).absolute()), *(_located(word, home) for word in arguments)]
+    return [str(Path(executable or home / name).absolute()), *(_make_absolute(word, home) for word in arguments)]
 
 
-def _located(word: str, home: Path) -> str:
+def _make_absolute(word: str, home: Path) -> str:
     """Make a path absolute. A bare word is left alone, because it may be a subcommand or a module name."""
     is_path = ("." in word or os.sep in word) and os.path.exists(home / word)  # noqa: PTH110  # accepts names of any length
     return str(home / word) if is_path else word

@@ -28,11 +28,11 @@ class ProgramNode:
         self._id, self._controller, self._launch = context.id, controller, launch
         self._greetings = deque([{"type": "init", "node_id": context.id, "node_ids": context.peers}, *greetings])
         self._greeted = 0
-        self._early: list[tuple[NodeId, Body]] = []
+        self._held_requests: list[tuple[NodeId, Body]] = []
 
     def on_start(self, out: Outbox, /) -> None:
         """Start the process."""
-        with self._watched(out):
+        with self._report_violations(out):
             self._controller.start(self._launch)
             self._greet(out)
 
@@ -40,24 +40,24 @@ class ProgramNode:
         """Pass the message to the process."""
         assert isinstance(message, Body)
         if self._greetings and sender.startswith("c"):
-            self._early.append((sender, message))
+            self._held_requests.append((sender, message))
             return
-        with self._watched(out):
+        with self._report_violations(out):
             self._step(self._controller.line(sender, self._id, message), out)
 
     def on_timer(self, name: str, out: Outbox, /) -> None:
         """Wake the process, send the next greeting, or report that it did not start."""
-        with self._watched(out):
+        with self._report_violations(out):
             if name == "wake":
                 self._step(self._controller.alarm(self._id), out)
             elif name == "greet":
                 self._greet(out)
             else:
-                what = f"did not answer {self._greetings[0]['type']} within {GREETING_NS // SECOND} s: does it flush its output?"
-                raise Misbehaviour("not-started", what)
+                message_text = f"did not answer {self._greetings[0]['type']} within {GREETING_NS // SECOND} s: does it flush its output?"
+                raise Misbehaviour("not-started", message_text)
 
     @contextmanager
-    def _watched(self, out: Outbox) -> Iterator[None]:
+    def _report_violations(self, out: Outbox) -> Iterator[None]:
         try:
             yield
         except Misbehaviour as error:
@@ -72,9 +72,9 @@ class ProgramNode:
                 self._controller.line(GREETER, self._id, body_of({**self._greetings[0], "msg_id": self._greeted + 1})),
                 out,
             )
-        elif self._early:
+        elif self._held_requests:
             out.set_timer("greet", 0)
-            sender, body = self._early.pop(0)
+            sender, body = self._held_requests.pop(0)
             self._step(self._controller.line(sender, self._id, body), out)
 
     def _step(self, line: bytes, out: Outbox) -> None:
@@ -103,10 +103,12 @@ class ProgramNode:
         fields = body.fields
         if not self._greetings or fields.get("in_reply_to") in range(1, self._greeted + 1):
             return
-        asked, number = self._greetings.popleft()["type"], self._greeted + 1
-        if (fields.get("type"), fields.get("in_reply_to")) != (f"{asked}_ok", number):
-            what = f"answered {asked} with {quoted(body.json)}, and not with {asked}_ok in reply to {number}"
-            raise Misbehaviour("malformed-reply", what)
+        request_type, number = self._greetings.popleft()["type"], self._greeted + 1
+        if (fields.get("type"), fields.get("in_reply_to")) != (f"{request_type}_ok", number):
+            message_text = (
+                f"answered {request_type} with {quoted(body.json)}, and not with {request_type}_ok in reply to {number}"
+            )
+            raise Misbehaviour("malformed-reply", message_text)
         self._greeted = number
         out.cancel_timer("silence")
         out.set_timer("greet", 0)

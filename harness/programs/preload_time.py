@@ -36,55 +36,54 @@ class PreloadTime(TimeController):
         child, path = self.child, library()
         if path is None:
             raise UncontrolledTime("upheld was installed without its preload library, which requires a Rust toolchain")
-        theirs, self._line = child.pair(*(end.detach() for end in socket.socketpair()))
-        child.watch(self._line)
-        self._ahead_ns = (
-            launch.seed % MS
-        )  # otherwise nodes that seed their RNG with the time would all get the same seed
-        inodes = (os.fstat(fd).st_ino for fd in (theirs, child.input, child.output))
-        config = ",".join(f"{number:020}" for number in (theirs, *inodes, launch.seed, *self._clocks()))
+        child_end, self._control_fd = child.pair(*(end.detach() for end in socket.socketpair()))
+        child.watch(self._control_fd)
+        # Without this offset, all nodes that seed their RNG with the time would get the same seed.
+        self._wall_offset_ns = launch.seed % MS
+        inodes = (os.fstat(fd).st_ino for fd in (child_end, child.input, child.output))
+        config = ",".join(f"{number:020}" for number in (child_end, *inodes, launch.seed, *self._clocks()))
         if {" ", ":"} & {*str(path)}:  # these are separators in LD_PRELOAD
             path = Path(f"/proc/{os.getpid()}/fd/{child.closing.enter_context(path.open('rb')).fileno()}")
         libraries = f"{path} {os.environ.get('LD_PRELOAD', '')}"
-        child.start(launch, {"LD_PRELOAD": libraries, "UPHELD_PRELOAD": config, "UV_USE_IO_URING": "0"}, (theirs,))
+        child.start(launch, {"LD_PRELOAD": libraries, "UPHELD_PRELOAD": config, "UV_USE_IO_URING": "0"}, (child_end,))
         self._wait_until_idle()
 
     def _clocks(self) -> tuple[int, int]:
-        return self._clock.monotonic_ns(), self._clock.wall_ns() + self._ahead_ns
+        return self._clock.monotonic_ns(), self._clock.wall_ns() + self._wall_offset_ns
 
     def step(self, line: bytes) -> int | None:
         now, wall = self._clocks()
         self.child.write(line)
         while True:
             with suppress(ConnectionError):  # an exit is detected by the end of its output
-                os.write(self._line, CLOCKS.pack(now, wall))
-            until = self._wait_until_idle()
+                os.write(self._control_fd, CLOCKS.pack(now, wall))
+            wake_ns = self._wait_until_idle()
             if not self.child.write():
-                return None if until == NEVER else max(0, until - now)
+                return None if wake_ns == NEVER else max(0, wake_ns - now)
 
     def _wait_until_idle(self) -> int:
         """Wait until the program is idle, and return its next wake-up time."""
-        child, before = self.child, None
+        child, previous_waits = self.child, None
         for _ in self._until_timeout():
             ready = child.wait(POLL_INTERVAL_S)
             if child.output in ready:
                 self._read()
-            elif ready and (until := self._read_wake_time()) is not None:
+            elif ready and (wake_ns := self._read_wake_time()) is not None:
                 self._read()
-                return until
+                return wake_ns
             elif not ready:
                 waits = waits_of(child.pid)
-                if waits and waits == before and not any(wait.is_timed for wait in waits) and not child.wait(0):
+                if waits and waits == previous_waits and not any(wait.is_timed for wait in waits) and not child.wait(0):
                     raise UncontrolledTime("it waits where the preload library cannot see it")
-                before = waits
+                previous_waits = waits
         raise self._timeout_error("become idle")
 
     def _read_wake_time(self) -> int | None:
         try:
-            until: int = UNTIL.unpack(os.read(self._line, UNTIL.size))[0]
+            wake_ns: int = UNTIL.unpack(os.read(self._control_fd, UNTIL.size))[0]
         except (ConnectionError, struct.error):
-            self.child.unwatch(self._line)
+            self.child.unwatch(self._control_fd)
             return None
-        if until == UNCONTROLLED:
+        if wake_ns == UNCONTROLLED:
             raise UncontrolledTime("it sets a kernel timer", "real")
-        return until
+        return wake_ns

@@ -1,4 +1,4 @@
-"""Maelstrom's protocol (one JSON object per line, with `src`, `dest` and `body`), and cooperative time's `done` line."""
+"""Maelstrom's protocol (JSON lines with `src`, `dest` and `body`), and the `done` line of cooperative time."""
 
 from __future__ import annotations
 
@@ -56,9 +56,9 @@ _TYPED: Final = msgspec.json.Decoder(_Typed)
 
 @lru_cache(maxsize=256)
 def _class_of(tag: str) -> type[Body]:
-    made = msgspec.defstruct("Body", (), bases=(Body,), tag=tag, frozen=True, module=__name__)
-    assert issubclass(made, Body)
-    return made
+    subclass = msgspec.defstruct("Body", (), bases=(Body,), tag=tag, frozen=True, module=__name__)
+    assert issubclass(subclass, Body)
+    return subclass
 
 
 def body_of(fields: Mapping[str, Any]) -> Body:

@@ -57,13 +57,13 @@ def waits_of(pid: int, before: Sequence[Wait] = ()) -> list[Wait] | None:
 
     A thread that has not run since `before` is not queried again.
     """
-    known = {(wait.thread, wait.switches): wait for wait in before}
+    cache = {(wait.thread, wait.switches): wait for wait in before}
     waits, processes = [], [pid]
     try:
         while processes:
             tasks = f"/proc/{processes.pop()}/task"
             for name in os.listdir(tasks):
-                wait = _wait_of(f"{tasks}/{name}", known)
+                wait = _wait_of(f"{tasks}/{name}", cache)
                 if wait is None:
                     return None
                 waits.append(wait)
@@ -83,21 +83,21 @@ def has_timer_file(pid: int) -> bool:
         return False
 
 
-def _wait_of(thread: str, known: Mapping[tuple[str, bytes], Wait]) -> Wait | None:
+def _wait_of(thread: str, cache: Mapping[tuple[str, bytes], Wait]) -> Wait | None:
     status = _read(f"{thread}/status")
     if b"\nState:\tS" not in status:
         return Wait(thread, b"", is_timed=False) if b"\nState:\tZ" in status else None
     switches = status[status.find(b"voluntary_ctxt_switches") :]
-    if (thread, switches) in known:
-        return known[thread, switches]
+    if (thread, switches) in cache:
+        return cache[thread, switches]
     number, *arguments = _read(f"{thread}/syscall").split()
     call = NUMBERS.get(int(number)) if number.isdigit() else None
     if call is None:
         return None
     is_timed = call in MILLISECONDS_AT and not int(arguments[MILLISECONDS_AT[call]], 16) & 1 << 31
     if call in TIME_AT and (address := int(arguments[TIME_AT[call]], 16)):
-        whole, parts = struct.unpack("qq", _read(f"{thread}/mem", 16, address))
-        seconds = whole + parts / 1e9
+        tv_sec, tv_nsec = struct.unpack("qq", _read(f"{thread}/mem", 16, address))
+        seconds = tv_sec + tv_nsec / 1e9
         if call in {"nanosleep", "futex"} and seconds <= NAP_S:
             return None
         is_timed = (call, seconds) != ("futex", IDLE_S)

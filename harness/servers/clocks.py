@@ -22,9 +22,9 @@ CLEANUP_COMMAND: Final = ("rm", "-f", "/dev/shm/faketime_shm_{pid}", "/dev/shm/s
 def libfaketime() -> str:
     """Return the path of libfaketime, or "" if it is not installed. UPHELD_LIBFAKETIME overrides the search."""
     folders = (f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}", "/usr/lib64", "/usr/lib", "/usr/local/lib")
-    named = os.environ.get("UPHELD_LIBFAKETIME")
-    places = [Path(named)] if named else [Path(folder, "faketime/libfaketimeMT.so.1") for folder in folders]
-    return next((str(place.absolute()) for place in places if place.is_file()), "")
+    override = os.environ.get("UPHELD_LIBFAKETIME")
+    candidates = [Path(override)] if override else [Path(folder, "faketime/libfaketimeMT.so.1") for folder in folders]
+    return next((str(path.absolute()) for path in candidates if path.is_file()), "")
 
 
 class FakeClock:
@@ -56,10 +56,10 @@ class FakeClock:
             raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), str(self._file))
 
         def was_read() -> bool:
-            waiting = select.poll()
-            waiting.register(events, select.POLLIN)
-            found = bool(waiting.poll(0))
+            poller = select.poll()
+            poller.register(events, select.POLLIN)
+            has_event = bool(poller.poll(0))
             os.close(events)
-            return found
+            return has_event
 
         return was_read

@@ -22,7 +22,7 @@ from ..plan import Fault, Phases, Plan, read_plan
 from ..threads.subject import Subject
 from .clients import in_background
 from .faults import ACTIONS, FaultTargets
-from .generation import NAMED, draw_faults, draw_operations, fault_names
+from .generation import FAULTS_BY_NAME, draw_faults, draw_operations, fault_names
 from .node import Server
 from .plans import SYSTEM, LiveSettings, convert, nanoseconds
 from .processes import describe_log_tail
@@ -43,12 +43,12 @@ class ServerCluster:
     """
 
     def __init__(
-        self, world: FaultTargets, folder: Path, ready: Callable[[Server], object] | None, startup_s: float
+        self, targets: FaultTargets, folder: Path, ready: Callable[[Server], object] | None, startup_s: float
     ) -> None:
-        self.servers = tuple(node.server for node in world.nodes.values())
+        self.servers = tuple(node.server for node in targets.nodes.values())
         self.folder = folder
-        self._targets, self._ready, self._startup_s = world, ready, startup_s
-        self._runner = ServerRunner(world, folder)
+        self._targets, self._ready, self._startup_s = targets, ready, startup_s
+        self._runner = ServerRunner(targets, folder)
 
     @property
     def has_finding(self) -> bool:
@@ -94,7 +94,7 @@ class ServerCluster:
 
     def can(self, fault: str) -> str:
         """Return the reason why this fault cannot be injected into this cluster, or "" if it can."""
-        return self._runner.why_unsupported(_named(fault).fault)
+        return self._runner.why_unsupported(_lookup_fault(fault).fault)
 
     @contextmanager
     def fault(self, name: str, **fields: Any) -> Iterator[None]:
@@ -109,10 +109,10 @@ class ServerCluster:
         """
         for field in sorted(fields.keys() - set(Fault.__struct_fields__)):
             raise no_such("field", field, Fault.__struct_fields__, of="a fault")
-        fault = _as_kind(Fault(fault=name, **fields))
+        fault = _resolve_alias(Fault(fault=name, **fields))
         self._targets.check(fault)
         self._runner.check_faults([fault.fault])
-        end = self._targets.begin(self._targets.resolved(fault))
+        end = self._targets.begin(self._targets.resolve_targets(fault))
         try:
             yield
         finally:
@@ -175,8 +175,10 @@ class ServerCluster:
         if clients < 1 or not 0 < rate < float("inf"):
             raise UsageError(f"clients and rate must be above 0, got {clients} clients at a rate of {rate:g}")
         names = fault_names(faults) if isinstance(faults, str) else {}
-        left_out = {name: reason for name, is_named in names.items() if not is_named and (reason := self.can(name))}
-        left_out |= {name: self.can(name) for name in names if NAMED[name].fault not in ACTIONS}
+        skipped = {
+            name: reason for name, is_explicit in names.items() if not is_explicit and (reason := self.can(name))
+        }
+        skipped |= {name: self.can(name) for name in names if FAULTS_BY_NAME[name].fault not in ACTIONS}
         heal_ns = nanoseconds("seconds", seconds)
         final_ns = heal_ns + nanoseconds("settle", settle, least_ns=0)
         plan = Plan(
@@ -186,14 +188,14 @@ class ServerCluster:
             seed=seed,
             nodes=len(self.servers),
             client_timeout_ns=nanoseconds("timeout", timeout),
-            settings=asdict(LiveSettings(model if isinstance(model, str) else "", consistency, left_out)),
+            settings=asdict(LiveSettings(model if isinstance(model, str) else "", consistency, skipped)),
             phases=Phases(heal_ns, heal_ns, final_ns, final_ns + nanoseconds("recovery", recovery, least_ns=0)),
         )
-        wanted = [name for name in names if name not in left_out]
-        drawn = draw_faults(plan, wanted, nanoseconds("interval", interval), has_leader=bool(self._targets.leader))
+        enabled = [name for name in names if name not in skipped]
+        drawn = draw_faults(plan, enabled, nanoseconds("interval", interval), has_leader=bool(self._targets.leader))
         plan = replace(
             plan,
-            faults=tuple(drawn if isinstance(faults, str) else map(_as_kind, faults)),
+            faults=tuple(drawn if isinstance(faults, str) else map(_resolve_alias, faults)),
             operations=tuple(draw_operations(plan, subject, draw, clients=clients, rate=rate)),
         )
         return self.replay(ask, plan, model=resolved_model, definite=definite)
@@ -221,13 +223,13 @@ class ServerCluster:
         return self._runner.run(ServerPlan(plan, ask, model, definite))
 
 
-def _named(name: str) -> Fault:
-    if name not in NAMED:
+def _lookup_fault(name: str) -> Fault:
+    if name not in FAULTS_BY_NAME:
         raise no_such("fault", name, ACTIONS)
-    return NAMED[name]
+    return FAULTS_BY_NAME[name]
 
 
-def _as_kind(fault: Fault) -> Fault:
+def _resolve_alias(fault: Fault) -> Fault:
     """Translate a fault name to its form in a plan: `kill` is a crash, and `hold` is a partition mode."""
     fault = convert(fault, Fault, "a fault")
-    return replace(fault, **msgspec.to_builtins(_named(fault.fault)))
+    return replace(fault, **msgspec.to_builtins(_lookup_fault(fault.fault)))

@@ -21,25 +21,31 @@ def explain_with_faults(anomaly: Anomaly, faults: Sequence[InjectedFault]) -> tu
     """Return the explanation with the timeline appended, in at most `LINES_MAX` lines."""
     lines = str(anomaly).splitlines()
     operations = sorted((each for each in anomaly.operations if each not in anomaly.beside), key=_time_ns)
-    named = [each for each in operations if _call(each) in lines[0]]
-    when = list(_timeline((named if len(named) > 1 else operations)[-2:], faults)) if operations and faults else []
-    room = LINES_MAX - len(when)
-    if len(lines) > room:
-        lines[room - 1 :] = [f"  and {len(lines) - room + 1} more lines; run `upheld check` on the history to see them"]
-    return (*lines, *when)
+    mentioned = [each for each in operations if _call(each) in lines[0]]
+    timeline = (
+        list(_timeline((mentioned if len(mentioned) > 1 else operations)[-2:], faults)) if operations and faults else []
+    )
+    lines_max = LINES_MAX - len(timeline)
+    if len(lines) > lines_max:
+        lines[lines_max - 1 :] = [
+            f"  and {len(lines) - lines_max + 1} more lines; run `upheld check` on the history to see them"
+        ]
+    return (*lines, *timeline)
 
 
 def _timeline(operations: Sequence[Operation], faults: Sequence[InjectedFault]) -> Iterator[str]:
     """Yield the operations in time order, with the faults that overlap them or else the last fault before them."""
     first_ns, last_ns = min(each.invoked_ns or 0 for each in operations), _time_ns(operations[-1])
-    before = [done for done in faults if done.fired and done.begin_ns <= last_ns]
-    if not before:
+    earlier = [injected for injected in faults if injected.fired and injected.begin_ns <= last_ns]
+    if not earlier:
         yield "No fault had taken effect by then."
         return
-    around = [done for done in before if done.end_ns >= first_ns] or before[-1:]
-    lines = [(done.begin_ns, _format_injected_fault(done)) for done in around[:FAULTS_SHOWN_MAX]]
-    if more := around[FAULTS_SHOWN_MAX:]:
-        lines.append((more[0].begin_ns, "; then ".join(dict.fromkeys(format_fault(done.fault) for done in more))))
+    overlapping = [injected for injected in earlier if injected.end_ns >= first_ns] or earlier[-1:]
+    lines = [(injected.begin_ns, _format_injected_fault(injected)) for injected in overlapping[:FAULTS_SHOWN_MAX]]
+    if omitted := overlapping[FAULTS_SHOWN_MAX:]:
+        lines.append(
+            (omitted[0].begin_ns, "; then ".join(dict.fromkeys(format_fault(injected.fault) for injected in omitted)))
+        )
     lines += [(_time_ns(each), _format_operation(each)) for each in operations]
     for time_ns, line in sorted(lines):
         yield f"at {format_seconds(time_ns)}: {line}"
@@ -60,19 +66,19 @@ def _format_operation(operation: Operation) -> str:
     return f"{_call(operation)} {outcome}{location}"
 
 
-def _format_injected_fault(done: InjectedFault) -> str:
-    return format_fault(done.fault) + (
-        "" if done.fault.fault == "clock-step" else f", until {format_seconds(done.end_ns)}"
+def _format_injected_fault(injected: InjectedFault) -> str:
+    return format_fault(injected.fault) + (
+        "" if injected.fault.fault == "clock-step" else f", until {format_seconds(injected.end_ns)}"
     )
 
 
 def format_fault(fault: Fault) -> str:
     """Format a fault, as in `partition n1 | n2 n3 (one way)`."""
-    hit = " | ".join(map(" ".join, fault.sides)) or " ".join(fault.cut or fault.nodes)
-    how = [
+    targets = " | ".join(map(" ".join, fault.sides)) or " ".join(fault.cut or fault.nodes)
+    details = [
         "one way" if fault.one_way else "",
         "" if fault.mode == "drop" else fault.mode,
         format_seconds(fault.amount_ns) if fault.amount_ns else "",
         f"{fault.rate:.0%}" if fault.rate else "",
     ]
-    return f"{fault.fault} {hit}" + (f" ({', '.join(filter(None, how))})" if any(how) else "")
+    return f"{fault.fault} {targets}" + (f" ({', '.join(filter(None, details))})" if any(details) else "")

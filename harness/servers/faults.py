@@ -63,11 +63,11 @@ class FaultTargets:
                         f"a {fault.fault} targets unknown node {name!r}; the nodes are {', '.join(self.nodes)}"
                     )
 
-    def resolved(self, fault: Fault) -> Fault:
-        """Resolve the targets: replace "leader", expand no nodes to all, and add a side for unlisted nodes."""
-        is_wanted = any(LEADER in names for names in (fault.nodes, *fault.sides))
-        leader = self.leader() if self.leader and is_wanted else ""
-        if is_wanted and not leader:
+    def resolve_targets(self, fault: Fault) -> Fault:
+        """Resolve the targets: look up the leader, treat empty `nodes` as all nodes, and add a side for the rest."""
+        targets_leader = any(LEADER in names for names in (fault.nodes, *fault.sides))
+        leader = self.leader() if self.leader and targets_leader else ""
+        if targets_leader and not leader:
             self.leaderless.append(fault.fault)
             leader = next(iter(self.nodes))
         nodes, *sides = (
@@ -79,8 +79,8 @@ class FaultTargets:
 
     def begin(self, fault: Fault) -> EndFault:
         """Inject a fault whose targets are resolved."""
-        action, needs = ACTIONS[fault.fault]
-        if needs in {_needs_links, _needs_nftables}:
+        action, requirement = ACTIONS[fault.fault]
+        if requirement in {_needs_links, _needs_nftables}:
             self.network.look_for_bypasses()
         return action(self, fault)
 
@@ -141,7 +141,7 @@ def _links_of(targets: FaultTargets, fault: Fault) -> Links:
     return frozenset((one, other) for one, other in permutations(targets.nodes, 2) if {one, other} & set(fault.nodes))
 
 
-async def _late(sent: float, amount_ns: int) -> None:
+async def _sleep_until_due(sent: float, amount_ns: int) -> None:
     await asyncio.sleep(sent + amount_ns / SECOND - time.monotonic())
 
 
@@ -149,7 +149,7 @@ def _partition(targets: FaultTargets, fault: Fault) -> EndFault:
     cut = PartitionRule(fault, targets.nodes)
     links = frozenset((one, other) for one, other in permutations(targets.nodes, 2) if cut.hits(one, other))
     if fault.mode == "slow":
-        return targets.network.proxy.inject(LinkFault(links, lambda _, sent: _late(sent, fault.amount_ns)))
+        return targets.network.proxy.inject(LinkFault(links, lambda _, sent: _sleep_until_due(sent, fault.amount_ns)))
     return targets.network.proxy.inject(LinkFault(links, drops=fault.mode == "drop"))
 
 
@@ -160,7 +160,7 @@ def _delay(targets: FaultTargets, fault: Fault) -> EndFault:
         nonlocal fired
         if fault.amount_ns > 0 and rng.random() < fault.rate:
             fired = True
-            await _late(sent, rng.between(1, fault.amount_ns))
+            await _sleep_until_due(sent, rng.between(1, fault.amount_ns))
 
     undo = targets.network.proxy.inject(LinkFault(_links_of(targets, fault), detain))
     return lambda: undo() and fired
@@ -173,7 +173,7 @@ def _reset(targets: FaultTargets, fault: Fault) -> EndFault:
 def _loss(targets: FaultTargets, fault: Fault) -> EndFault:
     lossy = LossyNetwork(fault.rate)
     undo = targets.network.proxy.inject(
-        LinkFault(_links_of(targets, fault), lambda piece, _: lossy.carry(piece or b"."))
+        LinkFault(_links_of(targets, fault), lambda chunk, _: lossy.carry(chunk or b"."))
     )
 
     def end() -> bool:

@@ -24,7 +24,7 @@ from ..threads.plan import KEYED, final_reads, make_operation
 from ..threads.subject import Subject
 from .faults import ACTIONS
 
-NAMED: Final[Mapping[str, Fault]] = {
+FAULTS_BY_NAME: Final[Mapping[str, Fault]] = {
     **{kind: Fault(fault=kind) for kind in (*ACTIONS, *FAULTS)},
     "kill": Fault(fault="crash"),
     "stop-all": Fault(fault="crash"),
@@ -43,15 +43,11 @@ ELEMENT_ACTIONS: Final = frozenset({"contains", "count", "remove"})
 
 
 def fault_names(faults: str) -> dict[str, bool]:
-    """Parse a list such as "pause,kill". Map each fault name to True if it is listed, or False if a profile implies it.
-
-    Raises:
-        UsageError: A name is neither a fault nor a profile.
-    """
+    """Parse a list such as "pause,kill". Map each fault to True if it is listed, or False if a profile implies it."""
     words = [word.strip() for word in faults.split(",") if word.strip()]
     for word in words:
-        if word not in {*NAMED, *PROFILES}:
-            raise no_such("fault", word, (name for name, fault in NAMED.items() if fault.fault in ACTIONS))
+        if word not in {*FAULTS_BY_NAME, *PROFILES}:
+            raise no_such("fault", word, (name for name, fault in FAULTS_BY_NAME.items() if fault.fault in ACTIONS))
     return {name: name in words for word in words for name in PROFILES.get(word, (word,))}
 
 
@@ -59,39 +55,41 @@ def draw_faults(plan: Plan, names: Sequence[str], interval_ns: int, *, has_leade
     """Yield one fault per interval, lasting over half of it. Intervals are shortened so that every name is used."""
     rng = SeededRng(stream(plan.seed, "faults"))
     count = max(len(names), plan.phases.heal_ns // interval_ns) if names else 0
-    turns: list[str] = []
+    remaining: list[str] = []
     for number in range(count):
-        turns = turns or rng.shuffled(names)
+        remaining = remaining or rng.shuffled(names)
         percent_ns = plan.phases.heal_ns // count // 100
         yield replace(
-            _fault(turns.pop(), rng, plan.node_ids, has_leader=has_leader),
+            _draw_fault(remaining.pop(), rng, plan.node_ids, has_leader=has_leader),
             at_ns=percent_ns * (100 * number + rng.between(20, 30)),
             undo_after_ns=percent_ns * rng.between(50, 65),
         )
 
 
-def _fault(name: str, rng: SeededRng, nodes: Sequence[str], *, has_leader: bool) -> Fault:
-    fault = NAMED[name]
-    one = LEADER if has_leader and rng.happens(2, 3) else rng.choice(nodes)
+def _draw_fault(name: str, rng: SeededRng, nodes: Sequence[str], *, has_leader: bool) -> Fault:
+    fault = FAULTS_BY_NAME[name]
+    target = LEADER if has_leader and rng.happens(2, 3) else rng.choice(nodes)
     match name:
         case "stop-all" | "power-loss":
             return fault
         case "one-way":
-            mute = rng.happens(1, 2) or one == LEADER or len(nodes) == 1
-            return replace(fault, sides=((one,) if mute else tuple(other for other in nodes if other != one),))
+            cuts_outgoing = rng.happens(1, 2) or target == LEADER or len(nodes) == 1
+            return replace(
+                fault, sides=((target,) if cuts_outgoing else tuple(other for other in nodes if other != target),)
+            )
         case "partition" | "hold" | "slow":
-            shape = rng.weighted({shape: shape.weight for shape in SHAPES if shape.least <= len(nodes)})
+            shape = rng.weighted({shape: shape.weight for shape in SHAPES if shape.nodes_min <= len(nodes)})
             cut = shape.cuts(rng, rng.shuffled(nodes))
-            sides = ((one,),) if cut.sides == ((LEADER,),) else cut.sides
-            late_ns = rng.logarithmic(50, 500) * MS if name == "slow" else 0
-            return replace(fault, sides=sides, cut=cut.links, amount_ns=late_ns)
+            sides = ((target,),) if cut.sides == ((LEADER,),) else cut.sides
+            delay_ns = rng.logarithmic(50, 500) * MS if name == "slow" else 0
+            return replace(fault, sides=sides, cut=cut.links, amount_ns=delay_ns)
         case "delay":
             fault = replace(fault, rate=1.0, amount_ns=rng.logarithmic(50, 1_000) * MS)
         case "loss":
             fault = replace(fault, rate=rng.rate("0.1", "0.4"))
         case "clock-offset" | "clock-step":
             fault = replace(fault, amount_ns=rng.choice((1, -1)) * rng.logarithmic(1, 300) * SECOND)
-    return replace(fault, nodes=(one,))
+    return replace(fault, nodes=(target,))
 
 
 def draw_operations(
@@ -110,21 +108,21 @@ def draw_operations(
         client = rng.below(clients)
         node = nodes[client % len(nodes)] if clients >= len(nodes) else rng.choice(nodes)
         key, argument = freeze_for_recording(call.key), freeze_for_recording(call.argument)
-        if problem := _problem(subject, Call(call.action, key, argument)):
+        if problem := _why_invalid(subject, Call(call.action, key, argument)):
             raise UsageError(f"cannot generate operations for {model_name(subject.model)}: {problem}. Pass `draw`")
         yield PlannedOperation(client, at_ns, call.action, key, argument, node)
     writes = sum(call.action in acknowledgements(subject.model) for call in calls)
     read_actions = tuple(
-        each for each in subject.actions if each not in ELEMENT_ACTIONS and not _problem(subject, Call(each))
+        each for each in subject.actions if each not in ELEMENT_ACTIONS and not _why_invalid(subject, Call(each))
     )
     reader = Subject(make=subject.make, model=subject.model, actions=read_actions, perform=subject.perform)
     for read in final_reads(reader, tuple(dict.fromkeys(freeze_for_recording(call.key) for call in calls)), writes + 1):
-        everywhere = is_pure(subject.model, Call(read.action, read.key), 1)
-        for number in range(len(nodes)) if everywhere else [rng.below(len(nodes))]:
+        is_read_only = is_pure(subject.model, Call(read.action, read.key), 1)
+        for number in range(len(nodes)) if is_read_only else [rng.below(len(nodes))]:
             yield PlannedOperation(number, plan.phases.final_ns, read.action, read.key, node=nodes[number])
 
 
-def _problem(subject: Subject, call: Call) -> str:
+def _why_invalid(subject: Subject, call: Call) -> str:
     try:
         if (validate := get_validate(subject.model)) is not None:
             validate(call)

@@ -36,10 +36,10 @@ def main(nft: str, rate: str) -> None:
     """Serve requests until upheld sends a stop request or exits."""
     _enter_namespace()  # raises on failure, so `nft` never sees the host's network
 
-    def ask_nft(rules: str) -> bytes:
+    def run_nft(rules: str) -> bytes:
         return subprocess.run([nft, "--json", rules], check=True, stdout=subprocess.PIPE).stdout  # noqa: S603
 
-    ask_nft(RULES.format(share=round(float(rate) * 1_000_000)))
+    run_nft(RULES.format(share=round(float(rate) * 1_000_000)))
     with socket.socket(fileno=0) as upheld, socket.create_server(("127.0.0.1", 0)) as listener:
         upheld.sendall(b"ready")
         while upheld.recv(1) == b"c":
@@ -48,7 +48,7 @@ def main(nft: str, rate: str) -> None:
                     end.setsockopt(socket.SOL_SOCKET, socket.SO_MARK, 1)
                     end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 socket.send_fds(upheld, [b"c"], [one.fileno(), other.fileno()])
-        counter = json.loads(ask_nft("list counter ip upheld dropped"))["nftables"][-1]["counter"]
+        counter = json.loads(run_nft("list counter ip upheld dropped"))["nftables"][-1]["counter"]
         upheld.sendall(str(counter["packets"]).encode())
 
 

@@ -37,14 +37,14 @@ class ServerNetwork:
         self._nodes, self._here = nodes, here
         self._ports: dict[tuple[str, str], int] = {}
         self._proxied: dict[tuple[str, str, str], int] = {}
-        self._claims: list[socket.socket] = []
+        self._reservations: list[socket.socket] = []
         self._lock = threading.Lock()
 
     def close(self) -> None:
         """Release all ports."""
         self.proxy.close()
-        for claim in self._claims:
-            claim.close()
+        for reservation in self._reservations:
+            reservation.close()
 
     @property
     def has_links(self) -> bool:
@@ -64,16 +64,18 @@ class ServerNetwork:
             UsageError: A placeholder or node is unknown.
         """
         with self._lock:
-            return PLACEHOLDER.sub(lambda at: at[1] or self._meaning(at[2] or node, at[3], at[4] or ""), text)
+            return PLACEHOLDER.sub(
+                lambda match: match[1] or self._expand(match[2] or node, match[3], match[4] or ""), text
+            )
 
-    def _meaning(self, node: str, word: str, label: str) -> str:
+    def _expand(self, node: str, word: str, label: str) -> str:
         if node not in self._nodes:
             raise no_such("node", node, self._nodes)
 
         def address(to: str, caller: str = "") -> str:
             return f"{HOST}:{self._proxy_port(to, label, caller)}"
 
-        meanings: dict[str, Callable[[], object]] = {
+        expansions: dict[str, Callable[[], object]] = {
             "node": lambda: node,
             "number": lambda: node[1:],
             "host": lambda: HOST,
@@ -85,9 +87,9 @@ class ServerNetwork:
             "folder": lambda: self._nodes[node].server.folder,
             "here": lambda: self._here,
         }
-        if word not in meanings:
-            raise no_such("placeholder", word, meanings)
-        return str(meanings[word]())
+        if word not in expansions:
+            raise no_such("placeholder", word, expansions)
+        return str(expansions[word]())
 
     def _proxy_port(self, node: str, label: str, caller: str) -> int:
         """Return the proxy port that leads to `node`: a port for one caller, or the shared port if `caller` is ""."""
@@ -100,30 +102,37 @@ class ServerNetwork:
         """Return an unused port. Binding an abstract Unix socket reserves it against other clusters."""
         first = os.getpid() * 61 % len(PORTS)
         for port in chain(PORTS[first:], PORTS[:first]):
-            with suppress(OSError), socket.socket(socket.AF_UNIX) as claim, socket.socket() as trial:
-                claim.bind(f"\0upheld-port-{port}")
-                trial.bind((HOST, port))
-                self._claims.append(claim.dup())
+            with suppress(OSError), socket.socket(socket.AF_UNIX) as reservation, socket.socket() as probe:
+                reservation.bind(f"\0upheld-port-{port}")
+                probe.bind((HOST, port))
+                self._reservations.append(reservation.dup())
                 return port
         raise UsageError(f"no port from {PORTS[0]} to {PORTS[-1]} is free on {HOST}")
 
     def _callers(self, source: int, port: int) -> Collection[str]:
         """Return the node that owns this connection, nothing for a client, or all nodes if it is already closed."""
 
-        def look() -> str:
-            return next((name for here, there, name in _connections() if (here, there) == (source, port)), "")
+        def find_socket() -> str:
+            return next(
+                (
+                    name
+                    for local_port, remote_port, name in _connections()
+                    if (local_port, remote_port) == (source, port)
+                ),
+                "",
+            )
 
-        name = look()
+        name = find_socket()
         for node in self._nodes.values() if name else ():
             if name in _descriptors(node):
                 return (node.server.name,)
-        return () if name and look() else tuple(self._nodes)
+        return () if name and find_socket() else tuple(self._nodes)
 
     def look_for_bypasses(self) -> None:
         """Record the nodes that are connected directly to another node's port."""
         with self._lock:
             owners = {port: node for (node, _), port in self._ports.items()}
-        direct = {name: owners[there] for _, there, name in _connections() if there in owners}
+        direct = {name: owners[remote_port] for _, remote_port, name in _connections() if remote_port in owners}
         for caller, node in self._nodes.items() if direct else ():
             for other in sorted({direct[name] for name in _descriptors(node) if name in direct} - {caller}):
                 self.bypasses.append(

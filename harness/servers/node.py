@@ -19,7 +19,8 @@ class Server:
 
     Attributes:
         name: The node name: n1, n2, ...
-        host, port: The address on which it listens. Clients connect directly, so partitions do not affect them.
+        host: The host on which it listens.
+        port: The port on which it listens. Clients connect directly, so partitions do not affect them.
         folder: Its working directory.
         log: The file with its standard output and standard error.
         fill: Expands the placeholders in a string, as in the start command.
@@ -69,10 +70,10 @@ class LiveNode:
         """Start the server, unless it is running or a fault keeps it down."""
         if self._stops or self.is_running():
             return
-        what = ProcessSpec(self.command, self.server.folder, self.grace_s, user=self.user)
+        spec = ProcessSpec(self.command, self.server.folder, self.grace_s, user=self.user)
         if self.clock:
-            what = replace(what, environment=self.clock.environment, afterwards=CLEANUP_COMMAND)
-        self._tree = ProcessTree(what, self.server.log)
+            spec = replace(spec, environment=self.clock.environment, afterwards=CLEANUP_COMMAND)
+        self._tree = ProcessTree(spec, self.server.log)
         if self._pauses:
             self.signal(signal.SIGSTOP)
 

@@ -34,7 +34,7 @@ class LinkFault:
             fault ends.
         drops: Whether detained chunks are lost. A TCP stream cannot have gaps, so the connection is then reset.
         resets: Whether existing and new connections are reset.
-        met: Whether any traffic was affected.
+        fired: Whether any traffic was affected.
         detained: A task for each waiting chunk.
     """
 
@@ -42,7 +42,7 @@ class LinkFault:
     detain: Callable[[bytes, float], Awaitable[None]] | None = None
     drops: bool = False
     resets: bool = False
-    met: bool = False
+    fired: bool = False
     detained: set[asyncio.Future[None]] = field(default_factory=set)
 
 
@@ -62,38 +62,38 @@ class LinkProxy:
         listener = socket.create_server((HOST, 0), backlog=1024)
         listener.setblocking(False)
         self._listeners.append(listener)
-        own: int = listener.getsockname()[1]
+        proxy_port: int = listener.getsockname()[1]
 
         def accept() -> None:
             with suppress(OSError):  # the caller has already disconnected
-                near, (_, source) = listener.accept()
-                links = frozenset((caller, node) for caller in callers(source, own))
-                task = self._loop.create_task(self._serve(near, port, links))
+                client_socket, (_, source) = listener.accept()
+                links = frozenset((caller, node) for caller in callers(source, proxy_port))
+                task = self._loop.create_task(self._serve(client_socket, port, links))
                 self._connections[task] = links
                 task.add_done_callback(self._connections.pop)
-                task.add_done_callback(lambda _: near.close())  # even if the task never started
+                task.add_done_callback(lambda _: client_socket.close())  # even if the task never started
 
         self._loop.call_soon_threadsafe(self._loop.add_reader, listener, accept)
-        return own
+        return proxy_port
 
     def inject(self, fault: LinkFault) -> Callable[[], bool]:
         """Activate a link fault. Return a function that deactivates it and reports whether it affected any traffic."""
 
         async def begin() -> None:
             self._faults.append(fault)
-            hit = [task for task, links in self._connections.items() if fault.resets and links & fault.links]
-            fault.met = bool(hit)
-            await _cancel(hit)
+            affected = [task for task, links in self._connections.items() if fault.resets and links & fault.links]
+            fault.fired = bool(affected)
+            await _cancel(affected)
 
         async def end() -> None:
             self._faults.remove(fault)
             await _cancel(list(fault.detained))
 
         def undo() -> bool:
-            self._do(end())
-            return fault.met
+            self._run_in_loop(end())
+            return fault.fired
 
-        self._do(begin())
+        self._run_in_loop(begin())
         return undo
 
     def close(self) -> None:
@@ -105,31 +105,34 @@ class LinkProxy:
                 listener.close()
             await _cancel(list(self._connections))
 
-        self._do(end())
+        self._run_in_loop(end())
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join()
         self._loop.close()
 
-    def _do(self, work: Coroutine[Any, Any, None]) -> None:
+    def _run_in_loop(self, work: Coroutine[Any, Any, None]) -> None:
         asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
-    async def _serve(self, near: socket.socket, port: int, forth: Links) -> None:
+    async def _serve(self, client_socket: socket.socket, port: int, forward: Links) -> None:
         """Forward one connection. Unless both sides close it normally, both see a reset."""
-        back = frozenset((receiver, sender) for sender, receiver in forth)
-        with socket.socket() as far:
-            for end in (near, far):
+        backward = frozenset((receiver, sender) for sender, receiver in forward)
+        with socket.socket() as server_socket:
+            for end in (client_socket, server_socket):
                 end.setblocking(False)
                 end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 _on_close(end, reset=True)
             try:
-                await self._pass(forth, b"", time.monotonic())
-                await self._loop.sock_connect(far, (HOST, port))
+                await self._apply_faults(forward, b"", time.monotonic())
+                await self._loop.sock_connect(server_socket, (HOST, port))
                 async with asyncio.TaskGroup() as tasks:
-                    for source, sink, links in ((near, far, forth), (far, near, back)):
+                    for source, sink, links in (
+                        (client_socket, server_socket, forward),
+                        (server_socket, client_socket, backward),
+                    ):
                         chunks: asyncio.Queue[tuple[bytes | None, float]] = asyncio.Queue(CHUNKS_MAX)
                         reading = tasks.create_task(self._read(source, chunks))
                         tasks.create_task(self._write(chunks, sink, links)).add_done_callback(reading.cancel)
-                for end in (near, far):
+                for end in (client_socket, server_socket):
                     _on_close(end, reset=False)
             except* OSError:
                 pass
@@ -150,7 +153,7 @@ class LinkProxy:
     ) -> None:
         while True:
             chunk, sent = await chunks.get()
-            await self._pass(links, chunk or b"", sent)
+            await self._apply_faults(links, chunk or b"", sent)
             if chunk is None:
                 raise ConnectionResetError
             try:
@@ -161,12 +164,12 @@ class LinkProxy:
             except OSError:  # the other direction reports the failure
                 return
 
-    async def _pass(self, links: Links, chunk: bytes, sent: float) -> None:
+    async def _apply_faults(self, links: Links, chunk: bytes, sent: float) -> None:
         """Wait for each link fault in turn, including those activated in the meantime."""
         passed: list[LinkFault] = []
         while fault := next((each for each in self._faults if each.links & links and each not in passed), None):
             passed.append(fault)
-            fault.met = True
+            fault.fired = True
             if not fault.resets:
                 wait = asyncio.ensure_future(fault.detain(chunk, sent) if fault.detain else asyncio.Future())
                 fault.detained.add(wait)

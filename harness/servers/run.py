@@ -56,12 +56,12 @@ class LiveRun:
         self.read: list[PlannedOperation] = []
         self.unread: list[PlannedOperation] = []
         self.targets, self.plan, self.path = targets, plan, path
-        self._in_force: dict[int, EndFault] = {}
+        self._active_faults: dict[int, EndFault] = {}
         self._stopped = threading.Event()
-        self._agenda = sched.scheduler(self._now_ns, self._sleep)
+        self._scheduler = sched.scheduler(self._now_ns, self._sleep)
         self._origin_ns = time.monotonic_ns()
         self._recorder = record(path, header=header, definite=definite, clock=self._now_ns)
-        self._working: list[Future[None]] = []
+        self._client_futures: list[Future[None]] = []
 
     def perform(self, ask: Callable[..., Any], model: Model[Any], left_out: Collection[str]) -> None:
         """Execute the plan, skipping the kinds of fault in `left_out`.
@@ -77,18 +77,18 @@ class LiveRun:
 
         def start(work: Callable[[LiveClient, Sequence[PlannedOperation]], None], *, final: bool) -> None:
             due = [each for each in plan.operations if (each.at_ns >= phases.final_ns) is final]
-            self._working = [
+            self._client_futures = [
                 in_background(work, client, [each for each in due if each.client == number])
                 for number, client in clients.items()
             ]
 
         try:
             self._phase("storm")
-            start(self._keep_pace, final=False)
+            start(self._run_on_schedule, final=False)
             for fault in plan.faults:
                 if fault.fault not in left_out:
-                    self._agenda.enterabs(fault.at_ns or 0, 1, self._begin, (fault,))
-            self._agenda.run()
+                    self._scheduler.enterabs(fault.at_ns or 0, 1, self._begin, (fault,))
+            self._scheduler.run()
             self._sleep(phases.heal_ns - self._now_ns())
             self._phase("heal")
             for node in self.targets.nodes.values():
@@ -97,7 +97,7 @@ class LiveRun:
             self._phase("quiet")
             self._sleep(phases.final_ns - phases.quiet_ns)
             self._phase("final")
-            start(self._read_finally, final=True)
+            start(self._run_final_reads, final=True)
             self._join()
         finally:
             self._stopped.set()
@@ -105,7 +105,7 @@ class LiveRun:
             for client in clients.values():
                 client.close()
                 self.results += client.results
-            for end in self._in_force.values():
+            for end in self._active_faults.values():
                 end()
 
     def _now_ns(self) -> int:
@@ -114,12 +114,12 @@ class LiveRun:
     def _sleep(self, time_ns: float) -> None:
         """Sleep, but raise immediately if a client thread fails."""
         until_ns = self._now_ns() + time_ns
-        for client in wait(self._working, max(0, time_ns) / SECOND, FIRST_EXCEPTION).done:
+        for client in wait(self._client_futures, max(0, time_ns) / SECOND, FIRST_EXCEPTION).done:
             client.result()
         time.sleep(max(0, until_ns - self._now_ns()) / SECOND)
 
     def _join(self) -> None:
-        for client in self._working:
+        for client in self._client_futures:
             client.result()
 
     def _phase(self, name: str) -> None:
@@ -128,23 +128,25 @@ class LiveRun:
     # --- faults
 
     def _begin(self, planned: Fault) -> None:
-        fault, number, heal_ns = self.targets.resolved(planned), len(self.faults), self.plan.phases.heal_ns
+        fault, number, heal_ns = self.targets.resolve_targets(planned), len(self.faults), self.plan.phases.heal_ns
         self.faults.append(InjectedFault(fault, self._now_ns()))
         self._recorder.event("nemesis", Kind.INFO, fault.fault, value=fault_targets(fault))
-        self._in_force[number] = self.targets.begin(fault)
+        self._active_faults[number] = self.targets.begin(fault)
         lasts_ns = heal_ns if fault.undo_after_ns is None or fault.fault == "clock-step" else fault.undo_after_ns
-        self._agenda.enterabs(min(heal_ns, self.faults[number].begin_ns + lasts_ns), 0, self._end, (number,))
+        self._scheduler.enterabs(min(heal_ns, self.faults[number].begin_ns + lasts_ns), 0, self._end, (number,))
 
     def _end(self, number: int) -> None:
-        done = self.faults[number]
-        done.fired = self._in_force.pop(number)()
-        done.end_ns = self._now_ns()
-        if done.fault.fault != "clock-step":
-            self._recorder.event("nemesis", Kind.INFO, f"undo-{done.fault.fault}", value=fault_targets(done.fault))
+        injected = self.faults[number]
+        injected.fired = self._active_faults.pop(number)()
+        injected.end_ns = self._now_ns()
+        if injected.fault.fault != "clock-step":
+            self._recorder.event(
+                "nemesis", Kind.INFO, f"undo-{injected.fault.fault}", value=fault_targets(injected.fault)
+            )
 
     # --- clients
 
-    def _keep_pace(self, client: LiveClient, operations: Sequence[PlannedOperation]) -> None:
+    def _run_on_schedule(self, client: LiveClient, operations: Sequence[PlannedOperation]) -> None:
         for planned in operations:
             early_ns = planned.at_ns - self._now_ns()
             if self._stopped.wait(max(0, early_ns) / SECOND):
@@ -152,7 +154,7 @@ class LiveRun:
             if early_ns > -OVERDUE_MAX_NS or planned is operations[0]:
                 client.perform(planned, self.targets.nodes[planned.node].server)
 
-    def _read_finally(self, client: LiveClient, reads: Sequence[PlannedOperation]) -> None:
+    def _run_final_reads(self, client: LiveClient, reads: Sequence[PlannedOperation]) -> None:
         """Retry each read, as a new operation, until it succeeds or the recovery time is over."""
         deadline_ns = self._now_ns() + self.plan.phases.end_ns - self.plan.phases.final_ns
         for number, planned in enumerate(reads):

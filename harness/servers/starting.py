@@ -78,37 +78,39 @@ def cluster(
         network = ServerNetwork(members, Path.cwd())
         stack.callback(network.close)
         for name in (f"n{number}" for number in range(1, nodes + 1)):
-            own, log, fill = root / name, root / f"{name}.log", partial(network.fill, name)
-            server = Server(name=name, host=HOST, port=network.port(name), folder=own, log=log, fill=fill)
+            node_folder, log, fill = root / name, root / f"{name}.log", partial(network.fill, name)
+            server = Server(name=name, host=HOST, port=network.port(name), folder=node_folder, log=log, fill=fill)
             node = members[name] = LiveNode(server, user, grace)
-            own.mkdir()
+            node_folder.mkdir()
             if clocks and libfaketime():
                 node.clock = FakeClock(root / f"{name}.clock")
             if disks and not why_no_lazyfs():
-                disk = lazy_disk(own, root / f"{name}.disk", timeout_s=startup, is_shared=bool(user))
+                disk = lazy_disk(node_folder, root / f"{name}.disk", timeout_s=startup, is_shared=bool(user))
                 node.lose_unsynced = stack.enter_context(disk)
         for node in members.values():
             node.command = _expand_command(command(node.server) if callable(command) else command, node.server)
-            _hand_over(node)
+            _chown_and_sync(node)
         stack.callback(stop_all, list(members.values()), kill=False)
         for node in members.values():
             node.start()
-        leads = partial(_find_leader, leader, [node.server for node in members.values()], grace) if leader else None
-        running = ServerCluster(FaultTargets(members, network, leads), root, ready, startup)
+        find_leader = (
+            partial(_find_leader, leader, [node.server for node in members.values()], grace) if leader else None
+        )
+        running = ServerCluster(FaultTargets(members, network, find_leader), root, ready, startup)
         running.wait()
         yield running
     if folder is None and not running.has_finding:
         shutil.rmtree(root, ignore_errors=True)
 
 
-def _new_folder(named: Path | str | None, *, is_shared: bool) -> Path:
-    if named is None:
+def _new_folder(requested: Path | str | None, *, is_shared: bool) -> Path:
+    if requested is None:
         folder = Path(tempfile.mkdtemp(prefix="upheld-"))
         folder.chmod(0o711 if is_shared else 0o700)
         return folder
-    folder = Path(named).absolute()
+    folder = Path(requested).absolute()
     if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
-        raise UsageError(f"{named} is not an empty folder; servers must start without data, so use a new one")
+        raise UsageError(f"{requested} is not an empty folder; servers must start without data, so use a new one")
     folder.mkdir(parents=True, exist_ok=True)
     return folder
 
@@ -122,16 +124,16 @@ def _expand_command(command: str | Sequence[str], server: Server) -> list[str]:
     if not words:
         raise UsageError("the command is empty; pass a command that starts a server, such as './server --port {port}'")
 
-    def found(word: str) -> str:
+    def make_absolute(word: str) -> str:
         with suppress(OSError):  # too long for a file name
             if {".", "/"} & set(word) and Path(word).is_file() and not (server.folder / word).exists():
                 return str(Path(word).absolute())
         return word
 
-    return [found(server.fill(word)) for word in words]
+    return [make_absolute(server.fill(word)) for word in words]
 
 
-def _hand_over(node: LiveNode) -> None:
+def _chown_and_sync(node: LiveNode) -> None:
     """Give the server's initial files to its user, and sync them so that they survive a power loss."""
     for path in (node.server.folder, *node.server.folder.rglob("*")):
         if path.is_symlink():

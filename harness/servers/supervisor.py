@@ -29,20 +29,20 @@ PR_SET_CHILD_SUBREAPER: Final = 36
 def main() -> int:
     """Start the command, and wait until it or upheld exits."""
     request = json.loads(sys.stdin.buffer.readline())
-    wakes, wake = os.pipe()
+    wake_reader, wake_writer = os.pipe()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda *_: os.write(wake, b"."))
+        signal.signal(number, lambda *_: os.write(wake_writer, b"."))
     try:
         child = _start(request)
     except OSError as error:
         _reply(f"{error.filename or request['command'][0]}: {error.strerror}")
         return 127
     _reply("")
-    reaper = threading.Thread(target=_reap, args=(child, wake))
+    reaper = threading.Thread(target=_reap, args=(child, wake_writer))
     reaper.start()
     ready: list[int] = []
     while not ready and os.getppid() == request["parent"]:  # a fork of upheld may keep the input open
-        ready = select.select([0, wakes], [], [], 0.5)[0]
+        ready = select.select([0, wake_reader], [], [], 0.5)[0]
     if 0 not in ready or os.read(0, 1) != b"k":
         _signal_all(signal.SIGTERM, signal.SIGCONT)
         reaper.join(request["grace_s"])
@@ -57,9 +57,9 @@ def main() -> int:
 def _start(request: dict[str, Any]) -> subprocess.Popen[bytes]:
     prctl = ctypes.CDLL(None).prctl
     prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
-    who: dict[str, Any] = {}
+    credentials: dict[str, Any] = {}
     if request["user"]:
-        who = {"user": request["user"], "group": pwd.getpwnam(request["user"]).pw_gid, "extra_groups": []}
+        credentials = {"user": request["user"], "group": pwd.getpwnam(request["user"]).pw_gid, "extra_groups": []}
     return subprocess.Popen(  # noqa: S603  # the user's command
         request["command"],
         cwd=request["folder"],
@@ -68,7 +68,7 @@ def _start(request: dict[str, Any]) -> subprocess.Popen[bytes]:
         stdout=sys.stderr,
         start_new_session=True,
         preexec_fn=lambda: prctl(PR_SET_PDEATHSIG, int(signal.SIGKILL), 0, 0, 0),  # noqa: PLW1509  # no thread yet
-        **who,
+        **credentials,
     )
 
 
@@ -77,13 +77,13 @@ def _reply(line: str) -> None:
         os.write(1, os.fsencode(f"{line}\n"))
 
 
-def _reap(child: subprocess.Popen[bytes], wake: int) -> None:
+def _reap(child: subprocess.Popen[bytes], wake_writer: int) -> None:
     with suppress(ChildProcessError):
         while True:
             pid, status = os.wait()
             if pid == child.pid:
                 child.returncode = os.waitstatus_to_exitcode(status)
-    os.write(wake, b".")
+    os.write(wake_writer, b".")
 
 
 def _signal_all(*numbers: int) -> None:

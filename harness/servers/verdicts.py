@@ -20,7 +20,7 @@ from ..campaigns.store import write_atomically
 from ..modules import display_path
 from ..threads.client import qualify_verdict
 from .explain import explain_with_faults, format_fault
-from .generation import NAMED, fault_names
+from .generation import FAULTS_BY_NAME, fault_names
 from .run import LiveRun
 
 
@@ -60,19 +60,23 @@ def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Map
 
 def _with_faults(verdict: Verdict, run: LiveRun, left_out: Mapping[str, str]) -> Verdict:
     """Add the fault notes. Upheld requires that each requested kind of fault had an effect and each key was read."""
-    named = [NAMED[name].fault for name, is_named in fault_names(run.plan.profile).items() if is_named]
-    demanded = dict.fromkeys([*named, *(fault.fault for fault in run.plan.faults)])
-    fired = Counter(done.fault.fault for done in run.faults if done.fired)
+    explicit = [
+        FAULTS_BY_NAME[name].fault for name, is_explicit in fault_names(run.plan.profile).items() if is_explicit
+    ]
+    required = dict.fromkeys([*explicit, *(fault.fault for fault in run.plan.faults)])
+    fired = Counter(injected.fault.fault for injected in run.faults if injected.fired)
     notes = [f"faults: {', '.join(f'{count} {kind}' for kind, count in fired.items()) or 'none'}"]
     for reason in dict.fromkeys(left_out.values()):
         kinds = ", ".join(kind for kind in left_out if left_out[kind] == reason)
         notes.append(f"skipped: {kinds} ({reason})")
-    missing = [kind for kind in demanded if kind not in fired]
+    missing = [kind for kind in required if kind not in fired]
     notes += [f"{kind} had no effect: {_why_no_effect(kind)}" for kind in missing if kind not in left_out]
-    if idle := [format_fault(done.fault) for done in run.faults if not done.fired and done.fault.fault in fired]:
-        notes.append(f"without effect: {'; '.join(dict.fromkeys(idle))}")
-    if silent := sorted({read.node for read in run.unread}):
-        notes.append(f"final reads did not succeed on {', '.join(silent)}")
+    if ineffective := [
+        format_fault(injected.fault) for injected in run.faults if not injected.fired and injected.fault.fault in fired
+    ]:
+        notes.append(f"without effect: {'; '.join(dict.fromkeys(ineffective))}")
+    if unread_nodes := sorted({read.node for read in run.unread}):
+        notes.append(f"final reads did not succeed on {', '.join(unread_nodes)}")
     evidence = {**verdict.evidence, "faults": dict(fired), "left_out": dict(left_out)}
     verdict = replace(verdict, notes=(*verdict.notes, *notes), evidence=evidence)
     if isinstance(verdict, Refuted):
@@ -87,11 +91,11 @@ def _with_faults(verdict: Verdict, run: LiveRun, left_out: Mapping[str, str]) ->
     return verdict
 
 
-def _make_undecided(verdict: Verdict, why: str) -> Verdict:
+def _make_undecided(verdict: Verdict, reason: str) -> Verdict:
     """Turn an upheld verdict into an undecided one."""
     if not isinstance(verdict, Upheld):
         return verdict
-    return Undecided(f"no anomaly was found, but {why}", **finding_fields(verdict))
+    return Undecided(f"no anomaly was found, but {reason}", **finding_fields(verdict))
 
 
 def _why_no_effect(kind: str) -> str:

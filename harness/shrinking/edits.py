@@ -21,30 +21,30 @@ UNITS_NS: Final = (SECOND, 100 * MS, 10 * MS, MS)
 def with_operations(plan: Plan, **changes: Callable[[Any], Any]) -> Plan:
     """Return the plan with each function in `changes` applied to that field of every operation."""
 
-    def changed(operation: Any) -> Any:
+    def apply_changes(operation: Any) -> Any:
         return replace(operation, **{name: change(getattr(operation, name)) for name, change in changes.items()})
 
-    return replace(plan, operations=tuple(changed(operation) for operation in plan.operations))
+    return replace(plan, operations=tuple(apply_changes(operation) for operation in plan.operations))
 
 
 def with_faults(plan: Plan, faults: Iterable[Fault]) -> Plan:
     """Return the plan with new faults, without references to nodes whose joining fault was removed."""
     remaining = tuple(faults)
-    gone = {fault.joins for fault in plan.faults} - {fault.joins for fault in remaining}
-    if not gone:
+    removed = {fault.joins for fault in plan.faults} - {fault.joins for fault in remaining}
+    if not removed:
         return replace(plan, faults=remaining)
 
-    def present(name: str) -> str | None:
-        return None if name in gone else name
+    def keep_if_present(name: str) -> str | None:
+        return None if name in removed else name
 
     return replace(
-        with_operations(plan, node=lambda node: present(node) or ""),
-        faults=tuple(renamed for fault in remaining if (renamed := rename_nodes(fault, present)) is not None),
-        forsaken=tuple(node for node in plan.forsaken if node not in gone),
+        with_operations(plan, node=lambda node: keep_if_present(node) or ""),
+        faults=tuple(renamed for fault in remaining if (renamed := rename_nodes(fault, keep_if_present)) is not None),
+        forsaken=tuple(node for node in plan.forsaken if node not in removed),
         deliveries={
             name: delivery
             for name, delivery in plan.deliveries.items()
-            if not gone.intersection(name.split("#")[0].split(">"))
+            if not removed.intersection(name.split("#")[0].split(">"))
         },
     )
 
@@ -66,27 +66,27 @@ def with_fault(plan: Plan, at: int, *faults: Fault) -> Plan:
 
 def rename_nodes(fault: Fault, rename: Rename) -> Fault | None:
     """Return the fault with its nodes renamed or removed, or None if it no longer affects any node."""
-    nodes = _renamed(fault.nodes, rename)
-    sides = tuple(side for side in (_renamed(side, rename) for side in fault.sides) if side)
-    cut = tuple(new for link in fault.cut if (new := renamed_link(link, rename)) is not None)
+    nodes = _rename_all(fault.nodes, rename)
+    sides = tuple(side for side in (_rename_all(side, rename) for side in fault.sides) if side)
+    cut = tuple(new for link in fault.cut if (new := rename_link(link, rename)) is not None)
     on = fault.on
     if on is not None:
-        where = rename(on.node)
-        if where is None:
+        node = rename(on.node)
+        if node is None:
             return None
-        on = Occurrence(where, on.event, on.k)
+        on = Occurrence(node, on.event, on.k)
     if (fault.nodes and not nodes) or (fault.sides and not sides) or (fault.cut and not cut):
         return None
     return replace(fault, nodes=nodes, sides=sides, cut=cut, on=on)
 
 
-def renamed_link(link: str, rename: Rename) -> str | None:
+def rename_link(link: str, rename: Rename) -> str | None:
     """Return a link such as "n1>n2" with its ends renamed, or None if either is removed."""
     ends = [rename(name) for name in link.split(">")]
     return None if None in ends else ">".join(map(str, ends))
 
 
-def _renamed(names: Iterable[str], rename: Rename) -> tuple[str, ...]:
+def _rename_all(names: Iterable[str], rename: Rename) -> tuple[str, ...]:
     return tuple(new for name in names if (new := rename(name)) is not None)
 
 
@@ -111,8 +111,8 @@ def _map_fault_times(fault: Fault, move: Callable[[int], int]) -> Fault:
 
 def extend_until(plan: Plan, until_ns: int) -> Plan:
     """Return the plan with its final phase postponed so that it ends at `until_ns`."""
-    phases, more_ns = plan.phases, until_ns - plan.phases.end_ns
-    return map_times(plan, lambda at_ns: at_ns + more_ns if at_ns >= phases.final_ns > phases.heal_ns else at_ns)
+    phases, extra_ns = plan.phases, until_ns - plan.phases.end_ns
+    return map_times(plan, lambda at_ns: at_ns + extra_ns if at_ns >= phases.final_ns > phases.heal_ns else at_ns)
 
 
 def truncate_at(plan: Plan, end_ns: int) -> Plan:
@@ -131,34 +131,34 @@ def truncate_at(plan: Plan, end_ns: int) -> Plan:
     )
 
 
-def without_nodes(plan: Plan, gone: Iterable[str]) -> Plan:
+def without_nodes(plan: Plan, removed_nodes: Iterable[str]) -> Plan:
     """Return the plan without these nodes. The rest are renumbered and take over their operations."""
-    lost = set(gone)
-    left = [node for node in plan.node_ids if node not in lost]
-    names = dict(zip(left, plan.node_ids, strict=False))
-    lost_in_order = [node for node in plan.node_ids if node in lost]
-    replacements = {node: plan.node_ids[at % len(left)] for at, node in enumerate(lost_in_order)} | names
+    removed = set(removed_nodes)
+    remaining = [node for node in plan.node_ids if node not in removed]
+    names = dict(zip(remaining, plan.node_ids, strict=False))
+    removed_in_order = [node for node in plan.node_ids if node in removed]
+    replacements = {node: plan.node_ids[at % len(remaining)] for at, node in enumerate(removed_in_order)} | names
 
     def rename(name: str) -> str | None:
-        return None if name in lost else names.get(name, name)
+        return None if name in removed else names.get(name, name)
 
     faults = [renamed for fault in plan.faults if (renamed := rename_nodes(fault, rename)) is not None]
     return replace(
         with_faults(with_operations(plan, node=lambda node: replacements.get(node, node)), faults),
-        nodes=len(left),
-        forsaken=_renamed(plan.forsaken, rename),
-        links=_by_new_name(plan.links, lambda link: renamed_link(link, rename)),
-        disks=_by_new_name(plan.disks, rename),
-        clocks=_by_new_name(plan.clocks, rename),
-        deliveries=_by_new_name(plan.deliveries, lambda message: _renamed_message(message, rename)),
+        nodes=len(remaining),
+        forsaken=_rename_all(plan.forsaken, rename),
+        links=_rename_keys(plan.links, lambda link: rename_link(link, rename)),
+        disks=_rename_keys(plan.disks, rename),
+        clocks=_rename_keys(plan.clocks, rename),
+        deliveries=_rename_keys(plan.deliveries, lambda message: _rename_message(message, rename)),
     )
 
 
-def _renamed_message(message: str, rename: Rename) -> str | None:
+def _rename_message(message: str, rename: Rename) -> str | None:
     link, _, number = message.partition("#")
-    new = renamed_link(link, rename)
+    new = rename_link(link, rename)
     return new and f"{new}#{number}"
 
 
-def _by_new_name(items: dict[str, T], rename: Rename) -> dict[str, T]:
+def _rename_keys(items: dict[str, T], rename: Rename) -> dict[str, T]:
     return {new: item for name, item in items.items() if (new := rename(name)) is not None}

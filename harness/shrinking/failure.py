@@ -33,12 +33,15 @@ class Preconditions:
         """Return whether `plan` meets all preconditions."""
         return (
             (not self.sizes or plan.nodes in self.sizes)
-            and all(had_ns >= least_ns for had_ns, least_ns in zip(recovery_ns(plan), self.recovery_ns, strict=True))
+            and all(
+                actual_ns >= required_ns
+                for actual_ns, required_ns in zip(recovery_ns(plan), self.recovery_ns, strict=True)
+            )
             and (not self.reads_all or reads_all(plan))
         )
 
 
-NONE: Final = Preconditions()
+NO_PRECONDITIONS: Final = Preconditions()
 """No preconditions."""
 
 
@@ -73,7 +76,7 @@ class Failure:
     run: Run
     at_ns: int
     retrace: Callable[[], Run] | None = None
-    preconditions: Preconditions = NONE
+    preconditions: Preconditions = NO_PRECONDITIONS
 
     @property
     def plan(self) -> Plan:
@@ -89,9 +92,10 @@ def anomaly_time_ns(verdict: Refuted, run: Run) -> int:
 
 Proposals: TypeAlias = Generator[Plan, bool, None]
 Simplify: TypeAlias = Callable[[Failure], Proposals]
+"""A shrinking pass. `harness.shrinking.shrink` describes how the shrinker drives it."""
 
 
-def greedily(plan: Plan, simpler: Callable[[Plan], Iterable[Plan]]) -> Generator[Plan, bool, Plan]:
+def descend_greedily(plan: Plan, simpler: Callable[[Plan], Iterable[Plan]]) -> Generator[Plan, bool, Plan]:
     """Repeatedly move to the first simpler plan that still fails, and return the last one."""
     while True:
         for candidate in simpler(plan):

@@ -16,55 +16,55 @@ from ...histories.trace import LIFECYCLE, Note
 from ..faults import FAULTS
 from ..plan import LEADER, Fault, Occurrence, Plan
 from .edits import UNITS_NS, with_fault, with_faults
-from .failure import Failure, Proposals, greedily
+from .failure import Failure, Proposals, descend_greedily
 
 SINGLE_KINDS: Final = {"crash-loop": "crash"}
 """Maps a repeating fault kind to the kind of a single repetition."""
 
 
-def fewer_faults(failure: Failure) -> Proposals:
+def remove_faults(failure: Failure) -> Proposals:
     """Remove faults by delta debugging."""
     yield from ddmin(failure.plan.faults, lambda faults: with_faults(failure.plan, faults))
 
 
-def merged_faults(failure: Failure) -> Proposals:
+def merge_faults(failure: Failure) -> Proposals:
     """Merge two faults of one kind into one that affects the nodes of both, at either time or spanning both."""
-    yield from greedily(failure.plan, _with_two_in_one)
+    yield from descend_greedily(failure.plan, _merge_candidates)
 
 
-def simpler_faults(failure: Failure) -> Proposals:
+def simplify_faults(failure: Failure) -> Proposals:
     """Simplify each fault: clear unused fields, never undo it, make it symmetric, drop messages, affect one node."""
     plan = failure.plan
     for at in range(len(plan.faults)):
-        plan = yield from greedily(plan, partial(_with_a_simpler_one, at=at))
+        plan = yield from descend_greedily(plan, partial(_simplification_candidates, at=at))
 
 
-def _with_two_in_one(plan: Plan) -> Iterator[Plan]:
+def _merge_candidates(plan: Plan) -> Iterator[Plan]:
     for (first, one), (second, other) in combinations(enumerate(plan.faults), 2):
         if one.fault == other.fault and not (one.joins or other.joins):
             rest = [fault for at, fault in enumerate(plan.faults) if at not in (first, second)]
-            for both in filter(_is_valid, _two_in_one(one, other)):
-                yield with_faults(plan, [*rest[:first], both, *rest[first:]])
+            for merged in filter(_is_valid, _merge_pair(one, other)):
+                yield with_faults(plan, [*rest[:first], merged, *rest[first:]])
 
 
-def _two_in_one(one: Fault, other: Fault) -> Iterator[Fault]:
+def _merge_pair(one: Fault, other: Fault) -> Iterator[Fault]:
     earlier, later = sorted((one, other), key=lambda fault: fault.at_ns or 0)
     nodes = tuple(dict.fromkeys((*one.nodes, *other.nodes))) if one.nodes and other.nodes else ()
     if earlier.at_ns is not None and later.at_ns is not None:
-        yield replace(earlier, nodes=nodes, undo_after_ns=_until(earlier, later))
+        yield replace(earlier, nodes=nodes, undo_after_ns=_merged_duration(earlier, later))
     if earlier.nodes != later.nodes:
         yield replace(earlier, nodes=nodes)
         yield replace(later, nodes=nodes)
 
 
-def _until(earlier: Fault, later: Fault) -> int | None:
+def _merged_duration(earlier: Fault, later: Fault) -> int | None:
     """Return the duration of `earlier` if it is extended to the end of `later`."""
     if later.undo_after_ns is None or earlier.at_ns is None or later.at_ns is None:
         return None
     return later.at_ns + later.undo_after_ns - earlier.at_ns
 
 
-def _with_a_simpler_one(plan: Plan, at: int) -> Iterator[Plan]:
+def _simplification_candidates(plan: Plan, at: int) -> Iterator[Plan]:
     """Yield plans with one aspect of this fault simplified. No step can be reversed, so the process terminates."""
     fault = plan.faults[at]
     for change in _simplifications(fault, plan.node_ids):
@@ -78,11 +78,11 @@ def _is_valid(fault: Fault) -> bool:
 
 
 def _simplifications(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str, Any]]:
-    plain = Fault(fault="")
+    defaults = Fault(fault="")
     kind = FAULTS.get(fault.fault)
     if kind is not None:
-        unread = set(Fault.__struct_fields__) - {"fault", "at_ns", "on", "undo_after_ns", "joins", "nodes", *kind.reads}
-        yield {name: getattr(plain, name) for name in sorted(unread)}
+        unused = set(Fault.__struct_fields__) - {"fault", "at_ns", "on", "undo_after_ns", "joins", "nodes", *kind.reads}
+        yield {name: getattr(defaults, name) for name in sorted(unused)}
     if fault.fault in SINGLE_KINDS:
         yield {"fault": SINGLE_KINDS[fault.fault], "amount_ns": 0, "count": 0}
     if fault.undo_after_ns is not None:
@@ -91,11 +91,11 @@ def _simplifications(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str,
         yield {"one_way": False}
     if fault.mode != "drop":
         yield {"mode": "drop", "amount_ns": 0}
-    yield from _fewer_hit(fault, nodes)
-    yield from _rounder(fault)
+    yield from _narrow_targets(fault, nodes)
+    yield from _round_numbers(fault)
 
 
-def _fewer_hit(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str, Any]]:
+def _narrow_targets(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str, Any]]:
     if len(fault.nodes) > 1:
         yield from ({"nodes": (node,)} for node in fault.nodes)
         yield from ({"nodes": tuple(other for other in fault.nodes if other != node)} for node in fault.nodes)
@@ -120,7 +120,7 @@ def _smaller_sides(sides: tuple[tuple[str, ...], ...]) -> Iterator[tuple[tuple[s
                 yield (*sides[:at], smaller, *sides[at + 1 :])
 
 
-def _rounder(fault: Fault) -> Iterator[dict[str, Any]]:
+def _round_numbers(fault: Fault) -> Iterator[dict[str, Any]]:
     """Yield simpler numbers: a rate of 1 or with one decimal, a smaller count, rounder durations."""
     if fault.rate not in (0.0, 1.0):
         yield {"rate": 1.0}
@@ -143,24 +143,24 @@ TRIGGER_CANDIDATES_MAX: Final = 6
 """The number of notes before a fault's start that are considered as its trigger."""
 
 
-def at_events(failure: Failure) -> Proposals:
+def convert_to_event_triggers(failure: Failure) -> Proposals:
     """Trigger each timed fault by a note recorded shortly before it, on an affected node or else on any node."""
     plan = failure.plan
     notes = [note for note in failure.run.evidence.trace if note.node in plan.node_ids and note.kind not in LIFECYCLE]
     for at, fault in enumerate(plan.faults):
         if fault.at_ns:
-            for on in _before(fault, notes, plan):
+            for on in _trigger_candidates(fault, notes, plan):
                 candidate = with_fault(plan, at, replace(fault, at_ns=None, on=on))
                 if (yield candidate):
                     plan = candidate
                     break
 
 
-def earlier_events(failure: Failure) -> Proposals:
+def trigger_earlier(failure: Failure) -> Proposals:
     """Trigger each fault at an earlier occurrence of its event: the first, k/2 or k-1."""
     plan = failure.plan
     for at in range(len(plan.faults)):
-        plan = yield from greedily(plan, partial(_with_smaller_k, at=at))
+        plan = yield from descend_greedily(plan, partial(_with_smaller_k, at=at))
 
 
 def _with_smaller_k(plan: Plan, at: int) -> Iterator[Plan]:
@@ -170,53 +170,53 @@ def _with_smaller_k(plan: Plan, at: int) -> Iterator[Plan]:
             yield with_fault(plan, at, replace(plan.faults[at], on=replace(on, k=k)))
 
 
-def at_times(failure: Failure) -> Proposals:
+def convert_to_timed_faults(failure: Failure) -> Proposals:
     """Convert all event-triggered faults, or one at a time, to timed faults at their observed start times."""
     plan = failure.plan
-    begun: dict[str, list[Event]] = defaultdict(list)
+    start_events: dict[str, list[Event]] = defaultdict(list)
     for event in failure.run.evidence.history.nemesis():
         if event.process == "nemesis":
-            begun[str(event.action)].append(event)
+            start_events[str(event.action)].append(event)
     for fault in plan.faults:
-        at_time = next((event for event in begun[fault.fault] if event.time == fault.at_ns), None)
-        if at_time is not None:
-            begun[fault.fault].remove(at_time)
+        start_event = next((event for event in start_events[fault.fault] if event.time == fault.at_ns), None)
+        if start_event is not None:
+            start_events[fault.fault].remove(start_event)
     timed = {}
     for at, fault in enumerate(plan.faults):
-        if fault.on is not None and begun[fault.fault]:
-            event = begun[fault.fault].pop(0)
-            nodes = fault.nodes if fault.nodes or fault.sides or fault.cut else _nodes(event)
+        if fault.on is not None and start_events[fault.fault]:
+            event = start_events[fault.fault].pop(0)
+            nodes = fault.nodes if fault.nodes or fault.sides or fault.cut else _affected_nodes(event)
             timed[at] = replace(fault, on=None, at_ns=event.time, nodes=nodes)
-    yield from _all_or_one(plan, timed)
+    yield from _replace_all_then_each(plan, timed)
 
 
-def _all_or_one(plan: Plan, instead: Mapping[int, Fault]) -> Iterator[Plan]:
-    if len(instead) > 1:
-        yield with_faults(plan, (instead.get(at, fault) for at, fault in enumerate(plan.faults)))
-    for at, fault in instead.items():
+def _replace_all_then_each(plan: Plan, replacements: Mapping[int, Fault]) -> Iterator[Plan]:
+    if len(replacements) > 1:
+        yield with_faults(plan, (replacements.get(at, fault) for at, fault in enumerate(plan.faults)))
+    for at, fault in replacements.items():
         yield with_fault(plan, at, fault)
 
 
-def _before(fault: Fault, notes: list[Note], plan: Plan) -> Iterator[Occurrence]:
+def _trigger_candidates(fault: Fault, notes: list[Note], plan: Plan) -> Iterator[Occurrence]:
     """Yield the rarest event shortly before the fault, first on the affected nodes and then on all nodes."""
     at_ns = fault.at_ns or 0
-    times: Counter[tuple[str, str]] = Counter()
-    happened = []
+    counts: Counter[tuple[str, str]] = Counter()
+    occurrences = []
     for note in notes:
         if note.time > at_ns:
             break
-        times[note.node, note.kind] += 1
-        happened.append(Occurrence(note.node, f"note:{note.kind}", times[note.node, note.kind]))
+        counts[note.node, note.kind] += 1
+        occurrences.append(Occurrence(note.node, f"note:{note.kind}", counts[note.node, note.kind]))
     names = set(chain(fault.nodes, *fault.sides[:1]))
     if LEADER in names:
-        names.add(next((on.node for on in reversed(happened) if on.event == "note:leads"), plan.node_ids[0]))
-    for places in (names, set(plan.node_ids)):
-        recent = [on for on in happened if on.node in places][-TRIGGER_CANDIDATES_MAX:]
+        names.add(next((on.node for on in reversed(occurrences) if on.event == "note:leads"), plan.node_ids[0]))
+    for candidates in (names, set(plan.node_ids)):
+        recent = [on for on in occurrences if on.node in candidates][-TRIGGER_CANDIDATES_MAX:]
         if recent:
             yield min(reversed(recent), key=lambda on: on.k)
 
 
-def _nodes(event: Event) -> tuple[str, ...]:
+def _affected_nodes(event: Event) -> tuple[str, ...]:
     """Return the nodes affected by a nemesis event."""
     value = event.value
     return tuple(str(name) for name in value) if isinstance(value, tuple) else ()

@@ -29,29 +29,29 @@ OVERRIDES_MAX: Final = 40
 LATE_FACTORS: Final = (50, 10, 4, 2, 1)
 """Thresholds for a late message, in multiples of the median delay. The first ones select the fewest messages."""
 
-CALM: Final = Link(delay=Delay(shape="constant", min_ns=MS, max_ns=MS), fifo=True)
+RELIABLE_LINK: Final = Link(delay=Delay(shape="constant", min_ns=MS, max_ns=MS), fifo=True)
 
 
-def simpler_environment(failure: Failure) -> Proposals:
+def simplify_environment(failure: Failure) -> Proposals:
     """Use reliable FIFO links with constant delay and default disks and clocks, all at once or one at a time."""
     plan = failure.plan
-    if (yield replace(plan, links={"*": CALM}, disks={}, clocks={}, deliveries={})):
+    if (yield replace(plan, links={"*": RELIABLE_LINK}, disks={}, clocks={}, deliveries={})):
         return
-    ordinary: Mapping[str, Any] = {
+    defaults: Mapping[str, Any] = {
         "disks": {},
         "clocks": {},
-        "links": {"*": plan.links.get("*", CALM)},
+        "links": {"*": plan.links.get("*", RELIABLE_LINK)},
     }
-    for part, value in ordinary.items():
+    for part, value in defaults.items():
         if (yield (simpler := replace(plan, **{part: value}))):
             plan = simpler
     for part in Link.__struct_fields__:
-        links = {name: replace(link, **{part: getattr(CALM, part)}) for name, link in plan.links.items()}
+        links = {name: replace(link, **{part: getattr(RELIABLE_LINK, part)}) for name, link in plan.links.items()}
         if (yield (simpler := replace(plan, links=links))):
             plan = simpler
 
 
-def fewer_deliveries(failure: Failure) -> Proposals:
+def remove_overrides(failure: Failure) -> Proposals:
     """Remove delivery overrides by delta debugging."""
     plan = failure.plan
     yield from ddmin(tuple(plan.deliveries.items()), lambda remaining: replace(plan, deliveries=dict(remaining)))
@@ -65,13 +65,13 @@ class MessageOutcome:
         name: The message's key in `Plan.deliveries`.
         sent_ns: The time at which it was sent.
         delays: The delay of each delivered copy.
-        why: The reason why it was dropped, or "".
+        drop_reason: The reason why it was dropped, or "".
     """
 
     name: str
     sent_ns: int
     delays: list[int] = field(default_factory=list)
-    why: str = ""
+    drop_reason: str = ""
 
 
 def override_deliveries(failure: Failure) -> Proposals:
@@ -83,12 +83,12 @@ def override_deliveries(failure: Failure) -> Proposals:
     delays = [outcome.delays[0] for outcome in outcomes if outcome.delays]
     if not delays:
         return
-    usual_ns = median_low(delays)
-    cuts = {fault.fault for fault in plan.faults if fault.sides or fault.cut}
-    links = {"*": Link(delay=Delay(shape="constant", min_ns=usual_ns, max_ns=usual_ns))}
-    for chosen in ([outcome for outcome in outcomes if outcome.why not in cuts], outcomes):
-        for late, which in product(LATE_FACTORS, (0, -1)):
-            deliveries = _overrides(chosen, late * usual_ns, which)
+    median_ns = median_low(delays)
+    partition_kinds = {fault.fault for fault in plan.faults if fault.sides or fault.cut}
+    links = {"*": Link(delay=Delay(shape="constant", min_ns=median_ns, max_ns=median_ns))}
+    for chosen in ([outcome for outcome in outcomes if outcome.drop_reason not in partition_kinds], outcomes):
+        for late_factor, copy_index in product(LATE_FACTORS, (0, -1)):
+            deliveries = _overrides(chosen, late_factor * median_ns, copy_index)
             if len(deliveries) <= OVERRIDES_MAX and (yield replace(plan, links=links, deliveries=deliveries)):
                 break
 
@@ -106,32 +106,32 @@ def message_outcomes(trace: Trace) -> list[MessageOutcome]:
             outcome = outcomes[note.fact("message_id")]
             outcome.delays.append(note.time - outcome.sent_ns)
         elif note.kind == "drop" and note.fact("why") != "its receiver is dead":
-            outcomes[note.fact("message_id")].why = str(note.fact("why"))
-    return [outcome for outcome in outcomes.values() if outcome.delays or outcome.why]
+            outcomes[note.fact("message_id")].drop_reason = str(note.fact("why"))
+    return [outcome for outcome in outcomes.values() if outcome.delays or outcome.drop_reason]
 
 
-def _overrides(outcomes: Sequence[MessageOutcome], late_ns: int, which: int) -> dict[str, Delivery]:
-    """Return overrides for lost and late messages. Only one copy is delivered: the one at index `which`."""
+def _overrides(outcomes: Sequence[MessageOutcome], late_ns: int, copy_index: int) -> dict[str, Delivery]:
+    """Return overrides for lost and late messages. Only one copy is delivered: the one at `copy_index`."""
     overrides = {}
     for outcome in outcomes:
         if not outcome.delays:
             overrides[outcome.name] = Delivery(None)
-        elif outcome.delays[which] >= late_ns:
-            overrides[outcome.name] = Delivery(outcome.delays[which])
+        elif outcome.delays[copy_index] >= late_ns:
+            overrides[outcome.name] = Delivery(outcome.delays[copy_index])
     return overrides
 
 
-def rounder_deliveries(failure: Failure) -> Proposals:
+def round_overrides(failure: Failure) -> Proposals:
     """Round the delays of overrides up to 1 s, 100 ms, 10 ms or 1 ms, all together or one at a time."""
     plan = failure.plan
     all_then_each = [list(plan.deliveries), *([name] for name in plan.deliveries)]
     for names, unit_ns in product(all_then_each, UNITS_NS):
-        rounded = {name: _rounded(plan.deliveries[name], unit_ns) for name in names}
+        rounded = {name: _round_up(plan.deliveries[name], unit_ns) for name in names}
         if (yield replace(plan, deliveries=plan.deliveries | rounded)):
             return
 
 
-def _rounded(outcome: Delivery, unit_ns: int) -> Delivery:
-    if outcome.delay_ns is None:
-        return outcome
-    return replace(outcome, delay_ns=-(-outcome.delay_ns // unit_ns) * unit_ns)
+def _round_up(delivery: Delivery, unit_ns: int) -> Delivery:
+    if delivery.delay_ns is None:
+        return delivery
+    return replace(delivery, delay_ns=-(-delivery.delay_ns // unit_ns) * unit_ns)

@@ -19,7 +19,7 @@ SIGNED_AMOUNT_FAULTS: Final = ("clock-offset", "clock-step", "clock-strobe")
 CLIENT: Final = re.compile(r"c\d+")
 """A client on one side of a partition. It need not have operations in the plan."""
 CLIENT_ADDRESS: Final = re.compile(r"(c\d+|front|operator)(\.[1-9]\d*)?")
-"""The address of an incarnation of a client, the shared front or the operator."""
+"""The address of an incarnation of a client, the shared client object (`front`) or the operator."""
 MESSAGE: Final = re.compile(r"([^>#]+)>([^>#]+)#[1-9]\d*")
 
 
@@ -30,7 +30,9 @@ def check_plan(plan: Plan, system: System) -> None:
     if plan.nodes < 1:
         raise UsageError(f"a plan needs at least one node, got {plan.nodes} nodes")
     if plan.front == "one" and system.variant(plan.variant).front == "per_client":
-        raise UsageError(f"the clients of {system.name} {plan.variant} cannot share a front; use per_client")
+        raise UsageError(
+            f"the clients of {system.name} {plan.variant} cannot share one client object; set `front` to per_client"
+        )
     phases = plan.phases
     if not 0 <= phases.heal_ns <= phases.quiet_ns <= phases.final_ns <= phases.end_ns or not phases.end_ns:
         raise UsageError(f"phases must be in order (0 <= heal <= quiet <= final <= end, and end > 0): {phases}")
@@ -50,20 +52,22 @@ def check_plan(plan: Plan, system: System) -> None:
 
 def _check_links(plan: Plan, services: Sequence[str]) -> None:
     """Check link and message names. Messages are numbered from 1 for each pair of addresses."""
-    known = (*_names(plan), *services)
+    endpoints = (*_names(plan), *services)
     for name, link in plan.links.items():
         ends = name.split(">")
-        if name != "*" and (len(ends) != 2 or not all(end in known or CLIENT_ADDRESS.fullmatch(end) for end in ends)):
+        if name != "*" and (
+            len(ends) != 2 or not all(end in endpoints or CLIENT_ADDRESS.fullmatch(end) for end in ends)
+        ):
             raise UsageError(
-                f"there is no link {name!r}: write 'n1>n2', or '*' for all others; {_list_endpoints(known)}"
+                f"there is no link {name!r}: write 'n1>n2', or '*' for all others; {_list_endpoints(endpoints)}"
             )
         if not (0 <= link.loss <= 1 and 0 <= link.duplicate <= 1) or min(link.bytes_per_s, link.queue) < 0:
             raise UsageError(f"the link {name!r} has a probability outside [0, 1], or a negative capacity: {link}")
     for name, delivery in plan.deliveries.items():
-        found = MESSAGE.fullmatch(name)
-        if found is None or not all(end in known or CLIENT_ADDRESS.fullmatch(end) for end in found.groups()):
+        match = MESSAGE.fullmatch(name)
+        if match is None or not all(end in endpoints or CLIENT_ADDRESS.fullmatch(end) for end in match.groups()):
             raise UsageError(
-                f"there is no message {name!r}: the 17th from n1 to n2 is 'n1>n2#17'; {_list_endpoints(known)}"
+                f"there is no message {name!r}: the 17th from n1 to n2 is 'n1>n2#17'; {_list_endpoints(endpoints)}"
             )
         if (delivery.delay_ns or 0) < 0 or delivery.copies < 1:
             raise UsageError(f"the message {name!r} needs a delay of at least 0 and at least one copy: {delivery}")
@@ -114,11 +118,11 @@ def _check_fault(plan: Plan, fault: Fault) -> None:
         raise UsageError(f"a {fault.fault} cannot have `joins`: {fault}")
     if fault.count < 0:
         raise UsageError(f"a {fault.fault} has a negative count: {fault}")
-    known = _names(plan)
+    endpoints = _names(plan)
     targets = {*fault.nodes, *([fault.on.node] if fault.on else [])}
     sides = {name for side in fault.sides for name in side} | {name for link in fault.cut for name in link.split(">")}
-    unknown = (targets - {LEADER, "*", *known}) | {
-        name for name in sides - {LEADER, *known} if not CLIENT.fullmatch(name)
+    unknown = (targets - {LEADER, "*", *endpoints}) | {
+        name for name in sides - {LEADER, *endpoints} if not CLIENT.fullmatch(name)
     }
     if unknown:
-        raise UsageError(f"a {fault.fault} targets unknown node {min(unknown)!r}; the nodes are {', '.join(known)}")
+        raise UsageError(f"a {fault.fault} targets unknown node {min(unknown)!r}; the nodes are {', '.join(endpoints)}")

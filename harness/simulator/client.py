@@ -32,7 +32,7 @@ class ClientIncarnation(Incarnation, Endpoint):
         clock = NodeClock(lambda: kernel.now, ClockSkew(), kernel.fire)
         super().__init__(network, self, address, clock, session.failed)
         self.name = session.name
-        self.life = self
+        self.incarnation = self
         self.replying_node: NodeId | None = None
         self.requests: set[int] = set()
         self._session = session
@@ -68,7 +68,7 @@ class ClientIncarnation(Incarnation, Endpoint):
         try:
             self.code.on_invoke(invocation, out)
         except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self._raised(error)
+            self._handle_exception(error)
 
     def receive(self, sender: NodeId, message: Message) -> None:
         """Handle a message. Any operation that it completes is attributed to its sender."""
@@ -97,10 +97,10 @@ class Session:
     def _next_client(self) -> ClientIncarnation:
         self._incarnations += 1
         assert self._factory is not None, "check_plan must reject a plan that needs a missing operator"
-        life = ClientIncarnation(self._network, self, self.address)
-        life.code = self._factory(self._kernel.context_of(life.address, life.clock))
-        self._network.join(life)
-        return life
+        incarnation = ClientIncarnation(self._network, self, self.address)
+        incarnation.code = self._factory(self._kernel.context_of(incarnation.address, incarnation.clock))
+        self._network.join(incarnation)
+        return incarnation
 
     def completed(self, outcome: Kind, result: Value, node: NodeId | None) -> None:
         """Handle the completion of the client's operation."""
@@ -111,8 +111,8 @@ class Session:
     def failed(self, error: Exception) -> None:
         """Handle an exception in the client's code."""
 
-    def _crashed(self, who: str, error: Exception) -> str:
+    def _record_crash(self, address: str, error: Exception) -> str:
         """Record the exception as a crash and a finding, and return its type and location."""
-        why = self._kernel.record_exception(who, error)
-        self._kernel.note(who, "crash", (why,))
-        return why
+        reason = self._kernel.record_exception(address, error)
+        self._kernel.note(address, "crash", (reason,))
+        return reason

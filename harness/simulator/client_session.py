@@ -33,7 +33,7 @@ class ClientSession(Session):
     """One session of the history: a planned client across all its incarnations.
 
     Attributes:
-        life: The incarnation that performs the current operation.
+        incarnation: The incarnation that performs the current operation.
 
     Args:
         front: The object that all clients share, if any.
@@ -53,12 +53,12 @@ class ClientSession(Session):
         self._number = operations[0].client
         super().__init__(network, f"c{self._number}", network.kernel.variant.client)
         self._front, self._operations, self._clients, self._finished = front, deque(operations), clients, finished
-        self._open: PendingOperation | None = None
+        self._pending: PendingOperation | None = None
         self._deadline = 0
         self._drops_late = network.kernel.variant.drops_late
-        self._watched = False
+        self._has_deadline_event = False
         self._observed: dict[Any, Value] = {}
-        self.life: ClientIncarnation | FrontClient = self._new_incarnation()
+        self.incarnation: ClientIncarnation | FrontClient = self._new_incarnation()
 
     @property
     def process(self) -> int:
@@ -67,7 +67,7 @@ class ClientSession(Session):
 
     @property
     def done(self) -> bool:
-        return self._open is None and not self._operations
+        return self._pending is None and not self._operations
 
     def _new_incarnation(self) -> ClientIncarnation | FrontClient:
         if self._front is None:
@@ -92,24 +92,24 @@ class ClientSession(Session):
             return
         key = freeze(planned.key)
         argument = resolve(planned.argument, self._observed.get(identity(key)))
-        self._open = PendingOperation(planned.action, key, kernel.active_faults > 0)
+        self._pending = PendingOperation(planned.action, key, kernel.active_faults > 0)
         self._record(INVOKE, MISSING if argument is None else argument, planned.node or None)
         self._deadline = kernel.now + kernel.plan.client_timeout_ns
-        if not self._watched:
-            self._watched = True
+        if not self._has_deadline_event:
+            self._has_deadline_event = True
             kernel.at(self._deadline, self._expire)
-        self.life.invoke(Invocation(action=planned.action, key=key, argument=argument, node=planned.node))
+        self.incarnation.invoke(Invocation(action=planned.action, key=key, argument=argument, node=planned.node))
 
     def _expire(self, _: None, __: None) -> None:
         """Handle a deadline, which may belong to an operation that has already completed."""
-        self._watched = self._open is not None and self._kernel.now < self._deadline
-        if self._watched:
+        self._has_deadline_event = self._pending is not None and self._kernel.now < self._deadline
+        if self._has_deadline_event:
             self._kernel.at(self._deadline, self._expire)
-        elif self._open is not None:
+        elif self._pending is not None:
             self._give_up("timeout")
 
     def completed(self, outcome: Kind, result: Value, node: NodeId | None) -> None:
-        if self._open is None:
+        if self._pending is None:
             return
         if outcome is INFO:
             self._give_up(result)
@@ -119,26 +119,26 @@ class ClientSession(Session):
             self._observe(result)
         else:
             self._record(outcome, MISSING, node, error=result)
-        self._open = None
+        self._pending = None
         self._advance()
 
     def _observe(self, result: Value) -> None:
-        assert self._open is not None
+        assert self._pending is not None
         if result is not None and not isinstance(result, bool):
-            self._observed[identity(self._open.key)] = result
-        if self._open.during_fault:
-            self._kernel.busy[self._open.action] += 1
+            self._observed[identity(self._pending.key)] = result
+        if self._pending.during_fault:
+            self._kernel.busy[self._pending.action] += 1
 
-    def _give_up(self, why: Value) -> None:
+    def _give_up(self, reason: Value) -> None:
         """Record an indeterminate result and continue with a new client, which has its own process and address."""
-        self._record(INFO, MISSING, None, error=why)
-        self._open = None
+        self._record(INFO, MISSING, None, error=reason)
+        self._pending = None
         self._replace()
         self._advance()
 
     def _replace(self) -> None:
-        self.life.end()
-        self.life = self._new_incarnation()
+        self.incarnation.end()
+        self.incarnation = self._new_incarnation()
 
     def _advance(self) -> None:
         self.plan_next()
@@ -146,25 +146,25 @@ class ClientSession(Session):
             self._finished()
 
     def failed(self, error: Exception) -> None:
-        self._crashed(self.address, error)
-        if self._open is None:
+        self._record_crash(self.address, error)
+        if self._pending is None:
             self._replace()
         else:
             self._give_up("the client crashed")
 
     def retried(self, to: NodeId) -> None:
-        if self._open is not None:
+        if self._pending is not None:
             self._record(INFO, self.process, to, by="retries")
 
     def _record(
         self, kind: Kind, value: Any, node: NodeId | None, *, error: Value = None, by: int | str | None = None
     ) -> None:
-        assert self._open is not None
+        assert self._pending is not None
         self._kernel.history.add(
             self.process if by is None else by,
             kind,
-            self._open.action,
-            key=self._open.key,
+            self._pending.action,
+            key=self._pending.key,
             value=value,
             time=self._kernel.now,
             session=self._number,

@@ -32,7 +32,7 @@ class NodeClock:
         self.rate_ppm = self._base_ppm = MILLION + skew.drift_ppm
         self._offset_ns = EPOCH_NS + skew.offset_ns
         self._anchor = self._counted = 0
-        self._off: list[tuple[str, OffsetFunction]] = []
+        self._offsets: list[tuple[str, OffsetFunction]] = []
         self._drifts_ppm: list[int] = []
 
     def monotonic_ns(self) -> int:
@@ -43,11 +43,11 @@ class NodeClock:
 
     def wall_ns(self) -> int:
         reading = self.monotonic_ns() + self._offset_ns
-        for kind, off in self._off:
-            off_ns = off(self._now())
-            if off_ns:
+        for kind, offset_at in self._offsets:
+            offset_ns = offset_at(self._now())
+            if offset_ns:
                 self._fired(kind)
-                reading += off_ns
+                reading += offset_ns
         return reading
 
     def to_virtual_ns(self, delay_ns: int) -> int:
@@ -56,11 +56,11 @@ class NodeClock:
             self._fired("clock-drift")
         return delay_ns * MILLION // self.rate_ppm
 
-    def add_offset(self, kind: str, off: OffsetFunction) -> Callable[[], None]:
+    def add_offset(self, kind: str, offset_at: OffsetFunction) -> Callable[[], None]:
         """Add an offset to the wall clock for a fault of this kind, and return a function that removes it."""
-        entry = (kind, off)
-        self._off.append(entry)
-        return lambda: self._off.remove(entry)
+        entry = (kind, offset_at)
+        self._offsets.append(entry)
+        return lambda: self._offsets.remove(entry)
 
     def add_drift(self, rate_ppm: int) -> None:
         """Add a drift. The rates of all active drifts are multiplied."""

@@ -30,7 +30,7 @@ class MembershipChange(msgspec.Struct, frozen=True):
 
     action: JoinOrLeave
     node: NodeId
-    then: Callable[[], None] | None
+    on_success: Callable[[], None] | None
 
 
 class Operator(Session):
@@ -42,59 +42,59 @@ class Operator(Session):
     def __init__(self, network: Network) -> None:
         super().__init__(network, "operator", network.kernel.variant.operator)
         self._requests: deque[MembershipChange] = deque()
-        self._open = False
-        self.life: ClientIncarnation | None = None
+        self._is_pending = False
+        self.incarnation: ClientIncarnation | None = None
 
-    def ask(self, action: JoinOrLeave, node: NodeId, then: Callable[[], None] | None = None) -> None:
+    def request(self, action: JoinOrLeave, node: NodeId, on_success: Callable[[], None] | None = None) -> None:
         """Queue a join or leave behind the changes already requested."""
-        self._requests.append(MembershipChange(action, node, then))
+        self._requests.append(MembershipChange(action, node, on_success))
         if len(self._requests) == 1:
             self._kernel.at(self._kernel.now, self._invoke)
 
     def _invoke(self, _: None, __: None) -> None:
         kernel, request = self._kernel, self._requests[0]
-        life = self.life = self._next_client()
-        self._open = True
+        incarnation = self.incarnation = self._next_client()
+        self._is_pending = True
         self._record(Kind.INVOKE)
-        kernel.at(kernel.now + kernel.plan.client_timeout_ns, self._expire, life, None)
-        life.invoke(Invocation(action=request.action, argument=request.node))
+        kernel.at(kernel.now + kernel.plan.client_timeout_ns, self._expire, incarnation, None)
+        incarnation.invoke(Invocation(action=request.action, argument=request.node))
 
-    def _expire(self, life: ClientIncarnation, _: None) -> None:
-        if self._open and life is self.life:
-            self._ended(Kind.INFO, "timeout")
+    def _expire(self, incarnation: ClientIncarnation, _: None) -> None:
+        if self._is_pending and incarnation is self.incarnation:
+            self._end_attempt(Kind.INFO, "timeout")
 
     def completed(self, outcome: Kind, result: Value, node: NodeId | None) -> None:
-        if self._open:
-            self._ended(outcome, result, node)
+        if self._is_pending:
+            self._end_attempt(outcome, result, node)
 
-    def _ended(self, outcome: Kind, result: Value, node: NodeId | None = None) -> None:
+    def _end_attempt(self, outcome: Kind, result: Value, node: NodeId | None = None) -> None:
         self._record(outcome, node=node, error=None if outcome is Kind.OK else result)
-        self._open = False
-        if self.life is not None:
-            self.life.end()
+        self._is_pending = False
+        if self.incarnation is not None:
+            self.incarnation.end()
         if outcome is not Kind.OK:
             self._kernel.at(self._kernel.now + RETRY_DELAY_NS, self._invoke)
             return
-        self._made(self._requests.popleft())
+        self._apply_change(self._requests.popleft())
         if self._requests:
             self._kernel.at(self._kernel.now, self._invoke)
 
-    def _made(self, request: MembershipChange) -> None:
+    def _apply_change(self, request: MembershipChange) -> None:
         kernel = self._kernel
         others = tuple(name for name in kernel.members if name != request.node)
         kernel.members = (*others, request.node) if request.action == "join" else others
-        if request.then is not None:
-            request.then()
+        if request.on_success is not None:
+            request.on_success()
 
     def failed(self, error: Exception) -> None:
         """Record the exception as a finding. The outcome of the pending change is indeterminate."""
-        why = self._crashed(self.name, error)
-        if self._open:
-            self._ended(Kind.INFO, why)
+        reason = self._record_crash(self.name, error)
+        if self._is_pending:
+            self._end_attempt(Kind.INFO, reason)
 
-    def _record(self, kind: Kind, **more: Any) -> None:
+    def _record(self, kind: Kind, **fields: Any) -> None:
         request = self._requests[0]
-        self._kernel.history.add(self.name, kind, request.action, value=request.node, time=self._kernel.now, **more)
+        self._kernel.history.add(self.name, kind, request.action, value=request.node, time=self._kernel.now, **fields)
 
 
 class Cluster:
@@ -117,13 +117,13 @@ class Cluster:
     @property
     def present(self) -> tuple[str, ...]:
         """The nodes that have not been permanently removed."""
-        return tuple(name for name, machine in self.machines.items() if not machine.gone)
+        return tuple(name for name, machine in self.machines.items() if not machine.is_removed)
 
     def admit(self, name: str, disk: NodeDisk | None = None) -> None:
         """Start a new node, on `disk` or on an empty disk."""
         self._install(name, disk).boot()
 
-    def hit_by(self, fault: Fault) -> list[Machine]:
+    def targets_of(self, fault: Fault) -> list[Machine]:
         """Return the machines that the fault targets."""
         return [self.machines[name] for name in fault.nodes]
 

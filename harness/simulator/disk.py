@@ -75,7 +75,7 @@ class NodeDisk:
         if value.__class__ not in SCALARS and not isinstance(value, Message):
             if not isinstance(value, (tuple, Mapping)):
                 raise UsageError(f"a node stores {type(value).__name__} under {key!r}; store JSON values or messages")
-            value = _frozen(value)
+            value = _freeze(value)
         self._pending.append((key, value))
 
     def erase(self, key: Key, /) -> None:
@@ -95,21 +95,21 @@ class NodeDisk:
 
         Return whether there were any unsynced writes.
         """
-        survive = rng.below(len(self._pending) + 1)
+        kept_count = rng.below(len(self._pending) + 1)
         torn = bool(self._pending)
-        for key, value in self._pending[:survive]:
+        for key, value in self._pending[:kept_count]:
             self._write(key, value)
-        for key, _ in self._pending[survive : survive + 1]:
+        for key, _ in self._pending[kept_count : kept_count + 1]:
             self._damage(key)
         self._pending.clear()
         return torn
 
     def rot(self, rate: float, rng: Rng) -> bool:
         """Damage each key with probability `rate`, and return whether any was damaged."""
-        rotten = [key for key in self._durable if rng.random() < rate]
-        for key in rotten:
+        corrupted = [key for key in self._durable if rng.random() < rate]
+        for key in corrupted:
             self._damage(key)
-        return bool(rotten)
+        return bool(corrupted)
 
     def _write(self, key: Key, value: Any) -> None:
         self._damaged.pop(key, None)
@@ -126,38 +126,38 @@ class NodeDisk:
 class RollbackDisk(NodeDisk):
     """A disk that can be rolled back. It stores an undo log, so it is only used for plans with rollbacks."""
 
-    __slots__ = ("_now", "_replaced")
+    __slots__ = ("_now", "_undo_log")
 
     def __init__(self, sync_ns: int, now: Callable[[], int]) -> None:
         super().__init__(sync_ns)
         self._now = now
-        self._replaced: list[tuple[int, Key, Any, bool]] = []
+        self._undo_log: list[tuple[int, Key, Any, bool]] = []
 
     def roll_back(self, to_ns: int) -> None:
         """Restore the contents as of `to_ns`, including what became durable at exactly that time."""
-        while self._replaced and self._replaced[-1][0] > to_ns:
-            _, key, value, was_damaged = self._replaced.pop()
+        while self._undo_log and self._undo_log[-1][0] > to_ns:
+            _, key, value, was_damaged = self._undo_log.pop()
             super()._write(key, value)
             if was_damaged:
                 super()._damage(key)
 
     def _write(self, key: Key, value: Any) -> None:
-        self._remember(key)
+        self._log_undo(key)
         super()._write(key, value)
 
     def _damage(self, key: Key) -> None:
-        self._remember(key)
+        self._log_undo(key)
         super()._damage(key)
 
-    def _remember(self, key: Key) -> None:
-        was = self._durable.get(key, Removed.REMOVED)
-        self._replaced.append((self._now(), key, was, key in self._damaged))
+    def _log_undo(self, key: Key) -> None:
+        previous = self._durable.get(key, Removed.REMOVED)
+        self._undo_log.append((self._now(), key, previous, key in self._damaged))
 
 
-def _frozen(value: Any) -> Any:
+def _freeze(value: Any) -> Any:
     """Return an immutable copy. Nested messages are not copied."""
     if isinstance(value, Message):
         return value
     if isinstance(value, tuple):
-        return tuple(_frozen(item) for item in value)
+        return tuple(_freeze(item) for item in value)
     return freeze(value)

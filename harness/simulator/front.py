@@ -20,17 +20,17 @@ class Front(Session):
     Operations complete through their own outbox. Retries cannot be attributed to a client, so they are not recorded.
 
     Attributes:
-        life: The current incarnation.
+        incarnation: The current incarnation.
     """
 
     def __init__(self, network: Network) -> None:
         super().__init__(network, "c0", network.kernel.variant.client, ADDRESS)
-        self.life = self._next_client()
+        self.incarnation = self._next_client()
 
     def failed(self, error: Exception) -> None:
-        self._crashed(self.address, error)
-        self.life.end()
-        self.life = self._next_client()
+        self._record_crash(self.address, error)
+        self.incarnation.end()
+        self.incarnation = self._next_client()
 
 
 class FrontClient:
@@ -38,30 +38,30 @@ class FrontClient:
 
     def __init__(self, front: Front, caller: Session) -> None:
         self._front, self.caller = front, caller
-        self.present: FrontOutbox | None = None
+        self.outbox: FrontOutbox | None = None
 
     def invoke(self, invocation: Invocation) -> None:
-        life = self._front.life
-        self.present = FrontOutbox(self, life)
-        life.begin(invocation, self.present)
+        incarnation = self._front.incarnation
+        self.outbox = FrontOutbox(self, incarnation)
+        incarnation.begin(invocation, self.outbox)
 
     def end(self) -> None:
-        self.present = None
+        self.outbox = None
 
 
 class FrontOutbox:
     """The outbox of one operation at a shared front. Effects use the front's address; `complete` goes to the client."""
 
-    def __init__(self, visitor: FrontClient, life: ClientIncarnation) -> None:
-        self._visitor, self._life = visitor, life
-        self.send, self.note = life.send, life.note
-        self.set_timer, self.cancel_timer = life.set_timer, life.cancel_timer
-        self.store, self.erase, self.sync = life.store, life.erase, life.sync
+    def __init__(self, client: FrontClient, incarnation: ClientIncarnation) -> None:
+        self._client, self._incarnation = client, incarnation
+        self.send, self.note = incarnation.send, incarnation.note
+        self.set_timer, self.cancel_timer = incarnation.set_timer, incarnation.cancel_timer
+        self.store, self.erase, self.sync = incarnation.store, incarnation.erase, incarnation.sync
 
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:
         """Complete the operation, if it is still pending."""
-        if self._life.alive and self._visitor.present is self:
-            self._visitor.present = None
-            self._visitor.caller.completed(
-                KINDS.get(outcome) or Kind(outcome), freeze(result), self._life.replying_node
+        if self._incarnation.alive and self._client.outbox is self:
+            self._client.outbox = None
+            self._client.caller.completed(
+                KINDS.get(outcome) or Kind(outcome), freeze(result), self._incarnation.replying_node
             )

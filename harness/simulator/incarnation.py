@@ -51,13 +51,13 @@ class Incarnation:
     """
 
     def __init__(
-        self, network: Network, station: Endpoint, address: str, clock: NodeClock, failed: Callable[[Exception], None]
+        self, network: Network, endpoint: Endpoint, address: str, clock: NodeClock, failed: Callable[[Exception], None]
     ) -> None:
         self.kernel, self.address, self.clock, self.failed = network.kernel, address, clock, failed
         self.alive, self.busy = True, False
         self.code: Any = None
-        self._network, self._station = network, station
-        self._agenda, self._sequence = self.kernel.agenda, self.kernel.sequence
+        self._network, self._endpoint = network, endpoint
+        self._event_queue, self._sequence = self.kernel.event_queue, self.kernel.sequence
         self._routes: dict[str, Route] = {}
         self._timers: dict[str, Timer] = {}
 
@@ -73,14 +73,14 @@ class Incarnation:
         try:
             route = self._routes[to]
         except KeyError:
-            route = self._routes[to] = self._network.route(self._station, to)
+            route = self._routes[to] = self._network.route(self._endpoint, to)
         if message.__class__ not in CHECKED:
             require_immutable(message.__class__)
         route.sent += 1
         bits = route.draw(64)
         if route.plain:
             arrival = self.kernel.now + route.delays[bits & DELAY_BITS]
-            heappush(self._agenda, (arrival, self._sequence(), route.receiver.receive, self.address, message))
+            heappush(self._event_queue, (arrival, self._sequence(), route.receiver.receive, self.address, message))
         else:
             self._network.carry(route, bits, message)
 
@@ -101,7 +101,7 @@ class Incarnation:
         timer.due = due = self.kernel.now + (delay_ns if clock.rate_ppm == MILLION else clock.to_virtual_ns(delay_ns))
         timer.sequence = self._sequence()
         if timer.entry == NEVER or due < timer.entry_due:
-            self._enter(timer)
+            self._enqueue(timer)
 
     def cancel_timer(self, name: str, /) -> None:
         if self.busy:
@@ -130,7 +130,7 @@ class Incarnation:
         try:
             self.code.on_start(self)
         except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self._raised(error)
+            self._handle_exception(error)
 
     def receive(self, sender: NodeId, message: Message) -> None:
         if self.busy:
@@ -139,7 +139,7 @@ class Incarnation:
         try:
             self.code.on_message(sender, message, self)
         except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self._raised(error)
+            self._handle_exception(error)
 
     def _on_queue_entry(self, timer: Timer, entry: int) -> None:
         """Handle a timer's queue entry. The timer expires unless it has been canceled or set again."""
@@ -149,7 +149,7 @@ class Incarnation:
         if timer.due == NEVER or not self.alive:
             return
         if timer.sequence != entry:
-            self._enter(timer)
+            self._enqueue(timer)
         else:
             self._expire(timer, entry)
 
@@ -169,13 +169,13 @@ class Incarnation:
         try:
             self.code.on_timer(name, self)
         except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self._raised(error)
+            self._handle_exception(error)
 
     # --- internals
 
-    def _enter(self, timer: Timer) -> None:
+    def _enqueue(self, timer: Timer) -> None:
         timer.entry, timer.entry_due = timer.sequence, timer.due
-        heappush(self._agenda, (timer.due, timer.sequence, self._on_queue_entry, timer, timer.sequence))
+        heappush(self._event_queue, (timer.due, timer.sequence, self._on_queue_entry, timer, timer.sequence))
 
     def wait(self, step: Callable[..., None], *arguments: Any) -> None:
         """Defer an input while `busy` is set. The base class drops it, because it is only busy after it has ended."""
@@ -183,7 +183,7 @@ class Incarnation:
     def _postpone(self, step: Callable[..., None], *arguments: Any) -> None:
         """Defer an effect while `busy` is set. The base class drops it."""
 
-    def _raised(self, error: Exception) -> None:
+    def _handle_exception(self, error: Exception) -> None:
         """Handle an exception from a handler. Misuse and MemoryError end the run; others end the incarnation."""
         if isinstance(error, UpheldError | MemoryError):
             raise error

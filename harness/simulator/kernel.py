@@ -44,7 +44,7 @@ class Kernel:
     Attributes:
         members: The nodes that new clients know: the plan's nodes, adjusted for completed joins and leaves.
         now: The virtual time.
-        agenda: The event queue, a heap.
+        event_queue: The event queue, a heap.
         sequence: Returns the next sequence number, which orders simultaneous events.
         full: Whether the trace also records messages and timers.
         active_faults: The number of active faults.
@@ -58,7 +58,7 @@ class Kernel:
         self.settings = {**variant.settings, **plan.settings}
         self.members = plan.node_ids
         self.now = self.active_faults = 0
-        self.agenda: list[Entry] = []
+        self.event_queue: list[Entry] = []
         self.sequence = count().__next__
         self.order = array("q")
         self.history = history
@@ -74,14 +74,14 @@ class Kernel:
     def at(self, time: int, step: Callback, a: Any = None, b: Any = None) -> None:
         """Schedule `step(a, b)` at `time`."""
         assert time >= self.now, f"cannot schedule at {time}: it is already {self.now}"
-        heappush(self.agenda, (time, self.sequence(), step, a, b))
+        heappush(self.event_queue, (time, self.sequence(), step, a, b))
 
     def run(self) -> None:
         """Process events until the run is stopped or reaches the event limit."""
         record = self.order.append
         events_max = self.plan.program.events_max if self.plan.program else EVENTS_MAX
         try:
-            for time, sequence, step, a, b in map(heappop, repeat(self.agenda, events_max)):
+            for time, sequence, step, a, b in map(heappop, repeat(self.event_queue, events_max)):
                 self.now = time
                 record(time)
                 record(sequence)
@@ -95,7 +95,7 @@ class Kernel:
     def stop(self) -> None:
         """End the run after the current event."""
         last: Entry = (self.now, BEFORE_ALL, _end, None, None)
-        heappush(self.agenda, last)
+        heappush(self.event_queue, last)
 
     # --- recording
 
@@ -120,11 +120,11 @@ class Kernel:
         rng = SeededRng(stream(self.plan.seed, "dice", address))
         return Context(id=address, peers=self.members, clock=clock, dice=rng, settings=self.settings)
 
-    def record_exception(self, who: str, error: Exception) -> str:
+    def record_exception(self, address: str, error: Exception) -> str:
         """Record an exception in node or client code as a finding, and return its type and location."""
-        what, where = type(error).__name__, locate_error(error)
-        self.findings.append(f"{who} at {self.now} ns: {what}: {error} ({where})")
-        return f"{what} at {where}"
+        error_type, location = type(error).__name__, locate_error(error)
+        self.findings.append(f"{address} at {self.now} ns: {error_type}: {error} ({location})")
+        return f"{error_type} at {location}"
 
 
 def _end(_: None, __: None) -> None:

@@ -25,26 +25,26 @@ class Machine(Endpoint):
     """Hosts the successive incarnations of one node (see `routes.Endpoint`).
 
     Args:
-        tallies: Counters for the events that faults wait for, by node and event.
+        counters: Counters for the events that faults wait for, by node and event.
         disk: A disk taken from another machine, or None for an empty one.
 
     Attributes:
-        life: The current or last incarnation.
+        incarnation: The current or last incarnation.
         disk: The underlying disk, without the wrappers of active faults.
         torn: The number of active faults that make a crash leave a torn write.
         work_ns: The processing time of each input.
         at_start: Fault hooks that run on each start, before the node reads its disk.
-        gone: Whether the node has been permanently removed.
+        is_removed: Whether the node has been permanently removed.
         down_by: The kind of fault that keeps the node down until it ends, or "".
     """
 
-    life: NodeIncarnation
+    incarnation: NodeIncarnation
 
     def __init__(
         self,
         network: Network,
         name: str,
-        tallies: Mapping[tuple[str, str], EventCounter],
+        counters: Mapping[tuple[str, str], EventCounter],
         disk: NodeDisk | None = None,
     ) -> None:
         kernel = self.kernel = network.kernel
@@ -56,34 +56,34 @@ class Machine(Endpoint):
         self.torn = int(self._planned_disk.torn)
         self.work_ns = 0
         self.at_start: list[Hook] = []
-        self.gone = False
+        self.is_removed = False
         self.down_by = ""
-        self._network, self._tallies, self._host = network, tallies, kernel.variant.host
+        self._network, self._counters, self._host = network, counters, kernel.variant.host
         self._changes: list[DiskChange] = []
         self._pauses = 0
-        self._tears = SeededRng(stream(plan.seed, "torn", name))
+        self._torn_rng = SeededRng(stream(plan.seed, "torn", name))
         self._incarnations = 0
         self._new_incarnation()
 
     # --- incarnations
 
     def _new_incarnation(self) -> None:
-        self.life = NodeIncarnation(self._network, self, self.clock, self.disk_view, self.failed)
+        self.incarnation = NodeIncarnation(self._network, self, self.clock, self.disk_view, self.failed)
         for _ in range(self._pauses):
-            self.life.hold()
-        for (node, event), tally in self._tallies.items():
+            self.incarnation.hold()
+        for (node, event), counter in self._counters.items():
             if node in {self.name, "*"}:
-                count_events(self.life, event, partial(tally.record, self.name))
-        self.receive = self.life.receive
+                count_events(self.incarnation, event, partial(counter.record, self.name))
+        self.receive = self.incarnation.receive
 
     def boot(self) -> None:
         """Create the node from the contents of its disk, and schedule its start."""
         kernel = self.kernel
         self._incarnations += 1
         kernel.note(self.name, "start" if self._incarnations == 1 else "restart", ())
-        for do in self.at_start:
-            do()
-        if not self.life.alive:
+        for hook in self.at_start:
+            hook()
+        if not self.incarnation.alive:
             return
         context = Context(
             id=self.name,
@@ -95,30 +95,30 @@ class Machine(Endpoint):
             settings=kernel.settings,
         )
         try:
-            self.life.code = kernel.variant.nodes(context)
+            self.incarnation.code = kernel.variant.nodes(context)
         except Exception as error:  # noqa: BLE001  # any exception in a factory is a finding
             self.failed(error)
             return
         self._apply_slowdown()
-        kernel.at(kernel.now, self.life.start, None, None)
+        kernel.at(kernel.now, self.incarnation.start, None, None)
 
-    def crash(self, why: str = "fault") -> bool:
+    def crash(self, reason: str = "fault") -> bool:
         """Discard the node's memory and unsynced writes. Return False if it was already down."""
-        if not self.life.alive:
+        if not self.incarnation.alive:
             return False
-        self.life.end()
+        self.incarnation.end()
         if self._host:
             self._host.crash(self.name)
         if not self.torn:
             self.disk.crash()
-        elif self.disk.tear(self._tears):
+        elif self.disk.tear(self._torn_rng):
             self.kernel.fire("torn")
-        self.kernel.note(self.name, "crash", (why,))
+        self.kernel.note(self.name, "crash", (reason,))
         return True
 
     def restart(self) -> bool:
         """Restart the node if it is down and has not been removed, and return whether it was restarted."""
-        if self.life.alive or self.gone:
+        if self.incarnation.alive or self.is_removed:
             return False
         self.down_by = ""
         self._new_incarnation()
@@ -136,10 +136,10 @@ class Machine(Endpoint):
         if self.down_by == fault:
             self.restart()
 
-    def retire(self, why: str) -> None:
+    def retire(self, reason: str) -> None:
         """Stop the node permanently."""
-        self.crash(why)
-        self.gone = True
+        self.crash(reason)
+        self.is_removed = True
 
     def failed(self, error: Exception) -> None:
         """Record an exception in the node's code as a finding, and crash the node."""
@@ -150,7 +150,7 @@ class Machine(Endpoint):
     def pause(self) -> Undo:
         """Pause the node until undone, even across a restart."""
         self._pauses += 1
-        self.life.hold()
+        self.incarnation.hold()
         if self._host:
             self._host.pause(self.name, is_paused=True)
         return self._resume
@@ -159,7 +159,7 @@ class Machine(Endpoint):
         self._pauses -= 1
         if self._host:
             self._host.pause(self.name, is_paused=self._pauses > 0)
-        self.life.release("pause")
+        self.incarnation.release("pause")
 
     def tear(self) -> Undo:
         """Make crashes leave torn writes."""
@@ -173,39 +173,39 @@ class Machine(Endpoint):
         return lambda: self.slow_down(-by_ns)
 
     def _apply_slowdown(self) -> None:
-        self.life.work_ns = self.work_ns
-        if self.work_ns and not isinstance(self.life.code, SlowedCode):
-            self.life.code = SlowedCode(self.life.code)
+        self.incarnation.work_ns = self.work_ns
+        if self.work_ns and not isinstance(self.incarnation.code, SlowedCode):
+            self.incarnation.code = SlowedCode(self.incarnation.code)
 
     def add_drift(self, rate_ppm: int) -> Undo:
         """Change the rate of the clocks, and of the running timers."""
-        self._retimed(self.clock.add_drift, rate_ppm)
-        return lambda: self._retimed(self.clock.end_drift, rate_ppm)
+        self._change_rate(self.clock.add_drift, rate_ppm)
+        return lambda: self._change_rate(self.clock.end_drift, rate_ppm)
 
-    def _retimed(self, change: Callable[[int], None], rate_ppm: int) -> None:
+    def _change_rate(self, change: Callable[[int], None], rate_ppm: int) -> None:
         old_ppm = self.clock.rate_ppm
         change(rate_ppm)
-        if self.life.alive:
-            self.life.retime(old_ppm, self.clock.rate_ppm)
+        if self.incarnation.alive:
+            self.incarnation.retime(old_ppm, self.clock.rate_ppm)
 
     # --- the disk
 
     @property
     def disk_view(self) -> DiskView:
         """The disk as the node sees it, with the wrappers of all active faults."""
-        seen: DiskView = self.disk
+        view: DiskView = self.disk
         for change in self._changes:
-            seen = change(seen)
-        return seen
+            view = change(view)
+        return view
 
     def change_disk(self, change: DiskChange) -> Undo:
         """Wrap the disk with `change`, and return a function that removes the wrapper."""
         self._changes.append(change)
-        self.life.disk = self.disk_view
+        self.incarnation.disk = self.disk_view
 
         def undo() -> None:
             self._changes.remove(change)
-            self.life.disk = self.disk_view
+            self.incarnation.disk = self.disk_view
 
         return undo
 

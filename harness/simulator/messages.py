@@ -33,32 +33,34 @@ def require_immutable(message: type[Any]) -> None:
     CHECKED.add(message)
 
 
-def _require_frozen(struct: type[msgspec.Struct], within: tuple[type, ...]) -> None:
+def _require_frozen(struct: type[msgspec.Struct], enclosing: tuple[type, ...]) -> None:
     if not struct.__struct_config__.frozen:
         raise UsageError(f"{struct.__name__} is mutable; declare it with frozen=True")
     fields = typing.get_type_hints(struct, localns={"Mapping": Mapping})
     for name in struct.__struct_fields__:
-        culprit = _mutable(fields[name], (*within, struct))
-        if culprit is not None:
+        mutable_part = _find_mutable(fields[name], (*enclosing, struct))
+        if mutable_part is not None:
             raise UsageError(
-                f"{struct.__name__}.{name} is mutable ({culprit}), and the receiver gets the sender's own "
+                f"{struct.__name__}.{name} is mutable ({mutable_part}), and the receiver gets the sender's own "
                 "object. Use scalars, tuples, frozensets and frozen structs"
             )
 
 
-def _mutable(hint: Any, within: tuple[type, ...]) -> str | None:
+def _find_mutable(hint: Any, enclosing: tuple[type, ...]) -> str | None:
     """Return the name of a mutable part of the type `hint`, or None."""
     if isinstance(hint, ForwardRef):  # a recursive alias; its other members were checked at the top level
         return None
     origin, arguments = typing.get_origin(hint), typing.get_args(hint)
     if origin in {Union, UnionType, tuple, frozenset, Mapping}:
-        return next((found for part in arguments if (found := _mutable(part, within)) is not None), None)
+        return next(
+            (mutable_part for part in arguments if (mutable_part := _find_mutable(part, enclosing)) is not None), None
+        )
     if origin is Literal or hint is Ellipsis or hint in IMMUTABLE:
         return None
     if isinstance(hint, type) and issubclass(hint, Enum):
         return None
     if isinstance(hint, type) and issubclass(hint, msgspec.Struct):
-        if hint not in within:
-            _require_frozen(hint, within)
+        if hint not in enclosing:
+            _require_frozen(hint, enclosing)
         return None
     return getattr(hint, "__name__", str(hint))

@@ -33,8 +33,8 @@ class Nemesis:
         self._undo: dict[int, tuple[Fault, Undo]] = {}
         for number, fault in enumerate(self._kernel.plan.faults):
             if fault.on is not None:
-                tally = cluster.counters[fault.on.node, fault.on.event]
-                tally.on_count(fault.on.k, partial(self._begin_at, number, fault))
+                counter = cluster.counters[fault.on.node, fault.on.event]
+                counter.on_count(fault.on.k, partial(self._begin_at, number, fault))
 
     def prepare(self) -> None:
         """Schedule the faults that have a start time."""
@@ -51,21 +51,21 @@ class Nemesis:
         """Start a fault, unless the cluster has healed or the targets no longer exist."""
         if self._healed:
             return
-        hit = self._resolved(fault)
-        if hit is None:
+        resolved = self._resolve_targets(fault)
+        if resolved is None:
             return
         self.began_ns[number] = self._kernel.now
-        self._record(hit.fault, fault_targets(hit))
+        self._record(resolved.fault, fault_targets(resolved))
         self._kernel.active_faults += 1
-        self._undo[number] = hit, self._actions[hit.fault](self._cluster, hit)
-        if hit.undo_after_ns is not None:
-            self._kernel.at(self._kernel.now + hit.undo_after_ns, self._end, number)
+        self._undo[number] = resolved, self._actions[resolved.fault](self._cluster, resolved)
+        if resolved.undo_after_ns is not None:
+            self._kernel.at(self._kernel.now + resolved.undo_after_ns, self._end, number)
 
     def _end(self, number: int, _: None) -> None:
-        found = self._undo.pop(number, None)
-        if found is None:
+        entry = self._undo.pop(number, None)
+        if entry is None:
             return
-        fault, undo = found
+        fault, undo = entry
         self._kernel.active_faults -= 1
         if FAULTS[fault.fault].inverse and not fault.joins:
             self._record(f"undo-{fault.fault}", fault_targets(fault))
@@ -74,10 +74,10 @@ class Nemesis:
     def heal(self) -> None:
         """End all faults and restart all nodes, except those that the plan crashes permanently."""
         self._healed = True
-        forsaken, machines = self._kernel.plan.forsaken, self._cluster.machines
-        if forsaken:
-            self._record("forsake", forsaken)
-        for name in forsaken:
+        permanent_crashes, machines = self._kernel.plan.forsaken, self._cluster.machines
+        if permanent_crashes:
+            self._record("forsake", permanent_crashes)
+        for name in permanent_crashes:
             if name in machines:
                 machines[name].retire("forsaken")
         for number in list(self._undo):
@@ -88,24 +88,28 @@ class Nemesis:
     def _record(self, action: str, value: tuple[Value, ...]) -> None:
         self._kernel.history.add("nemesis", Kind.INFO, action, value=value, time=self._kernel.now)
 
-    def _resolved(self, fault: Fault) -> Fault | None:
-        """Resolve "leader" and expand no nodes to all. Return None if none of the targets exists."""
+    def _resolve_targets(self, fault: Fault) -> Fault | None:
+        """Resolve "leader", and treat empty `nodes` as all nodes. Return None if none of the targets exists."""
         present = self._cluster.present
         nodes: tuple[str, ...] = ()
         if "nodes" in FAULTS[fault.fault].reads:
-            nodes = tuple(name for name in self._named(fault.nodes) if name in present) if fault.nodes else present
+            nodes = (
+                tuple(name for name in self._resolve_names(fault.nodes) if name in present) if fault.nodes else present
+            )
             if not nodes:
                 return None
-        return msgspec.structs.replace(fault, nodes=nodes, sides=tuple(self._named(side) for side in fault.sides))
+        return msgspec.structs.replace(
+            fault, nodes=nodes, sides=tuple(self._resolve_names(side) for side in fault.sides)
+        )
 
-    def _named(self, names: Iterable[str]) -> tuple[str, ...]:
+    def _resolve_names(self, names: Iterable[str]) -> tuple[str, ...]:
         return tuple(self._leader() if name == LEADER else name for name in names)
 
     def _leader(self) -> str:
         """Return the existing node that most recently became leader, or else the first node."""
         present = self._cluster.present
-        led = (note.node for note in reversed(self._kernel.notes) if note.kind == "leads" and note.node in present)
-        return next(led, (*present, *self._kernel.plan.node_ids)[0])
+        leaders = (note.node for note in reversed(self._kernel.notes) if note.kind == "leads" and note.node in present)
+        return next(leaders, (*present, *self._kernel.plan.node_ids)[0])
 
 
 def fault_targets(fault: Fault) -> tuple[Value, ...]:

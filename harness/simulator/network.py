@@ -35,9 +35,9 @@ class Network:
     def __init__(self, kernel: Kernel) -> None:
         self.kernel = kernel
         self._plan = kernel.plan
-        self._agenda, self._sequence = kernel.agenda, kernel.sequence
+        self._event_queue, self._sequence = kernel.event_queue, kernel.sequence
         self._routes: dict[tuple[str, str], Route] = {}
-        self._stations: dict[str, Endpoint] = {}
+        self._endpoints: dict[str, Endpoint] = {}
         self._rules: list[Rule] = []
         self._message_ids = 0
 
@@ -46,9 +46,9 @@ class Network:
         """The number of messages sent."""
         return sum(route.sent for route in self._routes.values())
 
-    def join(self, station: Endpoint) -> None:
+    def join(self, endpoint: Endpoint) -> None:
         """Register an endpoint under its address."""
-        self._stations[station.address] = station
+        self._endpoints[endpoint.address] = endpoint
 
     def route(self, sender: Endpoint, to: str) -> Route:
         """Return the route from `sender` to the address `to`.
@@ -56,14 +56,14 @@ class Network:
         Raises:
             LookupError: The address does not exist.
         """
-        found = self._routes.get((sender.address, to))
-        if found is None:
-            if to not in self._stations:
+        route = self._routes.get((sender.address, to))
+        if route is None:
+            if to not in self._endpoints:
                 raise LookupError(f"{sender.address} sends to unknown address {to!r}")
-            found = self._routes[sender.address, to] = self._opened(sender, self._stations[to])
-        return found
+            route = self._routes[sender.address, to] = self._open_route(sender, self._endpoints[to])
+        return route
 
-    def _opened(self, sender: Endpoint, receiver: Endpoint) -> Route:
+    def _open_route(self, sender: Endpoint, receiver: Endpoint) -> Route:
         name = f"{sender.name}>{receiver.name}"
         links = self._plan.links
         link = links.get(name) or links.get("*") or Link()
@@ -78,10 +78,10 @@ class Network:
                 for message, delivery in self._plan.deliveries.items()
                 if message.startswith(f"{ends}#")
             },
-            always=rules_of(link, (sender.name, receiver.name), self.kernel, self.forward),
+            permanent_rules=rules_of(link, (sender.name, receiver.name), self.kernel, self.forward),
             fifo=link.fifo,
         )
-        self._apply(route)
+        self._update_rules(route)
         return route
 
     # --- rules
@@ -89,22 +89,22 @@ class Network:
     def activate(self, rule: Rule) -> Callable[[], None]:
         """Activate a rule, and return a function that deactivates it."""
         self._rules.append(rule)
-        self._apply_where_hit(rule)
+        self._update_affected_routes(rule)
         return lambda: self._end(rule)
 
     def _end(self, rule: Rule) -> None:
         self._rules.remove(rule)
-        self._apply_where_hit(rule)
+        self._update_affected_routes(rule)
         rule.end()
 
-    def _apply_where_hit(self, rule: Rule) -> None:
+    def _update_affected_routes(self, rule: Rule) -> None:
         for route in self._routes.values():
             if rule.hits(route.sender.name, route.receiver.name):
-                self._apply(route)
+                self._update_rules(route)
 
-    def _apply(self, route: Route) -> None:
-        hit = (rule for rule in self._rules if rule.hits(route.sender.name, route.receiver.name))
-        route.rules = tuple(sorted((*route.always, *hit), key=attrgetter("stage")))
+    def _update_rules(self, route: Route) -> None:
+        active = (rule for rule in self._rules if rule.hits(route.sender.name, route.receiver.name))
+        route.rules = tuple(sorted((*route.permanent_rules, *active), key=attrgetter("stage")))
         route.watchers = tuple(rule for rule in route.rules if rule.watches)
         route.is_simple = not (route.deliveries or route.watchers or self.kernel.full)
         route.plain = route.is_simple and not (route.rules or route.fifo)
@@ -136,12 +136,12 @@ class Network:
                     return
         if route.fifo:
             arrival = route.in_order(arrival)
-        heappush(self._agenda, (arrival, self._sequence(), route.receiver.receive, route.sender.address, message))
+        heappush(self._event_queue, (arrival, self._sequence(), route.receiver.receive, route.sender.address, message))
 
     def _send(self, route: Route, bits: int, message: Message) -> None:
         """Take the slow path, with an `InFlight` record."""
         self._message_ids += 1
-        flight = InFlight(route, route.sent, route.receiver.life, bits, message, self._message_ids)
+        flight = InFlight(route, route.sent, route.receiver.incarnation, bits, message, self._message_ids)
         if self.kernel.full:
             kind = message.__struct_config__.tag
             body = freeze(msgspec.to_builtins(message, enc_hook=dict))
@@ -153,17 +153,17 @@ class Network:
         route, bits = flight.route, flight.bits
         delivery = route.deliveries.get(flight.number)
         if delivery is not None:
-            self._as_planned(flight, delivery)
+            self._apply_override(flight, delivery)
             return
         flight.delays = [route.delays[bits & DELAY_BITS]]
-        flight.is_held, flight.lines, flight.waits = False, (), None
+        flight.is_held, flight.queues, flight.holds_on_arrival = False, (), None
         if route.fifo:
             flight.floor_ns = route.floor_ns(self.kernel.now)
         for rule in route.rules:
             if bits >> rule.shift & rule.mask < rule.limit and rule.change(flight):
                 self.kernel.fired[rule.kind] += 1
-                if flight.why:
-                    self._dropped(flight, flight.why)
+                if flight.dropped_by:
+                    self._note_drop(flight, flight.dropped_by)
                     return
                 if flight.is_held:
                     return
@@ -171,19 +171,19 @@ class Network:
             rule.sent(flight)
         self.forward(flight)
 
-    def _as_planned(self, flight: InFlight, delivery: Delivery) -> None:
+    def _apply_override(self, flight: InFlight, delivery: Delivery) -> None:
         flight.override(delivery)
-        if flight.why:
-            self._dropped(flight, flight.why)
+        if flight.dropped_by:
+            self._note_drop(flight, flight.dropped_by)
         for delay in flight.delays:
             self._schedule_arrival(flight, self.kernel.now + delay)
 
     def forward(self, flight: InFlight) -> None:
         """Pass the message to its next bandwidth queue, or schedule its arrival if none is left."""
-        if flight.lines:
-            line, *rest = flight.lines
-            flight.lines = tuple(rest)
-            line(flight)
+        if flight.queues:
+            enqueue, *rest = flight.queues
+            flight.queues = tuple(rest)
+            enqueue(flight)
             return
         route = flight.route
         for delay in flight.delays:
@@ -197,26 +197,26 @@ class Network:
             self.kernel.at(arrival, flight.receiver.receive, flight.route.sender.address, flight.message)
 
     def _arrive(self, flight: InFlight, _: None) -> None:
-        if flight.waits is None or not flight.waits(flight):
+        if flight.holds_on_arrival is None or not flight.holds_on_arrival(flight):
             self.deliver(flight)
 
     def deliver(self, flight: InFlight) -> None:
         if self.kernel.full:
-            self._arrived(flight)
+            self._note_arrival(flight)
         flight.receiver.receive(flight.route.sender.address, flight.message)
         for rule in flight.route.watchers:
             rule.arrived(flight)
 
     # --- notes for a full trace
 
-    def _arrived(self, flight: InFlight) -> None:
+    def _note_arrival(self, flight: InFlight) -> None:
         if flight.receiver.alive:
             route, kind = flight.route, flight.message.__struct_config__.tag
             self.kernel.transport(route.receiver.address, "deliver", flight.message_id, route.sender.address, kind)
         else:
-            self._dropped(flight, "its receiver is dead")
+            self._note_drop(flight, "its receiver is dead")
 
-    def _dropped(self, flight: InFlight, why: str) -> None:
+    def _note_drop(self, flight: InFlight, reason: str) -> None:
         if self.kernel.full:
             route = flight.route
-            self.kernel.transport(route.sender.address, "drop", flight.message_id, route.receiver.address, why)
+            self.kernel.transport(route.sender.address, "drop", flight.message_id, route.receiver.address, reason)

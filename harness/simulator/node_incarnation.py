@@ -33,12 +33,12 @@ class NodeIncarnation(Incarnation):
     def __init__(
         self,
         network: Network,
-        station: Endpoint,
+        endpoint: Endpoint,
         clock: NodeClock,
         disk: DiskView,
         failed: Callable[[Exception], None],
     ) -> None:
-        super().__init__(network, station, station.address, clock, failed)
+        super().__init__(network, endpoint, endpoint.address, clock, failed)
         self.disk = disk
         self.work_ns = self._holds = 0
         self._effects: deque[tuple[Callable[..., None], tuple[Any, ...]]] = deque()
@@ -62,9 +62,9 @@ class NodeIncarnation(Incarnation):
             self._postpone(self.sync)
             return
         self.hold()
-        self.kernel.at(self.kernel.now + self.disk.sync_ns, self._synced, None, None)
+        self.kernel.at(self.kernel.now + self.disk.sync_ns, self._complete_sync, None, None)
 
-    def _synced(self, _: None, __: None) -> None:
+    def _complete_sync(self, _: None, __: None) -> None:
         """Complete the sync, even if the node is paused."""
         if self.alive:
             self.disk.flush()
@@ -95,7 +95,7 @@ class NodeIncarnation(Incarnation):
             try:
                 step(*arguments)
             except Exception as error:  # noqa: BLE001  # treated as an exception in the handler
-                self._raised(error)
+                self._handle_exception(error)
 
     def wait(self, step: Callable[..., None], *arguments: Any) -> None:
         """Defer an input, after those already deferred."""
@@ -119,7 +119,7 @@ class NodeIncarnation(Incarnation):
                 timer.due = now + (timer.due - now) * old_ppm // new_ppm
                 timer.sequence = self._sequence()
                 if timer.entry == NEVER or timer.due < timer.entry_due:
-                    self._enter(timer)
+                    self._enqueue(timer)
 
 
 class SlowedCode:
@@ -128,48 +128,48 @@ class SlowedCode:
     def __init__(self, code: Any) -> None:
         self._code = code
 
-    def on_start(self, life: NodeIncarnation, /) -> None:
-        self._code.on_start(life)
-        self._work(life)
+    def on_start(self, incarnation: NodeIncarnation, /) -> None:
+        self._code.on_start(incarnation)
+        self._work(incarnation)
 
-    def on_message(self, sender: NodeId, message: Message, life: NodeIncarnation, /) -> None:
-        self._code.on_message(sender, message, life)
-        self._work(life)
+    def on_message(self, sender: NodeId, message: Message, incarnation: NodeIncarnation, /) -> None:
+        self._code.on_message(sender, message, incarnation)
+        self._work(incarnation)
 
-    def on_timer(self, name: str, life: NodeIncarnation, /) -> None:
-        self._code.on_timer(name, life)
-        self._work(life)
+    def on_timer(self, name: str, incarnation: NodeIncarnation, /) -> None:
+        self._code.on_timer(name, incarnation)
+        self._work(incarnation)
 
     @staticmethod
-    def _work(life: NodeIncarnation) -> None:
-        if life.work_ns:
-            life.hold()
-            life.kernel.at(life.kernel.now + life.work_ns, _done, life)
+    def _work(incarnation: NodeIncarnation) -> None:
+        if incarnation.work_ns:
+            incarnation.hold()
+            incarnation.kernel.at(incarnation.kernel.now + incarnation.work_ns, _finish_work, incarnation)
 
 
-def _done(life: NodeIncarnation, _: None) -> None:
-    life.release("slow-node")
+def _finish_work(incarnation: NodeIncarnation, _: None) -> None:
+    incarnation.release("slow-node")
 
 
 class EventCounter:
     """Counts the occurrences of an event, and runs callbacks at given counts."""
 
     def __init__(self) -> None:
-        self._waiting: dict[int, list[Callable[[str], None]]] = {}
+        self._callbacks: dict[int, list[Callable[[str], None]]] = {}
         self._count = 0
 
-    def on_count(self, k: int, act: Callable[[str], None]) -> None:
-        """Call `act` with the node at which the k-th occurrence happens."""
-        self._waiting.setdefault(k, []).append(act)
+    def on_count(self, k: int, callback: Callable[[str], None]) -> None:
+        """Call `callback` with the node at which the k-th occurrence happens."""
+        self._callbacks.setdefault(k, []).append(callback)
 
     def record(self, node: str) -> None:
         """Count an occurrence at `node`."""
         self._count += 1
-        for act in self._waiting.get(self._count, ()):
-            act(node)
+        for callback in self._callbacks.get(self._count, ()):
+            callback(node)
 
 
-def count_events(life: NodeIncarnation, event: str, on_event: Callable[[], None]) -> None:
+def count_events(incarnation: NodeIncarnation, event: str, on_event: Callable[[], None]) -> None:
     """Call `on_event` on each `event` in an incarnation: an effect, `message`, `timer`, or `note:` and a kind.
 
     An effect is counted after it is carried out, and an input before it is handled. Deferred effects and inputs are
@@ -178,22 +178,22 @@ def count_events(life: NodeIncarnation, event: str, on_event: Callable[[], None]
     """
     name, _, kind = event.partition(":")
     method = INPUTS.get(name, name)
-    original: Callable[..., None] = getattr(life, method)
+    original: Callable[..., None] = getattr(incarnation, method)
 
     def counted_before(*arguments: Any) -> None:
-        if life.busy:
-            life.wait(counted_before, *arguments)
+        if incarnation.busy:
+            incarnation.wait(counted_before, *arguments)
             return
         on_event()
-        if life.busy:
-            life.wait_first(original, *arguments)
+        if incarnation.busy:
+            incarnation.wait_first(original, *arguments)
         else:
             original(*arguments)
 
     def counted_after(*arguments: Any) -> None:
-        takes_place = not life.busy and (not kind or arguments[0] == kind)
+        is_counted = not incarnation.busy and (not kind or arguments[0] == kind)
         original(*arguments)
-        if takes_place:
+        if is_counted:
             on_event()
 
-    setattr(life, method, counted_before if name in INPUTS else counted_after)
+    setattr(incarnation, method, counted_before if name in INPUTS else counted_after)

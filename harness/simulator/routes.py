@@ -35,13 +35,13 @@ class Endpoint:
     Attributes:
         address: The address that messages are sent to.
         name: The name in plans. A client has one name for all its addresses.
-        life: The incarnation that receives messages.
+        incarnation: The incarnation that receives messages.
         receive: That incarnation's bound `receive` method.
     """
 
     address: str
     name: str
-    life: Receiver
+    incarnation: Receiver
     receive: Callable[[str, Message], None]
 
 
@@ -106,7 +106,7 @@ class Route:
         draw: Returns the random bits for the next message.
         delays: The quantiles of the link's delay.
         deliveries: The deliveries that the plan fixes, by message number.
-        always: The link's permanent rules.
+        permanent_rules: The link's permanent rules.
         rules: The permanent rules and those of active faults, sorted by stage.
         watchers: The rules that observe each message.
         fifo: Whether messages arrive in the order of sending.
@@ -119,7 +119,7 @@ class Route:
     draw: Callable[[int], int]
     delays: tuple[int, ...]
     deliveries: dict[int, Delivery]
-    always: tuple[Rule, ...]
+    permanent_rules: tuple[Rule, ...]
     fifo: bool
     rules: tuple[Rule, ...] = ()
     watchers: tuple[Rule, ...] = ()
@@ -149,10 +149,10 @@ class InFlight:
         receiver: The incarnation that it was sent to.
         delays: The delay of each copy, in nanoseconds.
         floor_ns: The minimum delay on a FIFO link.
-        why: The kind of fault that dropped it, or "".
+        dropped_by: The kind of fault that dropped it, or "".
         is_held: Whether a rule is holding it.
-        lines: One function for each bandwidth queue that it must still enter.
-        waits: If set, called on arrival; returns whether the message is held back.
+        queues: One function for each bandwidth queue that it must still enter.
+        holds_on_arrival: If set, called on arrival; returns whether the message is held back.
     """
 
     route: Route
@@ -163,10 +163,10 @@ class InFlight:
     message_id: int
     delays: list[int] = field(default_factory=list)
     floor_ns: int = -1
-    why: str = ""
+    dropped_by: str = ""
     is_held: bool = False
-    lines: tuple[Callable[[InFlight], None], ...] = ()
-    waits: Callable[[InFlight], bool] | None = None
+    queues: tuple[Callable[[InFlight], None], ...] = ()
+    holds_on_arrival: Callable[[InFlight], bool] | None = None
 
     @property
     def is_late(self) -> bool:
@@ -181,6 +181,6 @@ class InFlight:
     def override(self, delivery: Delivery) -> None:
         """Apply the delivery that the plan fixes for this message."""
         if delivery.delay_ns is None:
-            self.why = "delivery"
+            self.dropped_by = "delivery"
         else:
             self.delays = [delivery.delay_ns] * delivery.copies

@@ -79,7 +79,7 @@ class Loss(LinkRule):
     bits = LOSS
 
     def change(self, flight: InFlight) -> bool:
-        flight.why = self.kind
+        flight.dropped_by = self.kind
         return True
 
 
@@ -140,16 +140,16 @@ class PartitionRule(Rule):
         """Return whether the link is cut. With `one_way`, only links from the first side are."""
         if self._cut:
             return f"{sender}>{receiver}" in self._cut
-        here, there = self._side(sender), self._side(receiver)
-        if here is None or there is None or here == there:
+        sender_side, receiver_side = self._side(sender), self._side(receiver)
+        if sender_side is None or receiver_side is None or sender_side == receiver_side:
             return False
-        return here == 0 or not self._one_way
+        return sender_side == 0 or not self._one_way
 
     def _side(self, name: str) -> int | None:
         return self._side_of.get(name, self._rest if name in self._nodes else None)
 
     def change(self, flight: InFlight) -> bool:
-        flight.why = self.kind
+        flight.dropped_by = self.kind
         return True
 
 

@@ -47,11 +47,11 @@ class Simulation:
         for address, factory in kernel.variant.services.items():
             network.join(ServiceIncarnation(network, address, factory))
         front = Front(network) if kernel.plan.front == "one" else None
-        in_order = sorted(kernel.plan.operations, key=attrgetter("client", "at_ns"))
-        clients = in_order[-1].client + 1 if in_order else 0
-        self._callers = [
-            ClientSession(network, front, tuple(mine), clients, self._finished)
-            for _, mine in groupby(in_order, attrgetter("client"))
+        sorted_operations = sorted(kernel.plan.operations, key=attrgetter("client", "at_ns"))
+        clients = sorted_operations[-1].client + 1 if sorted_operations else 0
+        self._sessions = [
+            ClientSession(network, front, tuple(operations), clients, self._stop_if_finished)
+            for _, operations in groupby(sorted_operations, attrgetter("client"))
         ]
 
     def run(self) -> None:
@@ -60,8 +60,8 @@ class Simulation:
         kernel.at(0, self._phase, "storm")
         for machine in self.cluster.machines.values():
             machine.boot()
-        for caller in self._callers:
-            caller.plan_next()
+        for session in self._sessions:
+            session.plan_next()
         self.nemesis.prepare()
         kernel.at(phases.heal_ns, self._heal)
         kernel.at(phases.quiet_ns, self._phase, "quiet")
@@ -78,14 +78,14 @@ class Simulation:
 
     def _final(self, _: None, __: None) -> None:
         self._phase("final", None)
-        self._finished()
+        self._stop_if_finished()
 
     def _end(self, _: None, __: None) -> None:
         self._kernel.stop()
 
-    def _finished(self) -> None:
+    def _stop_if_finished(self) -> None:
         """Stop the run if the final phase has begun and all clients are done."""
-        if self._kernel.now >= self._kernel.plan.phases.final_ns and all(caller.done for caller in self._callers):
+        if self._kernel.now >= self._kernel.plan.phases.final_ns and all(session.done for session in self._sessions):
             self._kernel.stop()
 
 

@@ -20,7 +20,7 @@ class ServiceIncarnation(Incarnation, Endpoint):
         kernel = network.kernel
         clock = NodeClock(lambda: kernel.now, ClockSkew(), kernel.fire)
         super().__init__(network, self, address, clock, partial(_failed, kernel, address))
-        self.name, self.life = address, self
+        self.name, self.incarnation = address, self
         self.code = factory(kernel.context_of(address, clock))
         kernel.at(kernel.now, self.start)
 

@@ -34,20 +34,20 @@ class QueueLimit(LinkRule):
 
     def __init__(self, fault: Fault) -> None:
         super().__init__(fault)
-        self._places = fault.count
-        self._taken: dict[Route, set[int]] = {}
+        self._capacity = fault.count
+        self._in_flight: dict[Route, set[int]] = {}
 
     def change(self, flight: InFlight) -> bool:
-        is_full = len(self._taken.get(flight.route, ())) >= self._places
+        is_full = len(self._in_flight.get(flight.route, ())) >= self._capacity
         if is_full:
-            flight.why = self.kind
+            flight.dropped_by = self.kind
         return is_full
 
     def sent(self, flight: InFlight) -> None:
-        self._taken.setdefault(flight.route, set()).add(flight.number)
+        self._in_flight.setdefault(flight.route, set()).add(flight.number)
 
     def arrived(self, flight: InFlight) -> None:
-        self._taken.get(flight.route, set()).discard(flight.number)
+        self._in_flight.get(flight.route, set()).discard(flight.number)
 
 
 class Bandwidth(LinkRule):
@@ -56,49 +56,49 @@ class Bandwidth(LinkRule):
     With several active limits, a message passes each in turn. Duplicates are made afterward and use no bandwidth.
     """
 
-    def __init__(self, fault: Fault, kernel: Kernel, go_on: Next) -> None:
+    def __init__(self, fault: Fault, kernel: Kernel, forward: Next) -> None:
         super().__init__(fault)
-        self._kernel, self._go_on, self._bytes_per_s = kernel, go_on, fault.count
-        self._lines: dict[Route, deque[tuple[int, InFlight]]] = {}
-        self._in_force = True
+        self._kernel, self._forward, self._bytes_per_s = kernel, forward, fault.count
+        self._queues: dict[Route, deque[tuple[int, InFlight]]] = {}
+        self._is_active = True
 
     def change(self, flight: InFlight) -> bool:
         """Queue the message. Whether that delays it is only known when it leaves the queue."""
-        flight.lines += (self._enter,)
+        flight.queues += (self._enter,)
         return False
 
     def _enter(self, flight: InFlight) -> None:
-        if not self._in_force:
-            self._go_on(flight)
+        if not self._is_active:
+            self._forward(flight)
             return
-        line = self._lines.setdefault(flight.route, deque())
-        line.append((self._kernel.now, flight))
-        if len(line) == 1:
-            self._serve(line)
+        queue = self._queues.setdefault(flight.route, deque())
+        queue.append((self._kernel.now, flight))
+        if len(queue) == 1:
+            self._start_transmission(queue)
 
-    def _serve(self, line: deque[tuple[int, InFlight]]) -> None:
-        flight = line[0][1]
+    def _start_transmission(self, queue: deque[tuple[int, InFlight]]) -> None:
+        flight = queue[0][1]
         lasts_ns = len(SIZES.encode(flight.message)) * SECOND // self._bytes_per_s
-        self._kernel.at(self._kernel.now + lasts_ns, self._through, line, flight)
+        self._kernel.at(self._kernel.now + lasts_ns, self._finish_transmission, queue, flight)
 
-    def _through(self, line: deque[tuple[int, InFlight]], flight: InFlight) -> None:
-        if line and line[0][1] is flight:  # otherwise the limit has ended and the queue was flushed
-            self._leave(*line.popleft())
-            if line:
-                self._serve(line)
+    def _finish_transmission(self, queue: deque[tuple[int, InFlight]], flight: InFlight) -> None:
+        if queue and queue[0][1] is flight:  # otherwise the limit has ended and the queue was flushed
+            self._leave(*queue.popleft())
+            if queue:
+                self._start_transmission(queue)
 
     def _leave(self, since_ns: int, flight: InFlight) -> None:
         flight.floor_ns = flight.route.floor_ns(self._kernel.now)
         if self._kernel.now > since_ns and flight.is_late:
             self._kernel.fire(self.kind)
-        self._go_on(flight)
+        self._forward(flight)
 
     def end(self) -> None:
         """Flush all queues in order."""
-        self._in_force = False
-        for line in self._lines.values():
-            while line:
-                self._leave(*line.popleft())
+        self._is_active = False
+        for queue in self._queues.values():
+            while queue:
+                self._leave(*queue.popleft())
 
 
 class Reordering(LinkRule):
@@ -112,21 +112,21 @@ class Reordering(LinkRule):
     def __init__(self, fault: Fault, kernel: Kernel, deliver: Next) -> None:
         super().__init__(fault)
         self._kernel, self._deliver = kernel, deliver
-        self._below = OVERTAKEN.limit(fault.rate)
+        self._threshold = OVERTAKEN.limit(fault.rate)
         self._waiting: list[InFlight] = []
         self._newest: dict[Route, int] = {}
-        self._in_force = True
+        self._is_active = True
 
     def change(self, flight: InFlight) -> bool:
         """Mark the message if it is selected. Whether it must wait is only known when it arrives."""
-        if OVERTAKEN.of(remix(flight.bits)) < self._below and not flight.route.fifo:
-            flight.waits = self._holds
+        if OVERTAKEN.of(remix(flight.bits)) < self._threshold and not flight.route.fifo:
+            flight.holds_on_arrival = self._try_hold
         return False
 
-    def _holds(self, flight: InFlight) -> bool:
+    def _try_hold(self, flight: InFlight) -> bool:
         """Hold an arriving message if it can still be overtaken, and return whether it is held."""
         overtaken = self._newest.get(flight.route, 0) > flight.number
-        if overtaken or not self._amount_ns or not self._in_force:
+        if overtaken or not self._amount_ns or not self._is_active:
             return False
         self._waiting.append(flight)
         self._kernel.fire(self.kind)
@@ -150,11 +150,11 @@ class Reordering(LinkRule):
             self._deliver(flight)
 
     def end(self) -> None:
-        self._in_force = False
+        self._is_active = False
         self._release(list(self._waiting))
 
 
-def rules_of(link: Link, ends: tuple[str, str], kernel: Kernel, go_on: Next) -> tuple[Rule, ...]:
+def rules_of(link: Link, ends: tuple[str, str], kernel: Kernel, forward: Next) -> tuple[Rule, ...]:
     """Return a link's permanent rules, expressed as faults on its two ends."""
     rules: list[Rule] = []
     if link.loss:
@@ -165,5 +165,5 @@ def rules_of(link: Link, ends: tuple[str, str], kernel: Kernel, go_on: Next) -> 
     if link.queue:
         rules.append(QueueLimit(Fault(fault="queue", nodes=ends, count=link.queue)))
     if link.bytes_per_s:
-        rules.append(Bandwidth(Fault(fault="bandwidth", nodes=ends, count=link.bytes_per_s), kernel, go_on))
+        rules.append(Bandwidth(Fault(fault="bandwidth", nodes=ends, count=link.bytes_per_s), kernel, forward))
     return tuple(rules)

@@ -124,26 +124,28 @@ def stress(
     """
     with prepare_testbed(factory, model, calls or {}, invoke) as testbed:
 
-        def run_random(number: int, *, is_usual: bool = False) -> CheckedRun:
+        def run_random(number: int, *, gil_points_only: bool = False) -> CheckedRun:
             rng = SeededRng(stream(seed, "stress", str(number)))
             program = draw(testbed.subject, rng, threads=threads, operations=operations)
-            return testbed.run(program, _random_script(rng), is_usual=is_usual)
+            return testbed.run(program, _random_script(rng), gil_points_only=gil_points_only)
 
         coverage = Coverage(testbed.subject)
         checked, number = testbed.run_sequentially(), 0
-        coverage.error = checked.execution.refused
+        coverage.error = checked.execution.first_expected_error
         while number < runs and not isinstance(checked.verdict, Refuted):
             checked, number = run_random(number), number + 1
             coverage.add(checked)
             if not testbed.subject.working or coverage.hanging >= HANGING_MAX:
                 break
         if isinstance(checked.verdict, Refuted):
-            small = testbed.shrink(checked)
-            if not testbed.is_usual(small):
-                others = (run_random(number + more, is_usual=True) for more in range(GIL_RUNS_MAX))
-                usual = next((testbed.shrink(other) for other in others if isinstance(other.verdict, Refuted)), None)
-                small = _simpler(small, usual)
-            return _report_failure(testbed.explain(small), testbed, number, store)
+            shrunk = testbed.shrink(checked)
+            if not testbed.is_possible_with_gil(shrunk):
+                others = (run_random(number + extra, gil_points_only=True) for extra in range(GIL_RUNS_MAX))
+                under_gil = next(
+                    (testbed.shrink(other) for other in others if isinstance(other.verdict, Refuted)), None
+                )
+                shrunk = _choose_failure(shrunk, under_gil)
+            return _report_failure(testbed.explain(shrunk), testbed, number, store)
     return StressResult(verdict=coverage.verdict(threads=threads), runs=number)
 
 
@@ -163,9 +165,9 @@ def replay(path: Path) -> StressResult:
         checked = ThreadsWorld(testbed).run(plan)
     coverage, threads = Coverage(testbed.subject), len({operation.thread for operation in plan.operations})
     coverage.add(checked)
-    again = shlex.join(["upheld", "stress", plan.factory, "--model", plan.model])
+    command = shlex.join(["upheld", "stress", plan.factory, "--model", plan.model])
     is_switched = any(switch.before for switch in plan.switches)
-    more = f"Its code has changed since the plan was saved; search again: {again}" if is_switched else ""
+    more = f"Its code has changed since the plan was saved; search again: {command}" if is_switched else ""
     history = history_of(checked.execution, testbed.subject.model)
     return StressResult(
         verdict=checked.verdict
@@ -183,12 +185,12 @@ def _random_script(rng: Rng) -> Script:
     return lambda _operation, _step, threads: rng.choice(tuple(threads)) if rng.random() < rate else None
 
 
-def _simpler(checked: CheckedRun, usual: CheckedRun | None) -> CheckedRun:
-    """Choose the failure to report. Prefer `usual`, which can occur under the GIL, unless it is clearly longer."""
-    if usual is None:
+def _choose_failure(checked: CheckedRun, under_gil: CheckedRun | None) -> CheckedRun:
+    """Choose the failure to report. Prefer the one that can occur under the GIL, unless it is clearly longer."""
+    if under_gil is None:
         return with_note(checked, FREE_THREADED_NOTE)
-    size, usual_size = (len(each.plan.operations) + len(each.plan.switches) for each in (checked, usual))
-    return usual if usual_size <= size + 1 else with_note(checked, LONGER_SCHEDULE_NOTE)
+    size, under_gil_size = (len(each.plan.operations) + len(each.plan.switches) for each in (checked, under_gil))
+    return under_gil if under_gil_size <= size + 1 else with_note(checked, LONGER_SCHEDULE_NOTE)
 
 
 def _report_failure(checked: CheckedRun, testbed: Testbed, runs: int, store: Path | None) -> StressResult:

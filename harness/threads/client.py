@@ -71,7 +71,7 @@ def exercise(
             schedule = [
                 [each for each in program if each.thread == client and not each.last] for client in range(clients)
             ]
-            running = [pool.submit(_run_client, subject, recorder, mine) for mine in schedule]
+            running = [pool.submit(_run_client, subject, recorder, client_operations) for client_operations in schedule]
             results = [each for client in running for each in client.result()]
             results += _run_client(subject, recorder, [each for each in program if each.last])
         history = read_history(file)
@@ -123,22 +123,24 @@ def qualify_verdict(verdict: Verdict, history: History, results: Collection[str]
         results: The raw result of each successful operation, even if the history omits it.
         reads: Whether some operations return more than an acknowledgment.
     """
-    ended = [event for event in history if event.kind is not Kind.INVOKE and event.process not in {"nemesis", PHASES}]
+    completions = [
+        event for event in history if event.kind is not Kind.INVOKE and event.process not in {"nemesis", PHASES}
+    ]
 
-    reason = _why_vacuous(results, ended, reads=reads)
+    reason = _why_vacuous(results, completions, reads=reads)
     if reason:
-        about = finding_fields(verdict, consistency="", evidence={}, notes=())
-        verdict = Undecided(f"nothing was proven: {reason}", is_vacuous=True, **about)
+        fields = finding_fields(verdict, consistency="", evidence={}, notes=())
+        verdict = Undecided(f"nothing was proven: {reason}", is_vacuous=True, **fields)
     if isinstance(verdict, Undecided) and verdict.is_vacuous:
-        error = next((event.error for event in ended if event.error is not None), None)
+        error = next((event.error for event in completions if event.error is not None), None)
         verdict = replace(verdict, reason=verdict.reason + (f"; the first error: {error}" if error else ""))
-    return _with_successes(verdict, history[0].time or 0, ended)
+    return _with_successes(verdict, history[0].time or 0, completions)
 
 
-def _why_vacuous(results: Collection[str], ended: Sequence[Event], *, reads: bool) -> str:
+def _why_vacuous(results: Collection[str], completions: Sequence[Event], *, reads: bool) -> str:
     """Return the reason why the results prove nothing under any model, or ""."""
     if not results:
-        return f"none of {len(ended)} operations succeeded"
+        return f"none of {len(completions)} operations succeeded"
     if reads and len(set(results)) == 1:
         return (
             f"every operation returned {next(iter(results))}, {len(results)} times; "
@@ -147,17 +149,17 @@ def _why_vacuous(results: Collection[str], ended: Sequence[Event], *, reads: boo
     return ""
 
 
-def _with_successes(verdict: Verdict, begin_ns: int, ended: Sequence[Event]) -> Verdict:
+def _with_successes(verdict: Verdict, begin_ns: int, completions: Sequence[Event]) -> Verdict:
     """Add the times of successful operations. A system that stopped responding was only tested until then."""
-    times = [event.time or 0 for event in ended if event.kind is Kind.OK]
-    end_ns, last_ns = ended[-1].time or 0, max(times, default=begin_ns)
+    times = [event.time or 0 for event in completions if event.kind is Kind.OK]
+    end_ns, last_ns = completions[-1].time or 0, max(times, default=begin_ns)
     slice_ns, silent_ns = (end_ns - begin_ns) // SLICES + 1, end_ns - last_ns
     counts = [0] * SLICES
     for time_ns in times:
         counts[(time_ns - begin_ns) // slice_ns] += 1
     over_time = f"operations that succeeded in each tenth of the run: {' '.join(map(str, counts))}"
     notes = [over_time + (f"; none in the last {format_seconds(silent_ns)}" if silent_ns > slice_ns else "")]
-    unsuccessful = [event for event in ended if (event.time or 0) > last_ns]
+    unsuccessful = [event for event in completions if (event.time or 0) > last_ns]
     if len(unsuccessful) > 1:
         notes.append(
             f"nothing succeeded in the last {format_seconds(silent_ns)}, in which {len(unsuccessful)} operations were tried: "

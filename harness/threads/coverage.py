@@ -19,13 +19,13 @@ class Coverage:
     Attributes:
         runs, operations: The totals.
         switches: The number of thread switches inside the object.
-        done: The actions that succeeded.
+        succeeded: The actions that succeeded.
         entered: The actions that reached a switch point.
         has_result: Whether some operation returned a value that could have been wrong.
         error: The first expected exception.
-        away: Where a thread blocked outside the scheduler's control.
+        external_block: Where a thread blocked outside the scheduler's control.
         undecided_reason: The reason for the first undecided run.
-        open: The number of undecided runs.
+        undecided: The number of undecided runs.
         hanging: The number of those in which threads stayed blocked outside the scheduler's control.
     """
 
@@ -33,13 +33,13 @@ class Coverage:
     runs: int = 0
     operations: int = 0
     switches: int = 0
-    done: set[str] = field(default_factory=set)
+    succeeded: set[str] = field(default_factory=set)
     entered: set[str] = field(default_factory=set)
     has_result: bool = False
     error: str = ""
-    away: str = ""
+    external_block: str = ""
     undecided_reason: str = ""
-    open: int = 0
+    undecided: int = 0
     hanging: int = 0
 
     def add(self, checked: CheckedRun) -> None:
@@ -51,12 +51,12 @@ class Coverage:
         self.entered |= execution.entered
         for event in execution.events:
             if event.kind is Kind.OK and event.error is None:
-                self.done.add(event.action)
+                self.succeeded.add(event.action)
                 self.has_result = self.has_result or not (isinstance(event.value, Missing) or event.value is None)
-        self.error = self.error or execution.refused
-        self.away = self.away or execution.away
+        self.error = self.error or execution.first_expected_error
+        self.external_block = self.external_block or execution.external_block
         if isinstance(checked.verdict, Undecided):
-            self.open += 1
+            self.undecided += 1
             self.hanging += bool(execution.stuck)
             self.undecided_reason = self.undecided_reason or checked.verdict.reason
 
@@ -75,7 +75,7 @@ class Coverage:
             "operations": self.operations,
             "evidence": {"runs": self.runs, "switches": self.switches},
         }
-        if vacuous_reason or self.hanging or (self.open and self.open == self.runs):
+        if vacuous_reason or self.hanging or (self.undecided and self.undecided == self.runs):
             return Undecided(
                 f"nothing was proven: {vacuous_reason}" if vacuous_reason else self.undecided_reason,
                 is_vacuous=bool(vacuous_reason),
@@ -86,17 +86,17 @@ class Coverage:
     def _why_vacuous(self, threads: int, more: str) -> str:
         """Return the reason why these runs prove nothing, with advice, or ""."""
         name, writes = self.subject.name, acknowledgements(self.subject.model)
-        first = f"; the first error: {self.error}" if self.error else ""
+        error_suffix = f"; the first error: {self.error}" if self.error else ""
         if not self.runs:
             return "no run was made. Set the number of runs: --runs 1000"
-        if not self.done:
-            return f"no operation of {name} succeeded{first}. Pass a factory for a working object, or adapt it with --invoke"
+        if not self.succeeded:
+            return f"no operation of {name} succeeded{error_suffix}. Pass a factory for a working object, or adapt it with --invoke"
         if not self.has_result:
             reads = " or ".join(action for action in self.subject.actions if action not in writes)
-            return f"{name} never returned a result that could be wrong{first}. Name a method that reads its state: --call {reads}=METHOD"
-        if not self.done.intersection(writes) and writes.keys() & set(self.subject.actions):
+            return f"{name} never returned a result that could be wrong{error_suffix}. Name a method that reads its state: --call {reads}=METHOD"
+        if not self.succeeded.intersection(writes) and writes.keys() & set(self.subject.actions):
             changes = " or ".join(action for action in self.subject.actions if action in writes)
-            return f"nothing ever changed {name}: no {changes} succeeded{first}. Pass a factory for a working object, or adapt it with --invoke"
+            return f"nothing ever changed {name}: no {changes} succeeded{error_suffix}. Pass a factory for a working object, or adapt it with --invoke"
         if not more:
             return ""
         if threads == 1:
@@ -112,13 +112,15 @@ class Coverage:
 
     def _notes(self) -> list[str]:
         notes = []
-        outside = sorted((self.done & self.subject.in_c) - self.entered)
-        if outside:
+        in_c_only = sorted((self.succeeded & self.subject.in_c) - self.entered)
+        if in_c_only:
             notes.append(
-                f"no thread can be switched inside {' and '.join(outside)}: that part of {self.subject.name} is written in C"
+                f"no thread can be switched inside {' and '.join(in_c_only)}: that part of {self.subject.name} is written in C"
             )
-        if self.away:
-            notes.append(f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.away}")
-        if self.open:
-            notes.append(f"{self.open} of {self.runs} runs could not be checked: {self.undecided_reason}")
+        if self.external_block:
+            notes.append(
+                f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.external_block}"
+            )
+        if self.undecided:
+            notes.append(f"{self.undecided} of {self.runs} runs could not be checked: {self.undecided_reason}")
         return notes

@@ -44,9 +44,9 @@ class StressRun:
         switches, places: The thread switches and their locations.
         stuck: The position of each thread, if none could continue.
         raised: The exceptions that the operations do not raise in a single thread.
-        refused: The first expected exception, or "".
+        first_expected_error: The first expected exception, or "".
         entered: The actions that reached a switch point.
-        away: Where a thread blocked outside the scheduler's control.
+        external_block: Where a thread blocked outside the scheduler's control.
     """
 
     events: list[Event] = field(default_factory=list)
@@ -54,9 +54,9 @@ class StressRun:
     places: list[Place | None] = field(default_factory=list)
     stuck: list[Stuck] = field(default_factory=list)
     raised: list[Raised] = field(default_factory=list)
-    refused: str = ""
+    first_expected_error: str = ""
     entered: set[str] = field(default_factory=set)
-    away: str = ""
+    external_block: str = ""
 
 
 def execute(subject: Subject, program: Sequence[ThreadOperation], scheduler: Scheduler) -> StressRun:
@@ -70,17 +70,22 @@ def execute(subject: Subject, program: Sequence[ThreadOperation], scheduler: Sch
         try:
             run.run_threads([run.make])
             for is_last in (False, True):
-                turns = [(at, operation) for at, operation in enumerate(program) if operation.last is is_last]
-                if turns and not scheduler.stuck:
-                    count = 1 + max(operation.thread for _, operation in turns)
+                indexed_operations = [
+                    (at, operation) for at, operation in enumerate(program) if operation.last is is_last
+                ]
+                if indexed_operations and not scheduler.stuck:
+                    count = 1 + max(operation.thread for _, operation in indexed_operations)
                     run.run_threads(
-                        [run.body([turn for turn in turns if turn[1].thread == each]) for each in range(count)]
+                        [
+                            run.body([entry for entry in indexed_operations if entry[1].thread == each])
+                            for each in range(count)
+                        ]
                     )
         finally:
             scheduler.close()
     result = run.result
     result.switches, result.places = scheduler.switches, scheduler.places
-    result.stuck, result.away = scheduler.stuck, scheduler.away
+    result.stuck, result.external_block = scheduler.stuck, scheduler.external_block
     return result
 
 
@@ -100,14 +105,14 @@ class _Run:
         try:
             self._instance = self.subject.make()
         except BaseException as problem:  # noqa: BLE001  # re-raised in the main thread
-            self._end_if_over(problem)
+            self._reraise_if_closed(problem)
             self._problem = problem
 
-    def body(self, turns: Sequence[tuple[int, ThreadOperation]]) -> Callable[[Thread], None]:
+    def body(self, indexed_operations: Sequence[tuple[int, ThreadOperation]]) -> Callable[[Thread], None]:
         """Return the function that performs one thread's operations."""
 
         def body(thread: Thread) -> None:
-            for at, operation in turns:
+            for at, operation in indexed_operations:
                 thread.begin(at)
                 if not self._perform(thread, operation):
                     return
@@ -130,24 +135,29 @@ class _Run:
             self._problem = problem
             return False
         except BaseException as error:  # noqa: BLE001  # raised by the object, so it is part of the history
-            self._end_if_over(error)
-            return self._raised(operation, error)
+            self._reraise_if_closed(error)
+            return self._record_exception(operation, error)
         self._record(operation, Kind.OK, value=value)
         return True
 
-    def _end_if_over(self, error: BaseException) -> None:
+    def _reraise_if_closed(self, error: BaseException) -> None:
         """Re-raise `error` if the run is over: it then comes from stopping the thread, not from the object."""
         if self.scheduler.is_closed:
             raise error
 
-    def _raised(self, operation: ThreadOperation, error: BaseException) -> bool:
+    def _record_exception(self, operation: ThreadOperation, error: BaseException) -> bool:
         place = self.scheduler.points.raised(error)
         raised = Raised(operation, error, f" {format_place(place)}" if place else "")
-        if type(error) in self.subject.refusals.get(operation.action, ()):
-            finds = self.subject.finds_nothing(operation.action)
+        if type(error) in self.subject.expected_errors.get(operation.action, ()):
+            is_empty_result = self.subject.finds_nothing(operation.action)
             name = type(error).__name__
-            self._record(operation, Kind.OK if finds else Kind.FAIL, value=None if finds else MISSING, error=name)
-            self.result.refused = self.result.refused or str(raised)
+            self._record(
+                operation,
+                Kind.OK if is_empty_result else Kind.FAIL,
+                value=None if is_empty_result else MISSING,
+                error=name,
+            )
+            self.result.first_expected_error = self.result.first_expected_error or str(raised)
             return True
         self._record(operation, Kind.INFO, error=format_error(error))
         self.result.raised.append(raised)

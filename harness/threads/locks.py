@@ -69,7 +69,7 @@ class Waiter(Protocol):
 WAITERS: Final[dict[int, Waiter]] = {}
 """The controlled threads, by identifier. For all other threads, locks and time behave normally."""
 
-SKIPPED: Final = [0.0]
+SKIPPED_S: Final = [0.0]
 """The total virtual seconds that controlled threads have slept or waited."""
 
 
@@ -127,20 +127,22 @@ def sleep(duration_s: float) -> None:
 
 def monotonic() -> float:
     """Replace `time.monotonic`, adding the skipped time."""
-    return REAL_MONOTONIC() + SKIPPED[0]
+    return REAL_MONOTONIC() + SKIPPED_S[0]
 
 
 def now() -> float:
     """Replace `time.time`, adding the skipped time."""
-    return REAL_TIME() + SKIPPED[0]
+    return REAL_TIME() + SKIPPED_S[0]
 
 
-def start(function: Callable[..., object], arguments: tuple[Any, ...], named: Mapping[str, Any] | None = None) -> Any:
+def start(
+    function: Callable[..., object], arguments: tuple[Any, ...], keywords: Mapping[str, Any] | None = None
+) -> Any:
     """Replace `_thread.start_new_thread`, so that threads started by a controlled thread are also controlled."""
     waiter = WAITERS.get(_thread.get_ident())
     if waiter is None:
-        return REAL_START(function, arguments, dict(named or {}))
-    return waiter.start_another(partial(function, *arguments, **(named or {})), launch)
+        return REAL_START(function, arguments, dict(keywords or {}))
+    return waiter.start_another(partial(function, *arguments, **(keywords or {})), launch)
 
 
 def launch(body: Callable[[], None]) -> int:
@@ -189,21 +191,20 @@ Substitute: TypeAlias = Callable[[Any], Any]
 
 def make_substitute() -> Substitute:
     """Return a substitution function that always maps the same object to the same replacement."""
-    made: dict[int, tuple[Any, Any]] = {}  # holds the original, so that its id is not reused
+    replacements: dict[int, tuple[Any, Any]] = {}  # holds the original, so that its id is not reused
 
     def substitute(value: Any) -> Any:
-        if (
-            type(value) is BuiltinMethodType and type(value.__self__) in FACTORIES
-        ):  # a condition holds its lock's bound methods
+        # A condition holds the bound methods of its lock.
+        if type(value) is BuiltinMethodType and type(value.__self__) in FACTORIES:
             owner = substitute(value.__self__)
             return value if owner is value.__self__ else getattr(owner, value.__name__)
         if id(value) in REPLACEMENTS_BY_ID:
             return REPLACEMENTS_BY_ID[id(value)]
         if type(value) not in FACTORIES or _is_in_use(value):
             return value
-        if id(value) not in made:
-            made[id(value)] = value, FACTORIES[type(value)]()
-        return made[id(value)][1]
+        if id(value) not in replacements:
+            replacements[id(value)] = value, FACTORIES[type(value)]()
+        return replacements[id(value)][1]
 
     return substitute
 
@@ -223,20 +224,20 @@ def _ignore_system_exit(hook: Callable[[Any], object], arguments: Any) -> None:
 def patch_modules(substitute: Substitute, modules: Iterable[ModuleType]) -> Iterator[None]:
     """Patch `threading`, `queue`, `time` and `modules` to use the replacements for the duration of the block."""
     handlers = [vars(handler) for handler in (each() for each in logging._handlerList) if handler]  # type: ignore[attr-defined]  # noqa: SLF001  # handlers call user code while holding their locks
-    places = [vars(module) for module in (threading, queue, time, *modules)]
-    before: list[tuple[dict[str, Any], str, Any]] = [(vars(threading), "excepthook", threading.excepthook)]
+    namespaces = [vars(module) for module in (threading, queue, time, *modules)]
+    originals: list[tuple[dict[str, Any], str, Any]] = [(vars(threading), "excepthook", threading.excepthook)]
     threading.excepthook = partial(_ignore_system_exit, threading.excepthook)
-    pools = logging.getLogger("concurrent.futures")
-    was_disabled, pools.disabled = pools.disabled, True  # workers would log an error when the run ends
+    pool_logger = logging.getLogger("concurrent.futures")
+    was_disabled, pool_logger.disabled = pool_logger.disabled, True  # workers would log an error when the run ends
     try:
-        for variables in (*places, *handlers):
+        for variables in (*namespaces, *handlers):
             for name, value in list(variables.items()):
-                other = substitute(value)
-                if other is not value:
-                    before.append((variables, name, value))
-                    variables[name] = other
+                replacement = substitute(value)
+                if replacement is not value:
+                    originals.append((variables, name, value))
+                    variables[name] = replacement
         yield
     finally:
-        pools.disabled = was_disabled
-        for variables, name, value in before:
+        pool_logger.disabled = was_disabled
+        for variables, name, value in originals:
             variables[name] = value

@@ -82,8 +82,8 @@ def thread_name(number: int) -> str:
 
 def script_of(switches: tuple[Switch, ...]) -> Script:
     """Return a script that makes exactly these switches."""
-    wanted = {(switch.operation, switch.step): switch.to for switch in switches}
-    return lambda operation, step, _threads: wanted.get((operation, step))
+    targets = {(switch.operation, switch.step): switch.to for switch in switches}
+    return lambda operation, step, _threads: targets.get((operation, step))
 
 
 def write_stress_plan(plan: StressPlan) -> bytes:
@@ -127,7 +127,7 @@ def make_operation(subject: Subject, action: str, thread: int, key: str | None, 
     argument: Any = None
     if action == "cas":
         argument = (_value(subject, number - 1), _value(subject, number))
-    elif action in acknowledgements(subject.model) and action != "delete" and action not in subject.plain:
+    elif action in acknowledgements(subject.model) and action != "delete" and action not in subject.without_argument:
         argument = _value(subject, number)
     return ThreadOperation(thread, action, key, argument)
 

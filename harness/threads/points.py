@@ -62,12 +62,12 @@ class Point(NamedTuple):
 
     Attributes:
         does: A description of the thread's next action.
-        is_usual: Whether this interpreter can switch threads here by itself. Other points require a free-threaded
-            build.
+        is_possible_with_gil: Whether this interpreter can switch threads here by itself. Other points require a
+            free-threaded build.
     """
 
     does: str
-    is_usual: bool
+    is_possible_with_gil: bool
 
 
 class Points:
@@ -78,22 +78,22 @@ class Points:
     """
 
     def __init__(self) -> None:
-        self._known: dict[int, tuple[CodeType, dict[int, Point] | None]] = {}
+        self._cache: dict[int, tuple[CodeType, dict[int, Point] | None]] = {}
 
     def include(self, instance: object) -> None:
         """Include the object's class and its base classes, even if they belong to the standard library."""
         for each in type(instance).__mro__:
             for code in codes(vars(each).values()):
-                self._known[id(code)] = code, _shared(code)
+                self._cache[id(code)] = code, _find_points(code)
 
     def of(self, code: CodeType) -> dict[int, Point] | None:
         """Return the switch points by instruction offset, or None if the code is excluded."""
         try:
-            return self._known[id(code)][1]
+            return self._cache[id(code)][1]
         except KeyError:
-            found = _shared(code) if is_user_file(code.co_filename) else None
-            self._known[id(code)] = code, found  # holds the code, so that its id is not reused
-            return found
+            points = _find_points(code) if is_user_file(code.co_filename) else None
+            self._cache[id(code)] = code, points  # holds the code, so that its id is not reused
+            return points
 
     def describe(self, place: Place) -> str:
         """Describe a switch point, as in `counter.py:12 (self.total = total + 1), before it sets .total`."""
@@ -101,12 +101,12 @@ class Points:
 
     def raised(self, error: BaseException) -> Place | None:
         """Return the innermost location in the object's code through which `error` passed, or None."""
-        found, traceback = None, error.__traceback__
+        innermost, traceback = None, error.__traceback__
         while traceback is not None:
             code = traceback.tb_frame.f_code
-            found = found if self.of(code) is None else (code, traceback.tb_lasti)
+            innermost = innermost if self.of(code) is None else (code, traceback.tb_lasti)
             traceback = traceback.tb_next
-        return found
+        return innermost
 
     def at(self, place: Place) -> Point:
         code, offset = place
@@ -170,24 +170,24 @@ def _line(place: Place) -> str:
     return f"{Path(code.co_filename).name}:{line}" + (f" ({text})" if text else "")
 
 
-def _shared(code: CodeType) -> dict[int, Point]:
+def _find_points(code: CodeType) -> dict[int, Point]:
     """Return the switch points of `code`. Whether the GIL could have been released is propagated along jumps."""
     instructions = list(dis.get_instructions(code))
-    looked = {each.argval for each in instructions if "BACKWARD" in each.opname}
-    found, is_usual = {}, True
+    gil_release_targets = {each.argval for each in instructions if "BACKWARD" in each.opname}
+    points, is_possible_with_gil = {}, True
     for instruction in instructions:
-        is_usual = is_usual or instruction.offset in looked or not HAS_GIL
-        does = _does(instruction)
-        if does:
-            found[instruction.offset], is_usual = Point(does, is_usual), False
-        if is_usual and instruction.opcode in dis.hasjrel:
-            looked.add(instruction.argval)
-        is_usual = is_usual or instruction.opname.startswith(GIL_RELEASE_OPCODES)
-    return found
+        is_possible_with_gil = is_possible_with_gil or instruction.offset in gil_release_targets or not HAS_GIL
+        description = _describe_access(instruction)
+        if description:
+            points[instruction.offset], is_possible_with_gil = Point(description, is_possible_with_gil), False
+        if is_possible_with_gil and instruction.opcode in dis.hasjrel:
+            gil_release_targets.add(instruction.argval)
+        is_possible_with_gil = is_possible_with_gil or instruction.opname.startswith(GIL_RELEASE_OPCODES)
+    return points
 
 
-def _does(instruction: dis.Instruction) -> str:
+def _describe_access(instruction: dis.Instruction) -> str:
     """Describe the instruction's access to shared state, or return "" if it has none."""
     if instruction.opname == "BINARY_OP":
-        return next((words for end, words in OPERATORS.items() if instruction.argrepr.endswith(end)), "")
+        return next((description for end, description in OPERATORS.items() if instruction.argrepr.endswith(end)), "")
     return SHARED.get(instruction.opname, "").format(instruction.argval)

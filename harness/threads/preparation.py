@@ -36,30 +36,30 @@ def prepare_testbed(
     Raises:
         UsageError: The object cannot be found or created, or has no methods for the model.
     """
-    given = load_object(factory) if isinstance(factory, str) else factory
-    performs = load_object(invoke) if isinstance(invoke, str) else invoke
-    make = given if callable(given) else lambda: given
+    target = load_object(factory) if isinstance(factory, str) else factory
+    invoke_function = load_object(invoke) if isinstance(invoke, str) else invoke
+    make = target if callable(target) else lambda: target
     resolved_model = resolve_model(model)
-    blank = StressPlan(
+    template = StressPlan(
         factory=source_of(factory),
         model=source_of(model) if isinstance(model, str) else model_name(resolved_model),
         calls=dict(calls),
         invoke="" if invoke is None else source_of(invoke),
     )
     points, substitute = Points(), make_substitute()
-    own = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
-    surroundings = SharedState(substitute)
-    with monitor_threads(points), patch_modules(substitute, [*own, pools]), surroundings.borrowed():
-        surroundings.reach(given, performs)
+    user_modules = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
+    shared_state = SharedState(substitute)
+    with monitor_threads(points), patch_modules(substitute, [*user_modules, pools]), shared_state.restore_on_exit():
+        shared_state.track_reachable(target, invoke_function)
         instance, other = _create_instance(make, points), _create_instance(make, points)
-        surroundings.restore()
-        surroundings.reach(type(instance), instance if other is instance else None)
+        shared_state.restore()
+        shared_state.track_reachable(type(instance), instance if other is instance else None)
         points.include(instance)
         yield Testbed(
-            subject=make_subject(make, instance, resolved_model, calls, performs),
+            subject=make_subject(make, instance, resolved_model, calls, invoke_function),
             points=points,
-            blank=blank,
-            shared_state=surroundings,
+            template=template,
+            shared_state=shared_state,
         )
 
 

@@ -40,46 +40,48 @@ class Scheduler:
     Args:
         script: Decides the switches.
         points: The switch points at which the script is consulted.
-        is_usual: Whether to switch only at points where this interpreter can do so by itself.
+        gil_points_only: Whether to switch only at points where this interpreter can do so by itself.
 
     Attributes:
         switches: The switches made, which can be replayed as a script.
         places: The location of each switch, or None if it was between operations.
         stuck: The position of each thread if none could continue. Otherwise empty.
-        away: Where a thread blocked outside the scheduler's control, or "".
+        external_block: Where a thread blocked outside the scheduler's control, or "".
         is_closed: Whether the run is over, so that remaining threads must exit.
     """
 
-    def __init__(self, script: Script, points: Points, *, is_usual: bool = False) -> None:
-        self.script, self.points, self.is_usual = script, points, is_usual
+    def __init__(self, script: Script, points: Points, *, gil_points_only: bool = False) -> None:
+        self.script, self.points, self.gil_points_only = script, points, gil_points_only
         self.switches: list[Switch] = []
         self.places: list[Place | None] = []
         self.stuck: list[Stuck] = []
-        self.away = ""
+        self.external_block = ""
         self.is_closed = self._is_stuck = False
-        self._users: list[Thread] = []
-        self._own: list[Thread] = []
+        self._clients: list[Thread] = []
+        self._object_threads: list[Thread] = []
         self._by_number: dict[int, Thread] = {}
         self._running: Thread | None = None
         self._moves = 0
-        self._guard, self._over = REAL_LOCK(), REAL_LOCK()
-        self._over.acquire()
-        self._others = frozenset(sys._current_frames())  # noqa: SLF001  # there is no other list of all threads
+        self._guard, self._run_ended = REAL_LOCK(), REAL_LOCK()
+        self._run_ended.acquire()
+        self._preexisting_threads = frozenset(sys._current_frames())  # noqa: SLF001  # there is no other list of all threads
 
     def run(self, bodies: Sequence[Callable[[Thread], None]]) -> None:
         """Run each body in its own thread, until all have finished or none can continue."""
-        self._users = [Thread(number, self, body) for number, body in enumerate(bodies)]
-        self._by_number = {thread.number: thread for thread in (*self._users, *self._own)}
-        for thread in self._users:
+        self._clients = [Thread(number, self, body) for number, body in enumerate(bodies)]
+        self._by_number = {thread.number: thread for thread in (*self._clients, *self._object_threads)}
+        for thread in self._clients:
             thread.start()
         with self._guard:
             self._dispatch(None)
         self._watch()
         if self._is_stuck:
             frames = sys._current_frames()  # noqa: SLF001  # as above
-            living = [thread for thread in (*self._users, *self._own) if not thread.is_done]
-            found = [(thread, describe_stuck(thread, frames.get(thread.identity), self.points)) for thread in living]
-            self.stuck = [each for thread, each in found if thread.number >= 0 or each.is_locked_out]
+            unfinished = [thread for thread in (*self._clients, *self._object_threads) if not thread.is_done]
+            descriptions = [
+                (thread, describe_stuck(thread, frames.get(thread.identity), self.points)) for thread in unfinished
+            ]
+            self.stuck = [each for thread, each in descriptions if thread.number >= 0 or each.is_locked_out]
 
     def adopt(self, function: Callable[[], object]) -> Thread:
         """Create a controlled thread for a function that the object starts."""
@@ -88,33 +90,37 @@ class Scheduler:
             with thread.watched():
                 function()
 
-        thread = Thread(-1 - len(self._own), self, body)
-        self._own.append(thread)
+        thread = Thread(-1 - len(self._object_threads), self, body)
+        self._object_threads.append(thread)
         self._by_number[thread.number] = thread
         return thread
 
     def close(self) -> None:
         """Stop all remaining threads."""
         self.is_closed = True
-        living = [thread for thread in (*self._users, *self._own) if not thread.is_done]
-        for thread in living:
+        unfinished = [thread for thread in (*self._clients, *self._object_threads) if not thread.is_done]
+        for thread in unfinished:
             thread.wake()
-        for thread in living:
-            before = ""
+        for thread in unfinished:
+            previous_token = ""
             for _ in range(HANG_POLLS):
-                if thread.join(POLL_S) or (before and before == thread.sleeps()):
+                if thread.join(POLL_S) or (previous_token and previous_token == thread.blocked_token()):
                     break
-                before = thread.sleeps()
+                previous_token = thread.blocked_token()
 
     # --- called by threads
 
-    def at_point(self, thread: Thread, place: Place | None, *, is_usual: bool) -> None:
+    def at_point(self, thread: Thread, place: Place | None, *, is_possible_with_gil: bool) -> None:
         """Switch to another thread if the script says so."""
         if self.is_closed or self._running is not thread:
-            self._come_back(thread)
+            self._rejoin(thread)
         self._moves += 1
         thread.step += 1
-        to = self.script(thread.operation, thread.step, self._by_number) if is_usual or not self.is_usual else None
+        to = (
+            self.script(thread.operation, thread.step, self._by_number)
+            if is_possible_with_gil or not self.gil_points_only
+            else None
+        )
         other = None if to is None else self._by_number.get(to)
         if other is not None and other is not thread and other.can_run:
             self.switches.append(Switch(thread.operation, thread.step, other.number))
@@ -128,18 +134,18 @@ class Scheduler:
     def leave(self, thread: Thread) -> None:
         """Run the next runnable thread, because `thread` waits, sleeps or has finished."""
         with self._guard:
-            thread.is_away = False
+            thread.is_blocked_externally = False
             if not self.is_closed and self._running in {thread, None}:
                 self._dispatch(thread)
         if not thread.is_done:
             thread.await_turn()
 
-    def _come_back(self, thread: Thread) -> None:
+    def _rejoin(self, thread: Thread) -> None:
         """Resume a thread that was blocked outside the scheduler: now if no thread is running, or else at its turn."""
         if self.is_closed:
             thread.end()
         with self._guard:
-            thread.is_away = False
+            thread.is_blocked_externally = False
             if self._running is None:
                 self._running = thread
                 return
@@ -155,34 +161,34 @@ class Scheduler:
     def _dispatch(self, after: Thread | None) -> None:
         """Run the next runnable thread. If all are waiting, time out the one with the shortest timeout."""
         self._running = None
-        if all(thread.is_done for thread in self._users):
+        if all(thread.is_done for thread in self._clients):
             self._end()
             return
         threads = list(self._by_number.values())
         at = threads.index(after) + 1 if after in threads else 0
-        in_turn = threads[at:] + threads[:at]
-        ready = next((thread for thread in in_turn if thread.can_run), None)
+        round_robin = threads[at:] + threads[:at]
+        ready = next((thread for thread in round_robin if thread.can_run), None)
         if ready is None:
-            timed = [thread for thread in in_turn if thread.lock is not None and thread.timeout_s is not None]
+            timed = [thread for thread in round_robin if thread.lock is not None and thread.timeout_s is not None]
             ready = min(timed, key=lambda thread: thread.timeout_s or 0, default=None)
             if ready is not None:
-                ready.give_up()
-        if self._is_endless() or (ready is None and not self._may_change()):
+                ready.time_out()
+        if self._is_endless() or (ready is None and not self._may_be_unblocked()):
             self._stop()
         elif ready is not None:
             self._give_turn(ready)
 
     def _is_endless(self) -> bool:
         """Return whether some client threads loop forever while all others wait."""
-        lost = [thread for thread in self._users if thread.step > STEPS_MAX and not thread.is_done]
-        others = (thread for thread in self._users if thread not in lost)
-        return self._moves > MOVES_MAX or (bool(lost) and not any(thread.can_run for thread in others))
+        looping = [thread for thread in self._clients if thread.step > STEPS_MAX and not thread.is_done]
+        others = (thread for thread in self._clients if thread not in looping)
+        return self._moves > MOVES_MAX or (bool(looping) and not any(thread.can_run for thread in others))
 
-    def _may_change(self) -> bool:
+    def _may_be_unblocked(self) -> bool:
         """Return whether an uncontrolled thread could still unblock a controlled one."""
         threads = self._by_number.values()
-        known = self._others.union(thread.identity for thread in threads)
-        return any(thread.is_away for thread in threads) or not known.issuperset(sys._current_frames())  # noqa: SLF001  # as above
+        known = self._preexisting_threads.union(thread.identity for thread in threads)
+        return any(thread.is_blocked_externally for thread in threads) or not known.issuperset(sys._current_frames())  # noqa: SLF001  # as above
 
     def _stop(self) -> None:
         """End the run because no thread can continue."""
@@ -190,30 +196,35 @@ class Scheduler:
         self._end()
 
     def _end(self) -> None:
-        if self._over.locked():
-            self._over.release()
+        if self._run_ended.locked():
+            self._run_ended.release()
 
     # --- called in the main thread
 
     def _watch(self) -> None:
         """Detect a thread that blocks outside the scheduler's control, and let the others run."""
-        before: list[object] = []
-        quiet = 0
-        while not self._over.acquire(timeout=POLL_S):
+        previous_sample: list[object] = []
+        idle_polls = 0
+        while not self._run_ended.acquire(timeout=POLL_S):
             moves, threads = self._moves, list(self._by_number.values())
-            waiting = [thread.sleeps() for thread in threads if thread is self._running or thread.is_away]
-            now = [moves, *waiting]
-            quiet, before = quiet + 1 if now == before and "" not in waiting else 0, now
+            tokens = [
+                thread.blocked_token() for thread in threads if thread is self._running or thread.is_blocked_externally
+            ]
+            sample = [moves, *tokens]
+            idle_polls, previous_sample = (
+                idle_polls + 1 if sample == previous_sample and "" not in tokens else 0,
+                sample,
+            )
             with self._guard:
-                if moves == self._moves and (quiet >= BLOCKED_POLLS or self._running is None):
-                    self._bypass(is_hanging=quiet >= HANG_POLLS)
+                if moves == self._moves and (idle_polls >= BLOCKED_POLLS or self._running is None):
+                    self._bypass(is_hanging=idle_polls >= HANG_POLLS)
 
     def _bypass(self, *, is_hanging: bool) -> None:
-        away = self._running
-        if away is not None:
-            away.is_away = True
-            self.away = format_place(self.points.innermost(sys._current_frames().get(away.identity)))  # noqa: SLF001  # as above
-            self._dispatch(away)
+        blocked = self._running
+        if blocked is not None:
+            blocked.is_blocked_externally = True
+            self.external_block = format_place(self.points.innermost(sys._current_frames().get(blocked.identity)))  # noqa: SLF001  # as above
+            self._dispatch(blocked)
         elif is_hanging:
             self._stop()
         elif any(thread.can_run for thread in self._by_number.values()):

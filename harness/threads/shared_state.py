@@ -33,7 +33,7 @@ BUILDING_BLOCKS: Final = frozenset(
 RUNNERS: Final = frozenset({"_pytest", "pytest", "pluggy", "execnet", "xdist"})
 """The packages of test runners, whose state is left alone."""
 
-GONE: Final = object()
+ABSENT: Final = object()
 """The marker for a missing value."""
 
 Contents: TypeAlias = Mapping[Any, Any]
@@ -51,22 +51,22 @@ class SharedState:
     def __init__(self, substitute: Substitute) -> None:
         self._substitute = substitute
         self._seen: dict[int, object] = {}  # holds the objects, so that their ids are not reused
-        self._next: deque[object] = deque()
+        self._queue: deque[object] = deque()
         self._undo: list[Callable[[], None]] = []
         self._restores: list[Callable[[], None]] = []
 
-    def reach(self, *roots: object) -> None:
+    def track_reachable(self, *roots: object) -> None:
         """Snapshot the current state of everything that is reachable from `roots`."""
-        self._next += roots
-        while self._next and len(self._seen) < OBJECTS_MAX:
-            target = self._next.popleft()
+        self._queue += roots
+        while self._queue and len(self._seen) < OBJECTS_MAX:
+            target = self._queue.popleft()
             if id(target) not in self._seen and type(target).__module__.partition(".")[0] not in RUNNERS:
                 self._seen[id(target)] = target
                 with suppress(Exception):  # an object that cannot be inspected is left alone
                     self._visit(target)
 
     @contextmanager
-    def borrowed(self) -> Iterator[None]:
+    def restore_on_exit(self) -> Iterator[None]:
         """Restore the original state, including the original locks, after the block."""
         try:
             yield
@@ -86,77 +86,75 @@ class SharedState:
                 self._restores.append(functools.partial(target.reset, is_taken=target.locked()))
             case type() if is_user_module(target.__module__):
                 self._track(functools.partial(_attributes, target), functools.partial(_set_attributes, target))
-                self._next += target.__mro__
+                self._queue += target.__mro__
             case ModuleType() if is_user_module(target.__name__):
-                self._names(vars(target), vars(target))
+                self._track_names(vars(target), vars(target))
             case FunctionType() if is_user_file(target.__code__.co_filename):
                 names = [name for code in codes([target]) for name in code.co_names]
-                self._names(target.__globals__, names)
-                self._next += (sys.modules.get(name) for name in names)  # it may import them when it runs
-                self._next += (target.__closure__ or (), target.__defaults__, target.__kwdefaults__, vars(target))
+                self._track_names(target.__globals__, names)
+                self._queue += (sys.modules.get(name) for name in names)  # it may import them when it runs
+                self._queue += (target.__closure__ or (), target.__defaults__, target.__kwdefaults__, vars(target))
             case CellType():
                 self._track(functools.partial(_cell, target), functools.partial(_set_cell, target))
             case dict() | list() | set() | deque() if len(target) <= ELEMENTS_MAX:
                 self._track(functools.partial(_elements, target), functools.partial(_set_elements, target))
             case tuple():
-                self._next += target
+                self._queue += target
             case property():
-                self._next += (target.fget, target.fset, target.fdel)
+                self._queue += (target.fget, target.fset, target.fdel)
             case staticmethod() | classmethod() | MethodType():
-                self._next += (target.__func__, getattr(target, "__self__", None))
+                self._queue += (target.__func__, getattr(target, "__self__", None))
             case functools.partial():
-                self._next += (target.func, target.args, target.keywords)
+                self._queue += (target.func, target.args, target.keywords)
             case functools._lru_cache_wrapper():  # noqa: SLF001  # its type has no other name
-                self._next.append(target.__wrapped__)
+                self._queue.append(target.__wrapped__)
                 if not target.cache_info().currsize:
                     self._restores.append(target.cache_clear)
             case ThreadPoolExecutor():
-                fresh = {
-                    "_threads": set(),
-                    "_idle_semaphore": Semaphore(0),
-                }  # its existing workers are not controlled
+                # Its existing workers are not controlled, so make it start new ones.
+                fresh = {"_threads": set(), "_idle_semaphore": Semaphore(0)}
                 self._track(functools.partial(_state, target), functools.partial(_set_state, target), fresh)
             case _ if is_user_module(type(target).__module__) or type(target).__module__ in BUILDING_BLOCKS:
                 self._track(functools.partial(_state, target), functools.partial(_set_state, target))
-                self._next.append(type(target))
+                self._queue.append(type(target))
 
-    def _names(self, variables: dict[str, Any], names: Iterable[str]) -> None:
+    def _track_names(self, variables: dict[str, Any], names: Iterable[str]) -> None:
         """Track these variables of a module."""
-        wanted = [name for name in dict.fromkeys(names) if not name.startswith("__")]
+        tracked = [name for name in dict.fromkeys(names) if not name.startswith("__")]
         self._track(
-            lambda: {name: variables.get(name, GONE) for name in wanted}, functools.partial(_set_names, variables)
+            lambda: {name: variables.get(name, ABSENT) for name in tracked}, functools.partial(_set_names, variables)
         )
 
-    def _track(self, read: Read, write: Write, instead: Contents = MappingProxyType({})) -> None:
-        """Snapshot an object's contents, with the overrides in `instead`, and restore them before each run."""
-        found = read()
-        held = {**{key: self._substitute(value) for key, value in found.items()}, **instead}
-        if not _is_same(held, found):
-            write(held)
-            self._undo.append(lambda: write(found))
+    def _track(self, read: Read, write: Write, overrides: Contents = MappingProxyType({})) -> None:
+        """Snapshot an object's contents, with `overrides` applied, and restore them before each run."""
+        original = read()
+        saved = {**{key: self._substitute(value) for key, value in original.items()}, **overrides}
+        if not _is_same(saved, original):
+            write(saved)
+            self._undo.append(lambda: write(original))
 
         def restore() -> None:
-            if not _is_same(read(), held):
-                write(held)
+            if not _is_same(read(), saved):
+                write(saved)
 
         self._restores.append(restore)
-        self._next += held.values()
+        self._queue += saved.values()
 
 
 def _is_same(one: Contents, other: Contents) -> bool:
     """Return whether both hold identical (not merely equal) values in the same order."""
     return len(one) == len(other) and all(
-        value is like and (key is same or key == same)
-        for (key, value), (same, like) in zip(one.items(), other.items(), strict=True)
+        value is other_value and (key is other_key or key == other_key)
+        for (key, value), (other_key, other_value) in zip(one.items(), other.items(), strict=True)
     )
 
 
 # --- reading and writing the contents of objects
 
 
-def _set_names(variables: dict[str, Any], held: Contents) -> None:
-    for name, value in held.items():
-        if value is GONE:
+def _set_names(variables: dict[str, Any], saved: Contents) -> None:
+    for name, value in saved.items():
+        if value is ABSENT:
             variables.pop(name, None)
         else:
             variables[name] = value
@@ -169,9 +167,9 @@ def _cell(cell: CellType) -> Contents:
         return {}
 
 
-def _set_cell(cell: CellType, held: Contents) -> None:
-    if held:
-        cell.cell_contents = held[""]
+def _set_cell(cell: CellType, saved: Contents) -> None:
+    if saved:
+        cell.cell_contents = saved[""]
     else:
         del cell.cell_contents
 
@@ -180,13 +178,13 @@ def _attributes(owner: type) -> Contents:
     return {name: value for name, value in vars(owner).items() if name not in {"__dict__", "__weakref__", "__doc__"}}
 
 
-def _set_attributes(owner: type, held: Contents) -> None:
+def _set_attributes(owner: type, saved: Contents) -> None:
     now = _attributes(owner)
     with suppress(AttributeError, TypeError):  # a class may forbid it
-        for name in [name for name in now if name not in held]:
+        for name in [name for name in now if name not in saved]:
             type.__delattr__(owner, name)
-        for name, value in held.items():
-            if now.get(name, GONE) is not value:
+        for name, value in saved.items():
+            if now.get(name, ABSENT) is not value:
                 type.__setattr__(owner, name, value)
 
 
@@ -201,20 +199,20 @@ def _slots(target: object) -> dict[str, MemberDescriptorType]:
 
 
 def _state(target: Any) -> Contents:
-    held = {name: getattr(target, name, GONE) for name in _slots(target)}
-    return {**held, **getattr(target, "__dict__", {})}
+    saved = {name: getattr(target, name, ABSENT) for name in _slots(target)}
+    return {**saved, **getattr(target, "__dict__", {})}
 
 
-def _set_state(target: Any, held: Contents) -> None:
+def _set_state(target: Any, saved: Contents) -> None:
     slots = _slots(target)
     for name, slot in slots.items():
-        if held[name] is not GONE:
-            slot.__set__(target, held[name])
-        elif getattr(target, name, GONE) is not GONE:
+        if saved[name] is not ABSENT:
+            slot.__set__(target, saved[name])
+        elif getattr(target, name, ABSENT) is not ABSENT:
             slot.__delete__(target)
     if hasattr(target, "__dict__"):
         vars(target).clear()
-        vars(target).update({name: value for name, value in held.items() if name not in slots})
+        vars(target).update({name: value for name, value in saved.items() if name not in slots})
 
 
 def _elements(target: Any) -> Contents:
@@ -228,19 +226,19 @@ def _elements(target: Any) -> Contents:
     return dict(enumerate(target))
 
 
-def _set_elements(target: Any, held: Contents) -> None:
+def _set_elements(target: Any, saved: Contents) -> None:
     """Set the contents through the built-in base class, so that no user code runs."""
     match target:
         case dict():
             base = OrderedDict if isinstance(target, OrderedDict) else dict
             base.clear(target)
-            for key, value in held.items():
+            for key, value in saved.items():
                 base.__setitem__(target, key, value)
         case set():
             set.clear(target)
-            set.update(target, held)
+            set.update(target, saved)
         case list():
-            list.__setitem__(target, slice(None), list(held.values()))
+            list.__setitem__(target, slice(None), list(saved.values()))
         case deque():
             deque.clear(target)
-            deque.extend(target, held.values())
+            deque.extend(target, saved.values())

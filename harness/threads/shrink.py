@@ -21,66 +21,68 @@ TRIES_MAX: Final = 400
 """The maximum number of single-switch plans to try."""
 
 
-def minimal(plan: StressPlan, fails: Fails, survey: Survey) -> StressPlan:
+def shrink_plan(plan: StressPlan, fails: Fails, survey: Survey) -> StressPlan:
     """Return a failing plan from which no single operation or switch can be removed.
 
     One switch elsewhere often has the effect of several, and the steps of the object's own threads depend on all
     operations. So every single-switch plan is also tried, with the same operations and with one fewer.
     """
-    plan, before = _least(plan, fails), None
-    while plan != before and (len(plan.switches) > 1 or any(switch.operation < 0 for switch in plan.switches)):
-        before = plan
-        simple = islice(_with_one_switch(plan, survey), TRIES_MAX)
-        plan = next((_least(each, fails) for each in simple if fails(each)), plan)
-    return _renumbered(plan, fails)
+    plan, previous = _remove_to_fixpoint(plan, fails), None
+    while plan != previous and (len(plan.switches) > 1 or any(switch.operation < 0 for switch in plan.switches)):
+        previous = plan
+        candidates = islice(_with_one_switch(plan, survey), TRIES_MAX)
+        plan = next((_remove_to_fixpoint(each, fails) for each in candidates if fails(each)), plan)
+    return _renumber_threads(plan, fails)
 
 
 def _with_one_switch(plan: StressPlan, survey: Survey) -> Iterator[StressPlan]:
     """Yield simpler plans with exactly one switch: first with the same operations, then with one removed."""
-    places = range(len(plan.operations))
-    fewer = (only(plan, [place for place in places if place != left_out]) for left_out in places)
+    indices = range(len(plan.operations))
+    fewer = (keep_operations(plan, [index for index in indices if index != left_out]) for left_out in indices)
     for each in (*([plan] if len(plan.switches) > 1 else []), *fewer):
-        yield from (_switching(each, (switch,)) for switch in _each_switch(each, survey(each)))
+        yield from (_with_switches(each, (switch,)) for switch in _each_switch(each, survey(each)))
 
 
-def _least(plan: StressPlan, fails: Fails) -> StressPlan:
-    before = None
-    while plan != before:
-        before = plan
-        plan = only(plan, run_proposals(ddmin(range(len(plan.operations)), partial(only, plan)), fails))
-        plan = _switching(plan, run_proposals(ddmin(plan.switches, partial(_switching, plan)), fails))
+def _remove_to_fixpoint(plan: StressPlan, fails: Fails) -> StressPlan:
+    previous = None
+    while plan != previous:
+        previous = plan
+        plan = keep_operations(
+            plan, run_proposals(ddmin(range(len(plan.operations)), partial(keep_operations, plan)), fails)
+        )
+        plan = _with_switches(plan, run_proposals(ddmin(plan.switches, partial(_with_switches, plan)), fails))
     return plan
 
 
 def _each_switch(plan: StressPlan, points: Sequence[tuple[int, int]]) -> Iterator[Switch]:
     """Yield every possible single switch to another thread."""
-    own = {operation for operation, _ in points if operation < 0}
-    threads = sorted(own.union(planned.thread for planned in plan.operations))
+    object_threads = {operation for operation, _ in points if operation < 0}
+    threads = sorted(object_threads.union(planned.thread for planned in plan.operations))
     for operation, step in points:
-        mine = operation if operation < 0 else plan.operations[operation].thread
+        current = operation if operation < 0 else plan.operations[operation].thread
         if operation < 0 or not plan.operations[operation].last:
-            yield from (Switch(operation, step, to) for to in threads if to != mine)
+            yield from (Switch(operation, step, to) for to in threads if to != current)
 
 
-def _switching(plan: StressPlan, switches: tuple[Switch, ...]) -> StressPlan:
+def _with_switches(plan: StressPlan, switches: tuple[Switch, ...]) -> StressPlan:
     return replace(plan, switches=switches)
 
 
-def only(plan: StressPlan, places: Sequence[int]) -> StressPlan:
+def keep_operations(plan: StressPlan, indices: Sequence[int]) -> StressPlan:
     """Return the plan with only the operations at these indices, and the switches inside them."""
-    moved = {before: after for after, before in enumerate(places)}
+    new_index = {before: after for after, before in enumerate(indices)}
     return replace(
         plan,
-        operations=tuple(plan.operations[place] for place in places),
+        operations=tuple(plan.operations[index] for index in indices),
         switches=tuple(
-            replace(switch, operation=moved.get(switch.operation, switch.operation))
+            replace(switch, operation=new_index.get(switch.operation, switch.operation))
             for switch in plan.switches
-            if switch.operation in moved or switch.operation < 0
+            if switch.operation in new_index or switch.operation < 0
         ),
     )
 
 
-def _renumbered(plan: StressPlan, fails: Fails) -> StressPlan:
+def _renumber_threads(plan: StressPlan, fails: Fails) -> StressPlan:
     """Renumber the threads from 0 if the plan still fails. A switch to an idle thread goes to the next one."""
     threads = sorted({planned.thread for planned in plan.operations})
 

@@ -43,14 +43,14 @@ class MethodBinding:
 
     def __call__(self, instance: Any, call: Call) -> Any:
         """Call the method. The key, if any, is the first argument, and a cas passes two values."""
-        found = getattr(instance, self.name)
+        member = getattr(instance, self.name)
         if self.arity < 0:
-            return found
+            return member
         arguments: list[Value] = [] if call.key is None else [call.key]
         arguments += (
             call.argument if isinstance(call.argument, tuple) else [] if call.argument is None else [call.argument]
         )
-        return found(*arguments[: self.arity])
+        return member(*arguments[: self.arity])
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -63,11 +63,12 @@ class Subject:
         actions: The model actions that the object supports.
         perform: Performs one action.
         name: The name of the object's type.
-        plain: The actions whose method takes no argument although the model has one. An `increment()` adds 1.
+        without_argument: The actions whose method takes no argument although the model has one, such as an
+            `increment()` that adds 1.
         in_c: The actions whose methods are written in C.
         working: The actions that have succeeded in a single thread.
-        refusals: For each action, the exceptions that it also raises in a single thread. They mean that nothing was
-            found or nothing was done.
+        expected_errors: For each action, the exceptions that it also raises in a single thread. They mean that nothing
+            was found or nothing was done.
     """
 
     make: Callable[[], Any]
@@ -75,10 +76,10 @@ class Subject:
     actions: tuple[str, ...]
     perform: Invoke
     name: str = "the object"
-    plain: frozenset[str] = frozenset()
+    without_argument: frozenset[str] = frozenset()
     in_c: frozenset[str] = frozenset()
     working: set[str] = field(default_factory=set)
-    refusals: dict[str, list[type[Exception]]] = field(default_factory=dict)
+    expected_errors: dict[str, list[type[Exception]]] = field(default_factory=dict)
 
     def finds_nothing(self, action: str) -> bool:
         """Return whether an expected exception from `action` means an empty result (null), as opposed to a failure."""
@@ -123,29 +124,29 @@ def make_subject(
     if invoke is not None:
         return Subject(make=make, model=model, actions=tuple(sorted(model.actions)), perform=invoke, name=name)
     bindings = {action: _bind(instance, action, calls.get(action)) for action in sorted(model.actions)}
-    found = {action: binding for action, binding in bindings.items() if binding is not None}
-    _require(instance, model, found)
+    supported = {action: binding for action, binding in bindings.items() if binding is not None}
+    _require(instance, model, supported)
     return Subject(
         make=make,
         model=model,
-        actions=tuple(found),
-        perform=lambda instance, call: found[call.action](instance, call),
+        actions=tuple(supported),
+        perform=lambda instance, call: supported[call.action](instance, call),
         name=name,
-        plain=frozenset(action for action, binding in found.items() if binding.arity == 0),
+        without_argument=frozenset(action for action, binding in supported.items() if binding.arity == 0),
         in_c=frozenset(
             action
-            for action, binding in found.items()
+            for action, binding in supported.items()
             if binding.arity >= 0 and _is_in_c(getattr(instance, binding.name))
         ),
     )
 
 
-def _bind(instance: Any, action: str, named: str | None) -> MethodBinding | None:
-    names = (action, *METHODS.get(action, ())) if named is None else (named,)
+def _bind(instance: Any, action: str, explicit_name: str | None) -> MethodBinding | None:
+    names = (action, *METHODS.get(action, ())) if explicit_name is None else (explicit_name,)
     name = next((name for name in names if hasattr(instance, name)), None)
     if name is None:
-        if named is not None:
-            raise UsageError(f"{type(instance).__name__} has no {named!r}; it has {_methods(instance)}")
+        if explicit_name is not None:
+            raise UsageError(f"{type(instance).__name__} has no {explicit_name!r}; it has {_methods(instance)}")
         return None
     method = getattr(instance, name)
     if not callable(method):
@@ -174,14 +175,14 @@ def _is_in_c(method: Any) -> bool:
     return not isinstance(type(method).__call__, FunctionType) and not hasattr(method, "__wrapped__")
 
 
-def _require(instance: Any, model: Model[Any], found: Iterable[str]) -> None:
+def _require(instance: Any, model: Model[Any], supported: Iterable[str]) -> None:
     """Require at least one method that changes the object and one that reads it."""
     writes = acknowledgements(model)
-    for wanted in (sorted(set(writes) & model.actions), sorted(model.actions - set(writes))):
-        if wanted and not set(wanted) & set(found):
+    for required in (sorted(set(writes) & model.actions), sorted(model.actions - set(writes))):
+        if required and not set(required) & set(supported):
             raise UsageError(
-                f"{type(instance).__name__} has no method for {' or '.join(wanted)} of the model {model_name(model)}; it has "
-                f"{_methods(instance)}. Name one: --call {wanted[0]}=METHOD"
+                f"{type(instance).__name__} has no method for {' or '.join(required)} of the model {model_name(model)}; it has "
+                f"{_methods(instance)}. Name one: --call {required[0]}=METHOD"
             )
 
 

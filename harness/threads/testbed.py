@@ -17,7 +17,7 @@ from .plan import Script, StressPlan, Switch, ThreadOperation, script_of, sequen
 from .points import Points
 from .scheduler import Scheduler
 from .shared_state import SharedState
-from .shrink import minimal
+from .shrink import shrink_plan
 from .subject import Subject
 from .verdicts import check
 
@@ -49,30 +49,34 @@ class Testbed:
     Attributes:
         subject: The object and its model.
         points: The switch points.
-        blank: A plan without operations, used as a template.
+        template: A plan without operations, used as a template.
         shared_state: The shared state to restore before each run.
     """
 
     subject: Subject
     points: Points
-    blank: StressPlan
+    template: StressPlan
     shared_state: SharedState
 
-    def run(self, operations: Sequence[ThreadOperation], script: Script, *, is_usual: bool = False) -> CheckedRun:
-        """Run the operations and check the history. `is_usual` is passed to the scheduler."""
-        execution = self._execute(operations, script, is_usual=is_usual)
-        verdict = check(execution, self.subject.model, self.wait_alone)
-        plan = replace(self.blank, operations=tuple(operations), switches=tuple(execution.switches))
+    def run(
+        self, operations: Sequence[ThreadOperation], script: Script, *, gil_points_only: bool = False
+    ) -> CheckedRun:
+        """Run the operations and check the history. `gil_points_only` is passed to the scheduler."""
+        execution = self._execute(operations, script, gil_points_only=gil_points_only)
+        verdict = check(execution, self.subject.model, self.blocks_when_alone)
+        plan = replace(self.template, operations=tuple(operations), switches=tuple(execution.switches))
         return CheckedRun(plan, execution, verdict)
 
-    def _execute(self, operations: Sequence[ThreadOperation], script: Script, *, is_usual: bool = False) -> StressRun:
+    def _execute(
+        self, operations: Sequence[ThreadOperation], script: Script, *, gil_points_only: bool = False
+    ) -> StressRun:
         self.shared_state.restore()
-        return execute(self.subject, operations, Scheduler(script, self.points, is_usual=is_usual))
+        return execute(self.subject, operations, Scheduler(script, self.points, gil_points_only=gil_points_only))
 
-    def wait_alone(self, held: Sequence[Event], waiting: Sequence[Event]) -> bool:
-        """Return whether the `waiting` operations also block after a single thread has performed `held`."""
-        program = [_again(event, thread=0) for event in held]
-        program += [_again(event, thread=at, last=True) for at, event in enumerate(waiting)]
+    def blocks_when_alone(self, additions: Sequence[Event], waiting: Sequence[Event]) -> bool:
+        """Return whether the `waiting` operations also block after a single thread has performed the `additions`."""
+        program = [_to_operation(event, thread=0) for event in additions]
+        program += [_to_operation(event, thread=at, last=True) for at, event in enumerate(waiting)]
         execution = self._execute(program, lambda *_: None)
         return len(execution.stuck) == len(waiting)
 
@@ -98,7 +102,7 @@ class Testbed:
         return checked
 
     def _run_sequential_program(self, program: Sequence[ThreadOperation]) -> CheckedRun:
-        mistakes: list[Raised] = []
+        call_errors: list[Raised] = []
         while True:
             checked = self.run(program, lambda _operation, _step, _threads: None)
             self.subject.working.update(
@@ -106,46 +110,46 @@ class Testbed:
             )
             raised = next(iter(checked.execution.raised), None)
             if raised is not None and isinstance(raised.error, Exception):
-                mistakes += [raised] if isinstance(raised.error, CALL_ERRORS) else []
-                self.subject.refusals.setdefault(raised.operation.action, []).append(type(raised.error))
+                call_errors += [raised] if isinstance(raised.error, CALL_ERRORS) else []
+                self.subject.expected_errors.setdefault(raised.operation.action, []).append(type(raised.error))
                 continue
-            wrong = raised or next(iter(mistakes), None)
-            if wrong is None or (raised is None and not self.subject.working):
+            problem = raised or next(iter(call_errors), None)
+            if problem is None or (raised is None and not self.subject.working):
                 return checked
             raise UsageError(
-                f"{wrong.operation.action} does not work, even in a single thread: "
-                f"{format_error(wrong.error)}{wrong.where}. Name another method with --call, or adapt it with --invoke"
-            ) from wrong.error
+                f"{problem.operation.action} does not work, even in a single thread: "
+                f"{format_error(problem.error)}{problem.where}. Name another method with --call, or adapt it with --invoke"
+            ) from problem.error
 
     def shrink(self, checked: CheckedRun) -> CheckedRun:
         """Return the shrunk failure, or the original one with a note if its schedule does not reproduce it."""
         assert isinstance(checked.verdict, Refuted), "there is no failure to shrink"
-        kind, is_usual = checked.verdict.anomaly.kind, self.is_usual(checked)
+        kind, gil_points_only = checked.verdict.anomaly.kind, self.is_possible_with_gil(checked)
 
-        def again(plan: StressPlan) -> CheckedRun:
-            return self.run(plan.operations, script_of(plan.switches), is_usual=is_usual)
+        def rerun(plan: StressPlan) -> CheckedRun:
+            return self.run(plan.operations, script_of(plan.switches), gil_points_only=gil_points_only)
 
         def fails(plan: StressPlan) -> bool:
-            verdict = again(plan).verdict
+            verdict = rerun(plan).verdict
             return isinstance(verdict, Refuted) and verdict.anomaly.kind == kind
 
-        small = minimal(checked.plan, fails, self.survey)
+        shrunk = shrink_plan(checked.plan, fails, self.survey)
         for _ in range(REPLAYS):
-            shown = again(small)
-            if isinstance(shown.verdict, Refuted) and shown.verdict.anomaly.kind == kind:
-                return shown
+            replayed = rerun(shrunk)
+            if isinstance(replayed.verdict, Refuted) and replayed.verdict.anomaly.kind == kind:
+                return replayed
         note = "its schedule does not reproduce it: the object's behavior depends on more than the thread schedule"
         return with_note(checked, note)
 
     def survey(self, plan: StressPlan) -> list[tuple[int, int]]:
         """Return the switch points, as (operation, step), that the plan passes when it runs without switches."""
-        found: list[tuple[int, int]] = []
-        self.run(plan.operations, lambda operation, step, _threads: found.append((operation, step)))
-        return found
+        points: list[tuple[int, int]] = []
+        self.run(plan.operations, lambda operation, step, _threads: points.append((operation, step)))
+        return points
 
-    def is_usual(self, checked: CheckedRun) -> bool:
+    def is_possible_with_gil(self, checked: CheckedRun) -> bool:
         """Return whether this interpreter can make all of the run's switches by itself."""
-        return all(place is None or self.points.at(place).is_usual for place in checked.execution.places)
+        return all(place is None or self.points.at(place).is_possible_with_gil for place in checked.execution.places)
 
     def explain(self, checked: CheckedRun) -> CheckedRun:
         """Append the thread schedule to the explanation of a failure."""
@@ -157,13 +161,13 @@ class Testbed:
         )
         anomaly = checked.verdict.anomaly
         anomaly = dataclasses.replace(
-            anomaly, explanation=(*anomaly.explanation, *_schedule(checked.plan.operations, switches))
+            anomaly, explanation=(*anomaly.explanation, *_format_schedule(checked.plan.operations, switches))
         )
         verdict = dataclasses.replace(checked.verdict, anomaly=anomaly)
         return checked._replace(plan=replace(checked.plan, switches=switches, anomaly=anomaly.kind), verdict=verdict)
 
 
-def _again(event: Event, *, thread: int, last: bool = False) -> ThreadOperation:
+def _to_operation(event: Event, *, thread: int, last: bool = False) -> ThreadOperation:
     """Convert an invocation back to a planned operation."""
     return ThreadOperation(
         thread, event.action, event.key, None if isinstance(event.value, Missing) else event.value, last
@@ -176,7 +180,7 @@ def with_note(checked: CheckedRun, note: str) -> CheckedRun:
     return checked._replace(verdict=dataclasses.replace(checked.verdict, notes=(*checked.verdict.notes, note)))
 
 
-def _schedule(operations: Sequence[ThreadOperation], switches: Sequence[Switch]) -> list[str]:
+def _format_schedule(operations: Sequence[ThreadOperation], switches: Sequence[Switch]) -> list[str]:
     """Return the lines that describe the thread switches, in order."""
     if len({planned.thread for planned in operations}) == 1:
         return []
@@ -185,10 +189,12 @@ def _schedule(operations: Sequence[ThreadOperation], switches: Sequence[Switch])
     lines = ["One thread runs at a time, thread 0 first, each until it has to wait or is done, except here:"]
     for switch in switches:
         planned = operations[switch.operation] if switch.operation >= 0 else None
-        who = thread_name(switch.operation if planned is None else planned.thread)
-        does = f"in {planned.action} " if planned else ""
+        thread = thread_name(switch.operation if planned is None else planned.thread)
+        in_action = f"in {planned.action} " if planned else ""
         where = (
-            f"{does}at {switch.before}" if switch.before or planned is None else f"before it begins {planned.action}"
+            f"{in_action}at {switch.before}"
+            if switch.before or planned is None
+            else f"before it begins {planned.action}"
         )
-        lines.append(f"  {who} stops {where}; {thread_name(switch.to)} runs")
+        lines.append(f"  {thread} stops {where}; {thread_name(switch.to)} runs")
     return lines

@@ -10,7 +10,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Any, Final, NamedTuple, NoReturn, Protocol
 
-from .locks import REAL_LOCK, SKIPPED, WAITERS, Begin, VisibleLock, launch
+from .locks import REAL_LOCK, SKIPPED_S, WAITERS, Begin, VisibleLock, launch
 from .plan import thread_name
 from .points import Place, Point, Points, format_place
 from .tracing import trace_thread
@@ -22,7 +22,7 @@ EXIT_STEPS_MAX: Final = 1_000
 """The number of switch points that a thread may pass while exiting. After that, SystemExit is raised again."""
 
 
-WAITS_TO_BE_WOKEN: Final = threading.Condition.wait.__code__
+CONDITION_WAIT_CODE: Final = threading.Condition.wait.__code__
 """The code in which all primitives of `threading` and `queue` wait, other than for a lock."""
 
 
@@ -32,7 +32,7 @@ class Switcher(Protocol):
     points: Points
     is_closed: bool
 
-    def at_point(self, thread: Thread, place: Place | None, *, is_usual: bool) -> None:
+    def at_point(self, thread: Thread, place: Place | None, *, is_possible_with_gil: bool) -> None:
         """Offer to switch to another thread."""
         ...
 
@@ -55,7 +55,7 @@ class Thread:
         lock: The lock that it is waiting for, if any.
         timeout_s: The timeout of that wait, or None.
         is_done: Whether it has finished.
-        is_away: Whether it is blocked outside the scheduler's control.
+        is_blocked_externally: Whether it is blocked outside the scheduler's control.
     """
 
     def __init__(self, number: int, scheduler: Switcher, body: Callable[[Thread], None]) -> None:
@@ -64,18 +64,18 @@ class Thread:
         self.operation, self.step = number if number < 0 else NO_OPERATION, 0
         self.lock: VisibleLock | None = None
         self.timeout_s: float | None = None
-        self.is_done = self.is_away = self._is_watched = False
-        self._ends: list[VisibleLock] = []
-        self._grace = 0
+        self.is_done = self.is_blocked_externally = self._is_watched = False
+        self._join_locks: list[VisibleLock] = []
+        self._exit_steps_left = 0
         self._turn, self._end = REAL_LOCK(), REAL_LOCK()
         self._turn.acquire()
         self._end.acquire()
 
     @property
     def can_run(self) -> bool:
-        return not (self.is_done or self.is_away or (self.lock is not None and self.lock.locked()))
+        return not (self.is_done or self.is_blocked_externally or (self.lock is not None and self.lock.locked()))
 
-    def sleeps(self) -> str:
+    def blocked_token(self) -> str:
         """Return a token that stays the same while the thread is blocked, or "" if it is runnable.
 
         The token is the kernel's count of context switches, which keeps changing while a thread only waits for the GIL.
@@ -93,7 +93,7 @@ class Thread:
     def begin(self, operation: int) -> None:
         """Start an operation. This is a switch point."""
         self.operation, self.step = operation, 0
-        self._scheduler.at_point(self, None, is_usual=True)
+        self._scheduler.at_point(self, None, is_possible_with_gil=True)
 
     def __str__(self) -> str:
         return thread_name(self.number)
@@ -110,13 +110,13 @@ class Thread:
         self.lock = None
         return is_free
 
-    def give_up(self) -> None:
+    def time_out(self) -> None:
         """Time out the current wait."""
-        SKIPPED[0] += self.timeout_s or 0
+        SKIPPED_S[0] += self.timeout_s or 0
         self.lock = None
 
     def sleep(self, duration_s: float) -> None:
-        SKIPPED[0] += duration_s
+        SKIPPED_S[0] += duration_s
         self._scheduler.leave(self)
 
     def start_another(self, function: Callable[[], object], begin: Begin) -> Any:
@@ -125,14 +125,14 @@ class Thread:
     def held_to_the_end(self) -> VisibleLock:
         lock = VisibleLock()
         lock.ends = str(self)
-        self._ends.append(lock)
+        self._join_locks.append(lock)
         return lock
 
     # --- scheduling
 
     def start(self, begin: Begin = launch) -> Any:
         """Start the thread, which waits for its first turn. Return the result of `begin`."""
-        started = begin(self._live)
+        started = begin(self._run)
         self.identity = started if isinstance(started, int) else started.ident
         return started
 
@@ -148,7 +148,7 @@ class Thread:
 
     def end(self) -> NoReturn:
         """Exit the thread because the run is over. Its cleanup code runs without being switched."""
-        self._grace = EXIT_STEPS_MAX
+        self._exit_steps_left = EXIT_STEPS_MAX
         raise SystemExit
 
     def join(self, timeout_s: float) -> bool:
@@ -158,7 +158,7 @@ class Thread:
             self._end.release()
         return has_ended
 
-    def _live(self) -> None:
+    def _run(self) -> None:
         identity, self._native = _thread.get_ident(), _thread.get_native_id()
         WAITERS[identity] = self
         try:
@@ -168,7 +168,7 @@ class Thread:
             pass
         finally:
             del WAITERS[identity]
-            for lock in self._ends:
+            for lock in self._join_locks:
                 if lock.locked():
                     lock.release()
             self.is_done = True
@@ -186,10 +186,10 @@ class Thread:
             self._is_watched = False
 
     def at(self, place: Place, point: Point) -> None:
-        if self._grace:
-            self._grace -= 1
+        if self._exit_steps_left:
+            self._exit_steps_left -= 1
         elif self._is_watched:
-            self._scheduler.at_point(self, place, is_usual=point.is_usual)
+            self._scheduler.at_point(self, place, is_possible_with_gil=point.is_possible_with_gil)
 
 
 class Stuck(NamedTuple):
@@ -198,29 +198,31 @@ class Stuck(NamedTuple):
     Attributes:
         description: The thread, its location, and what it waits for.
         is_locked_out: Whether it waits for a held lock.
-        is_unseen: Whether it is blocked outside the scheduler's control, so that it may or may not continue.
+        is_blocked_externally: Whether it is blocked outside the scheduler's control, so it might still continue.
     """
 
     description: str
     is_locked_out: bool = False
-    is_unseen: bool = False
+    is_blocked_externally: bool = False
 
 
 def describe_stuck(thread: Thread, frame: FrameType | None, points: Points) -> Stuck:
     """Describe what the thread, currently in `frame`, is waiting for."""
     where = format_place(points.innermost(frame))
-    if thread.is_away:
-        return Stuck(f"{thread} waits {where} for something outside the scheduler's control", is_unseen=True)
+    if thread.is_blocked_externally:
+        return Stuck(
+            f"{thread} waits {where} for something outside the scheduler's control", is_blocked_externally=True
+        )
     if thread.lock is None:
         return Stuck(f"{thread} loops {where}")
     while frame is not None and points.of(frame.f_code) is None:
-        if frame.f_code is WAITS_TO_BE_WOKEN:
+        if frame.f_code is CONDITION_WAIT_CODE:
             return Stuck(f"{thread} waits {where} to be notified")
         frame = frame.f_back
-    return Stuck(f"{thread} waits {where} for {_taken(thread.lock, thread)}", is_locked_out=True)
+    return Stuck(f"{thread} waits {where} for {_describe_lock(thread.lock, thread)}", is_locked_out=True)
 
 
-def _taken(lock: VisibleLock, waiter: Thread) -> str:
+def _describe_lock(lock: VisibleLock, waiter: Thread) -> str:
     """Describe a lock, as in `a lock that thread 1 took in read at bank.py:17 (with self.lock:)`."""
     if lock.ends:
         return f"{lock.ends} to end"

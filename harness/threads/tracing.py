@@ -28,13 +28,13 @@ def trace_thread(thread: Waiter, points: Points) -> Iterator[None]:
         return
 
     def on_call(frame: FrameType, _event: str, _argument: Any) -> Any:
-        known = points.of(frame.f_code)
-        if known is None:
+        code_points = points.of(frame.f_code)
+        if code_points is None:
             return None
 
         def on_event(frame: FrameType, event: str, _argument: Any) -> Any:
-            if event == "opcode" and frame.f_lasti in known:
-                thread.at((frame.f_code, frame.f_lasti), known[frame.f_lasti])
+            if event == "opcode" and frame.f_lasti in code_points:
+                thread.at((frame.f_code, frame.f_lasti), code_points[frame.f_lasti])
             return on_event
 
         frame.f_trace_lines, frame.f_trace_opcodes = False, True
@@ -54,12 +54,12 @@ def monitor_threads(points: Points) -> Iterator[None]:
         yield
         return
     monitoring: Any = sys.monitoring
-    events, seen = monitoring.events, []
+    events, instrumented = monitoring.events, []
 
     def on_start(code: CodeType, _offset: int) -> Any:
         if points.of(code) is not None:
             monitoring.set_local_events(TOOL, code, events.INSTRUCTION)
-            seen.append(code)
+            instrumented.append(code)
         return monitoring.DISABLE
 
     def on_instruction(code: CodeType, offset: int) -> Any:
@@ -80,7 +80,7 @@ def monitor_threads(points: Points) -> Iterator[None]:
         yield
     finally:
         monitoring.set_events(TOOL, events.NO_EVENTS)
-        for code in seen:
+        for code in instrumented:
             monitoring.set_local_events(TOOL, code, events.NO_EVENTS)
         monitoring.register_callback(TOOL, events.INSTRUCTION, None)
         monitoring.free_tool_id(TOOL)

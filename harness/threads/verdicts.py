@@ -17,11 +17,11 @@ from ...specs.objects import MODELS
 from .execution import StressRun
 from .thread import Stuck
 
-Alone: TypeAlias = Callable[[Sequence[Event], Sequence[Event]], bool]
+BlocksWhenAlone: TypeAlias = Callable[[Sequence[Event], Sequence[Event]], bool]
 """Given the additions to an object and the blocked invocations, returns whether these also block when run alone."""
 
 
-def check(execution: StressRun, model: Model[Any], wait_alone: Alone) -> Refuted | Undecided | None:
+def check(execution: StressRun, model: Model[Any], blocks_when_alone: BlocksWhenAlone) -> Refuted | Undecided | None:
     """Return the problem with a run, or None if its history is linearizable and nothing hangs or raises."""
     if execution.raised:
         lines = [str(each) for each in execution.raised]
@@ -33,23 +33,29 @@ def check(execution: StressRun, model: Model[Any], wait_alone: Alone) -> Refuted
             model,
         )
     if not execution.stuck:
-        return _linearizable(execution.events, model)
-    waiting = _open(execution.events)
-    ended = [event for event in execution.events if event not in waiting]
-    wrong = _linearizable(ended, model)
-    if wrong is not None:
-        return wrong
-    if any(each.is_unseen for each in execution.stuck):
+        return _check_linearizability(execution.events, model)
+    waiting = _pending_invocations(execution.events)
+    completed = [event for event in execution.events if event not in waiting]
+    violation = _check_linearizability(completed, model)
+    if violation is not None:
+        return violation
+    if any(each.is_blocked_externally for each in execution.stuck):
         where = "; ".join(each.description for each in execution.stuck)
         return Undecided(
             f"threads hang or wait for a long time outside the scheduler's control: {where}", checker="stress"
         )
-    why = _why_not_wait(execution.stuck, ended, waiting, model, wait_alone)
-    return _refuted("hang", why, [each.description for each in execution.stuck], execution, model) if why else None
+    reason = _why_blocking_is_wrong(execution.stuck, completed, waiting, model, blocks_when_alone)
+    return (
+        _refuted("hang", reason, [each.description for each in execution.stuck], execution, model) if reason else None
+    )
 
 
-def _why_not_wait(
-    stuck: Sequence[Stuck], ended: Sequence[Event], waiting: Sequence[Event], model: Model[Any], wait_alone: Alone
+def _why_blocking_is_wrong(
+    stuck: Sequence[Stuck],
+    completed: Sequence[Event],
+    waiting: Sequence[Event],
+    model: Model[Any],
+    blocks_when_alone: BlocksWhenAlone,
 ) -> str:
     """Return the reason why the blocked threads are a bug, or "" if they may block.
 
@@ -58,41 +64,47 @@ def _why_not_wait(
     """
     if any(each.is_locked_out for each in stuck):
         return "deadlock, no thread can continue:"
-    take = next((action for action in sorted(model.actions) if _takes(model, action)), None)
+    take = next((action for action in sorted(model.actions) if _is_removal(model, action)), None)
     if take is None or not waiting:
         return "no thread can continue:"
-    is_empty = _is_empty(ended, replace(waiting[0], action=take), model)
-    takers = [event for event in waiting if _takes(model, event.action)]
+    is_empty = _is_empty(completed, replace(waiting[0], action=take), model)
+    takers = [event for event in waiting if _is_removal(model, event.action)]
     if len(takers) == len(waiting):
         return "" if is_empty else "threads wait for an element although one is available:"
-    return "no thread can continue:" if takers or is_empty or not wait_alone(_held(ended, take), waiting) else ""
+    return (
+        "no thread can continue:"
+        if takers or is_empty or not blocks_when_alone(_remaining_additions(completed, take), waiting)
+        else ""
+    )
 
 
-def _held(ended: Sequence[Event], take: str) -> list[Event]:
+def _remaining_additions(completed: Sequence[Event], take: str) -> list[Event]:
     """Return the invocations that added the elements still in the object. Elements are unique."""
-    taken = [event.value for event in ended if event.kind is Kind.OK and event.action == take]
-    return [event for event in ended if event.kind is Kind.INVOKE and event.action != take and event.value not in taken]
+    taken = [event.value for event in completed if event.kind is Kind.OK and event.action == take]
+    return [
+        event for event in completed if event.kind is Kind.INVOKE and event.action != take and event.value not in taken
+    ]
 
 
-def _open(events: Sequence[Event]) -> list[Event]:
+def _pending_invocations(events: Sequence[Event]) -> list[Event]:
     """Return the pending invocations."""
     last = {event.process: event for event in events}
     return [event for event in last.values() if event.kind is Kind.INVOKE]
 
 
-def _takes(model: Model[Any], action: str) -> bool:
+def _is_removal(model: Model[Any], action: str) -> bool:
     """Return whether `action` removes an element and returns it."""
     return action not in acknowledgements(model) and not is_pure(model, Call(action), 1)
 
 
-def _is_empty(ended: Sequence[Event], taker: Event, model: Model[Any]) -> bool:
+def _is_empty(completed: Sequence[Event], taker: Event, model: Model[Any]) -> bool:
     """Return whether a final removal could find the object empty."""
     probe = [replace(taker, kind=kind, value=None) for kind in (Kind.INVOKE, Kind.OK)]
-    events = [replace(event, index=at) for at, event in enumerate([*ended, *probe])]
-    return _linearizable(events, model) is None
+    events = [replace(event, index=at) for at, event in enumerate([*completed, *probe])]
+    return _check_linearizability(events, model) is None
 
 
-def _linearizable(events: Sequence[Event], model: Model[Any]) -> Refuted | Undecided | None:
+def _check_linearizability(events: Sequence[Event], model: Model[Any]) -> Refuted | Undecided | None:
     if is_explained_by_completions(events, model):
         return None
     verdict: Verdict = Linearizable(model).check(_history(events, model))
@@ -111,24 +123,24 @@ def _history(events: Sequence[Event], model: Model[Any]) -> History:
 
 def is_explained_by_completions(events: Sequence[Event], model: Model[Any]) -> bool:
     """Return whether completion order is a valid linearization. It usually is, which avoids a search."""
-    begun: dict[Any, Event] = {}
+    invocations: dict[Any, Event] = {}
     states: dict[Any, Any] = {}
     for event in events:
         if event.kind is Kind.INVOKE:
-            begun[event.process] = event
+            invocations[event.process] = event
         elif event.kind is Kind.OK:
-            invocation = begun[event.process]
+            invocation = invocations[event.process]
             argument = None if isinstance(invocation.value, Missing) else invocation.value
             call = Call(event.action, event.key, argument)
             partition = shard_of(model, call)
             state = states.get(partition, model.initial())
-            agreeing = (
-                after
-                for after, result in model.step(state, call)
+            successors = (
+                successor
+                for successor, result in model.step(state, call)
                 if isinstance(event.value, Missing) or same(result, event.value)
             )
             try:
-                states[partition] = next(agreeing)
+                states[partition] = next(successors)
             except StopIteration:
                 return False
     return True

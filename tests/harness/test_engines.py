@@ -145,7 +145,7 @@ def test_a_block_that_ends_its_workers_is_halved_down_to_the_seed_that_does_it(w
     with started(engines.create_executor("dask", jobs=2)) as engine:
         engine.submit(Job("deadly", partial(works.killed_by, 2), range(4)))
         results = by_seed(list(engine.completed()))
-    assert "seed 2 ended every worker that it was given" in str(results.pop(("deadly", 2)))
+    assert "seed 2 killed every worker that ran it" in str(results.pop(("deadly", 2)))
     assert results == {("deadly", n): n for n in range(4) if n != 2}
 
 

@@ -87,7 +87,7 @@ def told(evidence):
 def possible(world):
     return [
         *(move for actor in world.actors.values() for move in actor.moves()),
-        *(each.delivery() for each in world.flight),
+        *(each.delivery() for each in world.in_flight),
     ]
 
 
@@ -154,7 +154,7 @@ def test_reductions_leave_out_states_of_the_whole_and_none_of_a_node_or_of_the_c
         search(asked.plan, asked.system, asked.bounds, judges, SearchOptions(reduces=it)) for it in (True, False)
     )
     assert less.states < whole.states
-    assert len(less.space.watched) == len(whole.space.watched)
+    assert len(less.space.observer_states) == len(whole.space.observer_states)
     assert [len(each.states) for each in less.space.automata] == [len(each.states) for each in whole.space.automata]
 
 
@@ -171,8 +171,8 @@ def test_an_observer_halts_at_the_step_at_which_its_checker_first_refutes(system
         for claim in asked.claims:
             observer, state = observers[claim.id], 0
             for number, step in enumerate(steps, 1):
-                if state != Halt() and (heeded := tuple(filter(observer.heeds, step))):
-                    state = observer.after(state, heeded)
+                if state != Halt() and (heeded := tuple(filter(observer.is_relevant, step))):
+                    state = observer.advance(state, heeded)
                     assert (state == Halt()) == isinstance(
                         claim.by.checker(evidence_of(asked.plan, steps[:number])), Refuted
                     )

@@ -131,7 +131,7 @@ PROMISES: Final[Mapping[str, Callable[[Pairs, AbstractSet[str]], bool]]] = {
     "leader isolated": leader_isolated,
     "random cut": random_cut,
 }
-CASES: Final = [(shape.name, size) for shape in SHAPES for size in range(max(2, shape.least), 8)]
+CASES: Final = [(shape.name, size) for shape in SHAPES for size in range(max(2, shape.nodes_min), 8)]
 
 
 def test_every_shape_has_its_promise_here() -> None:
@@ -142,7 +142,7 @@ def test_every_shape_has_its_promise_here() -> None:
 def test_without_a_partition_everybody_hears_everybody_and_no_promise_is_kept(size: int) -> None:
     pairs, names = talking(size=size), set(names_of(size))
     assert pairs == everybody(names)
-    assert not any(promise(pairs, names) for name, promise in PROMISES.items() if size >= BY_NAME[name].least)
+    assert not any(promise(pairs, names) for name, promise in PROMISES.items() if size >= BY_NAME[name].nodes_min)
 
 
 @pytest.mark.parametrize(("name", "size"), CASES)
@@ -279,7 +279,7 @@ def answered(cut: Cut, size: int = 3) -> set[str]:
     return {op.node for op in run_plan(plan, COUNTERS).evidence.history.operations if op.outcome is Kind.OK and op.node}
 
 
-@pytest.mark.parametrize("shape", [shape for shape in SHAPES if shape.least <= 3], ids=lambda shape: shape.name)
+@pytest.mark.parametrize("shape", [shape for shape in SHAPES if shape.nodes_min <= 3], ids=lambda shape: shape.name)
 def test_a_client_that_no_shape_names_reaches_all_nodes(shape: Shape) -> None:
     assert answered(drawn(shape, 3, 1)) == set(names_of(3))
 

@@ -101,5 +101,5 @@ def test_the_history_says_that_the_front_was_shared() -> None:
 
 def test_a_client_that_cannot_share_a_front_is_not_made_to() -> None:
     plan = Plan(system="desk", nodes=1, front="one", phases=Phases(end_ns=SECOND))
-    with pytest.raises(UsageError, match="cannot share a front"):
+    with pytest.raises(UsageError, match="cannot share one client object"):
         run_plan(plan, system("per_client"))

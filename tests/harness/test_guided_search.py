@@ -83,7 +83,7 @@ def variations(*kept: Fault, kinds: Sequence[str] = tuple(FAULTS), most: int = 3
         storm = FaultGenerator(
             SeededRng(stream(0, "faults")),
             kinds,
-            Bounds(down_max=most, lost_max=1, is_operated=True),
+            Bounds(down_max=most, lost_max=1, has_operator=True),
             names=("n1", "n2", "n3"),
             clients=("c0",),
             heal_ns=HEAL_NS,

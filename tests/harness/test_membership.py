@@ -326,7 +326,7 @@ def test_a_node_that_has_joined_can_be_forsaken() -> None:
 @pytest.mark.parametrize(
     ("changes", "complaint"),
     [
-        ({"faults": (at("join", 0),)}, "a join needs the name of the node that `joins`"),
+        ({"faults": (at("join", 0),)}, "a join needs the name of the new node in `joins`"),
         ({"faults": (at("join", 0, joins="n2"),)}, "'n2' cannot join.*begins with n1, n2"),
         ({"faults": (at("join", 0, joins="node3"),)}, "'node3' cannot join"),
         ({"faults": (at("join", 0, joins="n3"), at("wipe", 0, "n1", joins="n3"))}, "'n3' cannot join"),

@@ -14,7 +14,7 @@ from upheld import Fault, Kind, Plan, Refuted, Undecided, Upheld, UsageError, cl
 from upheld.harness.faults import FAULTS
 from upheld.harness.plan import Phases
 from upheld.harness.servers.faults import ACTIONS
-from upheld.harness.servers.generation import NAMED, draw_faults
+from upheld.harness.servers.generation import FAULTS_BY_NAME, draw_faults
 
 BRIEFLY = {"seconds": 0.5, "settle": 0, "timeout": 30, "actions": ["get", "put"]}
 
@@ -157,7 +157,7 @@ def test_so_does_a_run_that_makes_no_sense():
 
 @pytest.mark.parametrize("nodes", [1, 2, 3, 5])
 def test_a_seed_draws_every_fault_that_is_named_one_after_the_other(nodes):
-    names = [name for name, fault in NAMED.items() if fault.fault in ACTIONS]
+    names = [name for name, fault in FAULTS_BY_NAME.items() if fault.fault in ACTIONS]
     for seed in range(10):
         plan = Plan(system="live", seed=seed, nodes=nodes, phases=Phases(heal_ns=20_000 * MS))
         faults, again = (list(draw_faults(plan, names, 4_000 * MS, has_leader=False)) for _ in range(2))

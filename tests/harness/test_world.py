@@ -118,7 +118,7 @@ def test_a_timer_that_is_set_often_keeps_one_entry_on_the_agenda() -> None:
     def do(node: Any, out: Outbox) -> None:
         for delay in range(1, 1000):
             out.set_timer("again", delay * MS)
-        out.note("proposed", len(out.kernel.agenda))  # type: ignore[attr-defined]  # a look behind the contract
+        out.note("proposed", len(out.kernel.event_queue))  # type: ignore[attr-defined]  # a look behind the contract
 
     run = run_plan(plan_of(), first_node(do))
     assert run.evidence.trace.of_kind("proposed")[0].facts[0] < 10  # type: ignore[operator]  # it noted a length

@@ -31,14 +31,14 @@ class Backlog:
         """Add a job at the back of the queue, or at the front if `first` is true."""
         (self._jobs.appendleft if first else self._jobs.append)(job)
 
-    def forget(self, key: str | None) -> None:
+    def discard(self, key: str | None) -> None:
         """Drop the job with this key, or all jobs if `key` is None."""
         self._jobs = deque(job for job in self._jobs if key is not None and job.key != key)
 
     def record_duration(self, key: str, took_s: float) -> None:
         """Update a job's estimated time per seed."""
-        before = self._seed_s.get(key, took_s)
-        self._seed_s[key] = SMOOTHING * before + (1 - SMOOTHING) * took_s
+        previous_s = self._seed_s.get(key, took_s)
+        self._seed_s[key] = SMOOTHING * previous_s + (1 - SMOOTHING) * took_s
 
     def next_block(self, workers: int) -> Job | None:
         """Return the next block for one of `workers` workers, or None if the queue is empty."""
@@ -54,5 +54,5 @@ class Backlog:
     def _block_size(self, job: Job, workers: int) -> int:
         """Return the number of seeds that fit in `block_s`, capped at one worker's share of the job."""
         estimate_s = self._seed_s.get(job.key)
-        wanted = 1 if estimate_s is None else int(self._block_s / max(estimate_s, 1e-6))
-        return max(1, min(wanted, self._block_max, -(-len(job.seeds) // workers)))
+        target = 1 if estimate_s is None else int(self._block_s / max(estimate_s, 1e-6))
+        return max(1, min(target, self._block_max, -(-len(job.seeds) // workers)))

@@ -105,7 +105,7 @@ class Dask:
 
     def cancel(self, key: str | None = None) -> None:
         """Drop the outstanding results of a job, or stop everything. A running seed is not interrupted."""
-        self._backlog.forget(key)
+        self._backlog.discard(key)
         self._suspects = deque(job for job in self._suspects if key is not None and job.key != key)
         for future in [future for future, job in self._in_flight.items() if key in {None, job.key}]:
             del self._in_flight[future]
@@ -143,7 +143,7 @@ class Dask:
                 distributed.wait(list(self._in_flight), timeout=POLL_INTERVAL_S, return_when="FIRST_COMPLETED")
             except TimeoutError:
                 self._count_workers()
-            except distributed.CancelledError:  # # the scheduler was unreachable, at least briefly
+            except distributed.CancelledError:  # the scheduler was unreachable, at least briefly
                 self._count_workers()
         return [future for future in self._in_flight if future.status != "pending"]
 
@@ -170,7 +170,7 @@ class Dask:
                 try:
                     replies = future.result(timeout=RESULT_TIMEOUT_S)
                 except (TimeoutError, distributed.KilledWorker, distributed.CancelledError):
-                    self._in_flight[future] = block  # # the worker has died since; the future's next status decides
+                    self._in_flight[future] = block  # the worker has died since; the future's next status decides
                     return
                 yield from self._unpack(block, replies)
             case "error":
@@ -180,7 +180,7 @@ class Dask:
                 yield from self._bisect(block)
             case "cancelled":
                 self._backlog.add(block, first=True)
-            case _:  # # lost with its worker: the scheduler reruns it on another one
+            case _:  # lost with its worker: the scheduler reruns it on another one
                 self._in_flight[future] = block
 
     def _unpack(self, block: Job, replies: Sequence[WorkerReply | str]) -> Iterator[SeedResult]:
@@ -192,14 +192,14 @@ class Dask:
                 yield reply.to_result(block.key, seed, self._backlog)
 
     def _bisect(self, block: Job) -> Iterator[SeedResult]:
-        """Split a block that kills workers into two suspects. Report a single seed as lost only if it ran in isolation."""
+        """Split a block that kills workers in two. A single seed is reported as lost only if it ran in isolation."""
         if len(block.seeds) > 1:
             middle = len(block.seeds) // 2
             halves = (block.seeds[:middle], block.seeds[middle:])
             self._suspects.extendleft(replace(block, seeds=seeds) for seeds in reversed(halves))
         elif self._is_isolating:
             (seed,) = block.seeds
-            reason = f"ended every worker that it was given (it crashes, or takes more than {block.timeout_factor * self._hang_s:g} s)"
+            reason = f"killed every worker that ran it (it crashes, or takes more than {block.timeout_factor * self._hang_s:g} s)"
             yield SeedResult(block.key, seed, None, lost=f"seed {seed} {reason}")
         else:
             self._suspects.appendleft(block)
@@ -274,7 +274,7 @@ def run_block(work: bytes, seeds: Sequence[int], memory_max: int, hang_s: float)
         SIMULATION_LOCK,
         memory_limited(memory_max),
         redirect_stdout(sys.stderr),
-    ):  # # keep the system's output out of ours
+    ):  # keep the system's output out of ours
         for seed in seeds:
             faulthandler.dump_traceback_later(hang_s, exit=True)
             try:

@@ -37,7 +37,7 @@ class Local:
         self._backlog = Backlog(block_s=BLOCK_S, block_max=BLOCK_MAX)
         self._workers: list[Worker] = []
         self._suspects: set[tuple[str, int]] = set()
-        self._unexplained = 0
+        self._unexplained_exits = 0
 
     def submit(self, job: Job, *, first: bool = False) -> None:
         """Queue a job, at the front if `first` is true."""
@@ -58,7 +58,7 @@ class Local:
 
     def cancel(self, key: str | None = None) -> None:
         """Drop the seeds of a job that are not yet assigned to a worker, or stop everything if `key` is None."""
-        self._backlog.forget(key)
+        self._backlog.discard(key)
         if key is None:
             for worker in self._workers:
                 worker.seeds.clear()
@@ -79,33 +79,33 @@ class Local:
     def _collect(self, worker: Worker) -> Iterator[SeedResult]:
         """Yield the results that the worker has already sent."""
         for seed, reply in worker.replies():
-            self._unexplained = 0
+            self._unexplained_exits = 0
             yield reply.to_result(worker.block.key, seed, self._backlog)
 
     def _replace(self, worker: Worker, reason: str, *, is_certain: bool = False) -> Iterator[SeedResult]:
         """Replace a dead worker and continue its block, without the seed that certainly killed it, if any."""
-        yield from self._collect(worker)  # # results sent before it died
-        culprit, rest = worker.culprit(), list(worker.seeds)
+        yield from self._collect(worker)  # results sent before it died
+        culprit, remaining = worker.culprit(), list(worker.seeds)
         worker.seeds.clear()
         worker.close()
         self._workers.remove(worker)
-        self._check(worker, culprit, reason)
+        self._check_exit(worker, culprit, reason)
         if culprit is not None:
-            rest.remove(culprit)
+            remaining.remove(culprit)
             if is_certain or (worker.block.key, culprit) in self._suspects:
                 yield SeedResult(worker.block.key, culprit, None, lost=f"seed {culprit} {reason}")
             else:
                 self._suspects.add((worker.block.key, culprit))
-                rest.insert(0, culprit)
-        if rest:
-            fresh = Worker.start(self._memory_max)
-            fresh.assign(replace(worker.block, seeds=rest))
-            self._workers.append(fresh)
+                remaining.insert(0, culprit)
+        if remaining:
+            replacement = Worker.start(self._memory_max)
+            replacement.assign(replace(worker.block, seeds=remaining))
+            self._workers.append(replacement)
 
-    def _check(self, worker: Worker, culprit: int | None, reason: str) -> None:
+    def _check_exit(self, worker: Worker, culprit: int | None, reason: str) -> None:
         """Raise an error if the worker failed to start, or if too many workers exited between seeds."""
-        self._unexplained += culprit is None
+        self._unexplained_exits += culprit is None
         if not worker.has_started:
             raise RuntimeError(f"cannot start a worker process: {sys.executable}: {reason}")
-        if self._unexplained > UNEXPLAINED_EXITS_MAX:
-            raise RuntimeError(f"{self._unexplained} workers in a row ended between two seeds; the last {reason}")
+        if self._unexplained_exits > UNEXPLAINED_EXITS_MAX:
+            raise RuntimeError(f"{self._unexplained_exits} workers in a row ended between two seeds; the last {reason}")

@@ -76,7 +76,7 @@ class SeedRunner:
         except Exception as error:  # noqa: BLE001  # it is raised again in the parent
             return WorkerReply(error=_make_picklable(error), traceback=traceback.format_exc())
         if not is_cached:
-            gc.freeze()  # # objects created by imports are never garbage
+            gc.freeze()  # objects created by imports are never garbage
         return WorkerReply(result, time.perf_counter() - start)
 
 
@@ -93,8 +93,8 @@ def _make_picklable(error: Exception) -> Exception:
 def memory_limited(memory_max: int) -> Iterator[None]:
     """Limit the data size of this process. Exceeding the limit raises `MemoryError`, or may abort in native code."""
     soft, hard = resource.getrlimit(resource.RLIMIT_DATA)
-    wanted = memory_max if hard == resource.RLIM_INFINITY else min(memory_max, hard)
-    resource.setrlimit(resource.RLIMIT_DATA, (wanted, hard))
+    limit = memory_max if hard == resource.RLIM_INFINITY else min(memory_max, hard)
+    resource.setrlimit(resource.RLIMIT_DATA, (limit, hard))
     try:
         yield
     finally:

@@ -33,7 +33,7 @@ OUT_OF_MEMORY: Final = 112
 """The exit status of a worker that exceeded its memory limit."""
 
 ENDING_S: Final = 10.0
-"""Time to wait for a disconnected worker to exit. A thread leaked by the system under test can keep it alive forever."""
+"""Time to wait for a disconnected worker to exit. A thread leaked by the system under test can keep it alive."""
 
 EMPTY_JOB: Final = Job("", int, ())
 
@@ -68,7 +68,7 @@ class Worker:
     def start(cls, memory_max: int) -> Worker:
         """Start an interpreter with our `sys.path`, a fixed hash seed and single-threaded libraries."""
         parent_end, child_end = Pipe()
-        pinned = {"PYTHONHASHSEED": "0", "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
+        overrides = {"PYTHONHASHSEED": "0", "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
         with TemporaryFile() as shared:
             shared.write(bytes(POSITION_BYTES))
             shared.flush()
@@ -76,7 +76,7 @@ class Worker:
             with _sigint_blocked():
                 process = subprocess.Popen(  # noqa: S603  # our own interpreter
                     [sys.executable, "-u", "-P", "-c", script],
-                    env={**os.environ, **SINGLE_THREADED, **pinned},
+                    env={**os.environ, **SINGLE_THREADED, **overrides},
                     pass_fds=[child_end.fileno(), shared.fileno()],
                     stdin=subprocess.DEVNULL,
                     stdout=STANDARD_ERROR,
@@ -90,7 +90,7 @@ class Worker:
         self.block = block
         self._since = time.monotonic()
         self.seeds.extend(block.seeds)
-        with suppress(BrokenPipeError, ConnectionResetError):  # # a dead worker is detected on the next read
+        with suppress(BrokenPipeError, ConnectionResetError):  # a dead worker is detected on the next read
             self.connection.send((pickle.dumps(block.work), tuple(block.seeds)))
 
     def replies(self) -> Iterator[tuple[int, WorkerReply]]:
@@ -102,7 +102,7 @@ class Worker:
                 if isinstance(reply, WorkerReply):
                     yield self.seeds.popleft(), reply
                 self.has_started = True
-        except (EOFError, OSError):  # # the connection is closed, possibly in the middle of a reply
+        except (EOFError, OSError):  # the connection is closed, possibly in the middle of a reply
             self._is_disconnected = True
 
     def culprit(self) -> int | None:
@@ -143,11 +143,11 @@ class Worker:
 @contextmanager
 def _sigint_blocked() -> Iterator[None]:
     """Block SIGINT, so that a child started here inherits the mask. The parent receives a pending signal afterward."""
-    before = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
+    previous_mask = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     try:
         yield
     finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, before)
+        signal.pthread_sigmask(signal.SIG_SETMASK, previous_mask)
 
 
 def _format_status(status: int) -> str:
@@ -160,7 +160,7 @@ PARENT_POLL_MS: Final = 250
 
 def serve(descriptor: int, shared: int, memory_max: int) -> None:
     """Run the worker's main loop: process blocks from the connection `descriptor` until it is closed."""
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # # the parent also receives it, and handles it
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent also receives it, and handles it
     Thread(target=_exit_with_parent, args=(descriptor,), name="upheld-parent", daemon=True).start()
     runner = SeedRunner()
     with Connection(descriptor) as connection, mmap(shared, POSITION_BYTES) as position, memory_limited(memory_max):
@@ -182,7 +182,7 @@ def serve(descriptor: int, shared: int, memory_max: int) -> None:
 def _exit_with_parent(descriptor: int) -> None:
     """Exit as soon as the parent closes its end of the connection, even in the middle of a seed."""
     poller = select.poll()
-    poller.register(descriptor, 0)  # # a hangup is reported regardless of the event mask
+    poller.register(descriptor, 0)  # a hangup is reported regardless of the event mask
     while not poller.poll(PARENT_POLL_MS):
         pass
     os._exit(0)

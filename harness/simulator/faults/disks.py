@@ -70,32 +70,32 @@ def _wrap_disks(kind: type[DiskWrapper]) -> Action:
     """Return an action that wraps the targets' disks with `kind` until the fault ends."""
 
     def begin(machine: Machine, fault: Fault) -> Undo:
-        return _recovering(
+        return _with_restart(
             machine, fault, machine.change_disk(partial(kind, machine, fault, _fault_rng(machine, fault)))
         )
 
     return for_each_target(begin)
 
 
-def _at_start(do: Callable[[Machine, Fault, SeededRng], object]) -> Action:
-    """Return an action that calls `do` on each start of a target until the fault ends."""
+def _at_start(callback: Callable[[Machine, Fault, SeededRng], object]) -> Action:
+    """Return an action that calls `callback` on each start of a target until the fault ends."""
 
     def begin(machine: Machine, fault: Fault) -> Undo:
-        hook = partial(do, machine, fault, _fault_rng(machine, fault))
+        hook = partial(callback, machine, fault, _fault_rng(machine, fault))
         machine.at_start.append(hook)
-        return _recovering(machine, fault, partial(machine.at_start.remove, hook))
+        return _with_restart(machine, fault, partial(machine.at_start.remove, hook))
 
     return for_each_target(begin)
 
 
-def _recovering(machine: Machine, fault: Fault, undo: Undo) -> Undo:
+def _with_restart(machine: Machine, fault: Fault, undo: Undo) -> Undo:
     """Extend `undo` to restart the node if the fault stopped it."""
 
-    def undone() -> None:
+    def undo_and_restart() -> None:
         undo()
         machine.recover(fault.fault)
 
-    return undone
+    return undo_and_restart
 
 
 def _fault_rng(machine: Machine, fault: Fault) -> SeededRng:

@@ -12,15 +12,15 @@ from ..cluster import Action, Cluster
 from ..machine import Machine, Undo
 
 
-def for_each_target(do: Callable[[Machine, Fault], Undo]) -> Action:
-    """Return an action that applies `do` to each target machine, and undoes it in the same order."""
+def for_each_target(inject: Callable[[Machine, Fault], Undo]) -> Action:
+    """Return an action that applies `inject` to each target machine, and undoes it in the same order."""
 
     def action(cluster: Cluster, fault: Fault) -> Undo:
-        undoings = [do(machine, fault) for machine in cluster.hit_by(fault)]
+        undo_functions = [inject(machine, fault) for machine in cluster.targets_of(fault)]
 
         def undo() -> None:
-            for one in undoings:
-                one()
+            for undo_one in undo_functions:
+                undo_one()
 
         return undo
 
@@ -34,14 +34,14 @@ def _crash(machine: Machine, fault: Fault) -> Undo:
 
 
 def _crash_loop(cluster: Cluster, fault: Fault) -> Undo:
-    kernel, machines = cluster.kernel, cluster.hit_by(fault)
-    left = fault.count or -1
+    kernel, machines = cluster.kernel, cluster.targets_of(fault)
+    crashes_left = fault.count or -1
     looping = True
 
     def crash(_: None = None, __: None = None) -> None:
-        nonlocal left
-        if looping and left:
-            left -= 1
+        nonlocal crashes_left
+        if looping and crashes_left:
+            crashes_left -= 1
             for machine in machines:
                 _crash(machine, fault)
             kernel.at(kernel.now + fault.amount_ns, restart)
@@ -65,14 +65,14 @@ def _crash_loop(cluster: Cluster, fault: Fault) -> Undo:
 
 
 def _strobe(machine: Machine, fault: Fault) -> Undo:
-    began = machine.kernel.now
+    start_ns = machine.kernel.now
 
-    def off(now: int) -> int:
+    def offset_at(now: int) -> int:
         """Return the offset, which odd jumps apply and even jumps remove."""
-        jumps = 1 + (now - began) * fault.count // SECOND
+        jumps = 1 + (now - start_ns) * fault.count // SECOND
         return fault.amount_ns * (jumps % 2)
 
-    return machine.clock.add_offset(fault.fault, off)
+    return machine.clock.add_offset(fault.fault, offset_at)
 
 
 def _offset_clock(machine: Machine, fault: Fault) -> Undo:
