@@ -61,7 +61,7 @@ def main() -> int:
 
 def is_counted(entry: Mapping[str, Any], *, with_tlc: bool) -> bool:
     """Print the counts for one entry, and return whether they are as expected."""
-    rules = rules_of(specification(entry["protocol"]).built(bounds=entry["bounds"]))
+    rules = rules_of(specification(entry["protocol"]).build(bounds=entry["bounds"]))
     ours = count_states(rules)
     bounds = " ".join(f"{name}={bound}" for name, bound in entry["bounds"].items())
     line = f"{entry['protocol']:<18}{bounds:<52}{ours.states:>9,}{ours.depth:>7}{ours.seconds:>8.2f}"
@@ -87,7 +87,7 @@ def count_states(rules: Rules) -> Count:
 def is_missed(entry: Mapping[str, Any], *, with_tlc: bool) -> bool:
     """Print and return whether a liveness property holds with the action's fairness and fails without it."""
     found = specification(entry["protocol"])
-    rules = rules_of(found.built())
+    rules = rules_of(found.build())
     unfair = [replace(each, fairness="") if each.name == entry["action"] else each for each in rules.actions]
     results = [[misses(rules, entry["goal"]), misses(replace(rules, actions=tuple(unfair)), entry["goal"])]]
     if with_tlc:

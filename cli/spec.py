@@ -9,7 +9,7 @@ from .epilogs import epilog
 from .options import parse_nanoseconds, parse_seconds
 from .output import Commands, Output, command
 from .parameters import Argument, Option
-from .specifications import bounds_of, map_of, report_user_errors, specification_of
+from .specifications import load_mapping, load_specification, bounds_of, report_user_errors
 from .status import Status, most_severe, status_of
 
 if TYPE_CHECKING:
@@ -42,7 +42,7 @@ BoundsOption = Annotated[
     list[str] | None,
     Option("--bounds", metavar="NAME=N,...", help="Bounds of the model; `upheld spec show` lists them."),
 ]
-VariantOption = Annotated[str, Option("--mutant", "--variant", metavar="NAME", help="Mutant (planted bug) to apply.")]
+MutantOption = Annotated[str, Option("--mutant", "--variant", metavar="NAME", help="Mutant (planted bug) to apply.")]
 
 
 def list_protocols(output: Output) -> Status:
@@ -57,7 +57,7 @@ def list_protocols(output: Output) -> Status:
 
 
 def show(
-    output: Output, protocol: ProtocolArgument, *, bounds: BoundsOption = None, variant: VariantOption = ""
+    output: Output, protocol: ProtocolArgument, *, bounds: BoundsOption = None, mutant: MutantOption = ""
 ) -> Status:
     """Describe a protocol.
 
@@ -66,13 +66,15 @@ def show(
     from ..reports.protocols import ProtocolDescription, draw_states
     from ..specs.protocols import rules_of
 
-    found = specification_of(protocol)
-    with report_user_errors(found.protocol):
+    specification = load_specification(protocol)
+    with report_user_errors(specification.protocol):
         overrides = bounds_of(bounds or [])
-        rules = rules_of(found.built(variant, overrides))
-        described = ProtocolDescription(found, {**found.bounds, **overrides}, rules, draw_states(rules))
-        output.show(lambda: described)
-    output.emit_json(described.to_json())
+        rules = rules_of(specification.build(mutant, overrides))
+        description = ProtocolDescription(
+            specification, {**specification.bounds, **overrides}, rules, draw_states(rules)
+        )
+        output.show(lambda: description)
+    output.emit_json(description.to_json())
     return Status.UPHELD
 
 
@@ -81,7 +83,7 @@ def explore(
     protocol: ProtocolArgument,
     *,
     bounds: BoundsOption = None,
-    variant: VariantOption = "",
+    mutant: MutantOption = "",
     liveness: Annotated[bool, Option("--liveness", help="Also check liveness properties.")] = False,
     refinement: Annotated[
         bool, Option("--refinement", help="Also check that the protocol refines its abstraction.")
@@ -104,8 +106,8 @@ def explore(
     from ..checkers.exploration.check import CheckOptions, check
     from ..specs.protocols import rules_of
 
-    found = specification_of(protocol)
-    all_bounds = {**found.bounds, **bounds_of(bounds or [])}
+    specification = load_specification(protocol)
+    all_bounds = {**specification.bounds, **bounds_of(bounds or [])}
     options = CheckOptions(
         refinement=refinement,
         liveness=liveness,
@@ -116,19 +118,19 @@ def explore(
         timeout_s=parse_seconds(timeout, "--timeout"),
     )
     subject = " ".join(
-        [found.name, *([variant] if variant else []), *(f"{name}={bound}" for name, bound in all_bounds.items())]
+        [specification.name, *([mutant] if mutant else []), *(f"{name}={bound}" for name, bound in all_bounds.items())]
     )
     results = []
-    with output.progress(f"exploring {subject}") as line, report_user_errors(found.protocol):
+    with output.progress(f"exploring {subject}") as line, report_user_errors(specification.protocol):
 
         def on_progress(count: int, depth: int) -> None:
-            line.text = f"exploring {subject}: {count:,} states in {depth:,} steps"
+            line.text = f"exploring {subject}: {count:,} states, depth {depth:,}"
 
-        for result in check(rules_of(found.built(variant, all_bounds)), options, on_progress):
+        for result in check(rules_of(specification.build(mutant, all_bounds)), options, on_progress):
             results.append(result)
-            output.show(lambda result=result: _shown(subject, result))  # type: ignore[misc]  # binds the current result
-    _write(itf, results)
-    return _end(output, {"protocol": found.name, "variant": variant, "bounds": all_bounds}, results)
+            output.show(lambda result=result: _render_property(subject, result))  # type: ignore[misc]  # binds the current result
+    _write_counterexample(itf, results)
+    return _finish(output, {"protocol": specification.name, "variant": mutant, "bounds": all_bounds}, results)
 
 
 def trace(
@@ -153,31 +155,38 @@ def trace(
     """
     from ..checkers.traces.check import check
     from ..checkers.verdict import describe, word
-    from ..reports.verdicts import render_verdict
 
-    found, window_ns = map_of(map), parse_nanoseconds(window, "--window")
-    with output.progress(f"validating {', '.join(logs)}"), report_user_errors(type(found), always=True):
+    mapping, window_ns = load_mapping(map), parse_nanoseconds(window, "--window")
+    with output.progress(f"validating {', '.join(logs)}"), report_user_errors(type(mapping), always=True):
         result = check(
-            found,
+            mapping,
             list(dict.fromkeys(logs)),
             window_s=None if window_ns is None else window_ns / 1e9,
             mutations=mutations,
             seed=output.seed or 0,
         )
-    output.show(lambda: render_verdict(", ".join(logs), describe(result)))
+    output.show(lambda: _render_trace(", ".join(logs), describe(result)))
     output.emit_json({"logs": logs, **describe(result)})
     return status_of(word(result))
 
 
-def _shown(subject: str, result: PropertyResult) -> RenderableType:
+def _render_property(subject: str, result: PropertyResult) -> RenderableType:
     from ..checkers.verdict import describe
     from ..reports.verdicts import render_verdict
 
-    about = "" if result.about == "invariants" else f": {result.about}"
-    return render_verdict(subject + about, describe(result.verdict))
+    labels = {"invariants": "", "refinement": ", refinement"}
+    label = labels.get(result.about, f", liveness property '{result.about}'")
+    return render_verdict(subject + label, {**describe(result.verdict), "checker": "model checking"})
 
 
-def _write(path: Path | None, results: list[PropertyResult]) -> None:
+def _render_trace(subject: str, verdict: dict[str, Any]) -> RenderableType:
+    from ..reports.verdicts import render_verdict
+
+    against = f" against {verdict['model']}" if verdict.get("model") else ""
+    return render_verdict(subject, {**verdict, "checker": f"trace validation{against}", "model": ""})
+
+
+def _write_counterexample(path: Path | None, results: list[PropertyResult]) -> None:
     """Write the first counterexample to `path`, if both exist."""
     import json
 
@@ -188,13 +197,13 @@ def _write(path: Path | None, results: list[PropertyResult]) -> None:
         write_pieces([json.dumps(run, ensure_ascii=False, indent=1).encode(), b"\n"], path)
 
 
-def _end(output: Output, about: dict[str, Any], results: list[PropertyResult]) -> Status:
+def _finish(output: Output, header: dict[str, Any], results: list[PropertyResult]) -> Status:
     from ..checkers.verdict import describe, word, worst
 
-    words = [word(result.verdict) for result in results]
+    outcomes = [word(result.verdict) for result in results]
     verdicts = [{"about": result.about, **describe(result.verdict), "run": result.run} for result in results]
-    output.emit_json({**about, "verdict": worst(words), "verdicts": verdicts})
-    return most_severe(map(status_of, words))
+    output.emit_json({**header, "verdict": worst(outcomes), "verdicts": verdicts})
+    return most_severe(map(status_of, outcomes))
 
 
 for name, function in (("list", list_protocols), ("show", show), ("explore", explore), ("trace", trace)):

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from ..specs.protocols import Specification
 
 
-def specification_of(name: str) -> Specification:
+def load_specification(name: str) -> Specification:
     """Return the built-in specification `name`, or the `SPEC` of a file or module. Raise `UsageError` if there is none."""
     from ..harness.modules import is_module, origin_of_file
     from ..specs.protocols import Specification
@@ -23,26 +23,26 @@ def specification_of(name: str) -> Specification:
 
     if name in PROTOCOL_MODULES or not is_module(origin_of_file(name) or name):
         return specification(name)
-    found = exported(name, "SPEC")
-    if not isinstance(found, Specification):
+    spec = load_export(name, "SPEC")
+    if not isinstance(spec, Specification):
         raise UsageError(
-            f"{name}: SPEC is a {type(found).__name__}; it should be an upheld.specs.protocols.Specification"
+            f"{name}: SPEC is a {type(spec).__name__}; it should be an upheld.specs.protocols.Specification"
         )
-    return found
+    return spec
 
 
-def map_of(name: str) -> TraceMapping:
+def load_mapping(name: str) -> TraceMapping:
     """Return the `MAP` of a file or module. Raise `UsageError` if there is none, or if it is incomplete."""
     from ..checkers.traces.mapping import missing_members
 
-    found: TraceMapping = exported(name, "MAP")
-    if missing := missing_members(found):
+    mapping: TraceMapping = load_export(name, "MAP")
+    if missing := missing_members(mapping):
         raise UsageError(f"{name}: MAP has no {missing[0]!r}; see upheld.checkers.traces.TraceMapping")
-    return found
+    return mapping
 
 
-def exported(name: str, what: str) -> Any:
-    """Import a file or module and return its attribute `what`. Raise `UsageError` if either step fails."""
+def load_export(name: str, attribute: str) -> Any:
+    """Import a file or module and return its `attribute`. Raise `UsageError` if either step fails."""
     from ..harness.modules import import_origin, origin_of_file
 
     try:
@@ -51,28 +51,28 @@ def exported(name: str, what: str) -> Any:
         raise UsageError(f"{name}: {error}") from error
     except Exception as error:  # a user's module may raise anything
         raise UsageError(f"{name}: cannot be imported: {type(error).__name__}: {error}") from error
-    if not hasattr(module, what):
-        raise UsageError(f"{name}: exports no {what}")
-    return getattr(module, what)
+    if not hasattr(module, attribute):
+        raise UsageError(f"{name}: exports no {attribute}")
+    return getattr(module, attribute)
 
 
 def bounds_of(texts: Sequence[str]) -> Mapping[str, int]:
     """Parse bounds such as `managers=7,terms=2`, or raise `UsageError`."""
-    found = {}
+    bounds = {}
     for each in (part for text in texts for part in text.split(",")):
         name, _, bound = each.partition("=")
         if not bound.strip().isdecimal():
             raise UsageError(f"--bounds: {each!r} is not a bound; use NAME=N, such as managers=7,terms=2")
-        found[name.strip()] = int(bound)
-    return found
+        bounds[name.strip()] = int(bound)
+    return bounds
 
 
 @contextmanager
-def report_user_errors(code: type[Any], *, always: bool = False) -> Iterator[None]:
+def report_user_errors(user_class: type[Any], *, always: bool = False) -> Iterator[None]:
     """Convert an exception in a user's class to a `UsageError` with its location.
 
     Args:
-        code: The class of the protocol or mapping.
+        user_class: The class of the protocol or mapping.
         always: Convert exceptions in built-in classes too, because the user's input may have caused them.
     """
     try:
@@ -80,16 +80,18 @@ def report_user_errors(code: type[Any], *, always: bool = False) -> Iterator[Non
     except UpheldError:
         raise
     except Exception as error:
-        if not always and code.__module__.startswith(f"{__package__.partition('.')[0]}."):
+        if not always and user_class.__module__.startswith(f"{__package__.partition('.')[0]}."):
             raise
-        raise UsageError(f"{_place(code, error)}: {type(error).__name__}: {error}{_hint(error)}") from error
+        raise UsageError(
+            f"{_error_location(user_class, error)}: {type(error).__name__}: {error}{_hint(error)}"
+        ) from error
 
 
-def _place(code: type[Any], error: Exception) -> str:
+def _error_location(user_class: type[Any], error: Exception) -> str:
     """Return the location of the error in the class's file, or else the name of the class."""
-    home = inspect.getsourcefile(code)
-    frames = [frame for frame in extract_tb(error.__traceback__) if frame.filename == home]
-    return f"{home}, line {frames[-1].lineno}, in {frames[-1].name}" if frames else code.__name__
+    source_file = inspect.getsourcefile(user_class)
+    frames = [frame for frame in extract_tb(error.__traceback__) if frame.filename == source_file]
+    return f"{source_file}, line {frames[-1].lineno}, in {frames[-1].name}" if frames else user_class.__name__
 
 
 def _hint(error: Exception) -> str:

@@ -26,7 +26,7 @@ def protocol_row(specification: Specification) -> dict[str, Any]:
         "protocol": specification.name,
         "bounds": dict(specification.bounds),
         "variants": list(specification.broken),
-        "what": sentence(inspect.getmodule(specification.protocol)),
+        "what": summary_line(inspect.getmodule(specification.protocol)),
     }
 
 
@@ -41,7 +41,7 @@ def format_bounds(bounds: Mapping[str, int]) -> str:
     return ",".join(f"{name}={bound}" for name, bound in bounds.items())
 
 
-def sentence(documented: Any) -> str:
+def summary_line(documented: Any) -> str:
     """Return the first line of an object's docstring."""
     return (inspect.getdoc(documented) or "").partition("\n")[0]
 
@@ -68,10 +68,10 @@ class ProtocolDescription:
             **protocol_row(self.specification),
             "bounds": dict(self.bounds),
             "actions": [
-                {"action": each.name, "fair": each.fairness, "what": sentence(each.rule)} for each in rules.actions
+                {"action": each.name, "fair": each.fairness, "what": summary_line(each.rule)} for each in rules.actions
             ],
-            "invariants": [{"invariant": name, "what": sentence(rule)} for name, rule in rules.invariants.items()],
-            "goals": [{"goal": goal.name, "what": sentence(goal.holds)} for goal in rules.goals],
+            "invariants": [{"invariant": name, "what": summary_line(rule)} for name, rule in rules.invariants.items()],
+            "goals": [{"goal": goal.name, "what": summary_line(goal.holds)} for goal in rules.goals],
         }
 
     def __rich_console__(self, *_: Any) -> Iterator[RenderableType]:
@@ -80,10 +80,13 @@ class ProtocolDescription:
         if fields["what"]:
             yield indented([fields["what"]])
         for heading, rows in (
-            ("Actions", [(each["action"] + _fairly(each["fair"]), each["what"]) for each in fields["actions"]]),
+            (
+                "Actions",
+                [(each["action"] + _format_fairness(each["fair"]), each["what"]) for each in fields["actions"]],
+            ),
             ("Invariants", [(each["invariant"], each["what"]) for each in fields["invariants"]]),
             ("Liveness properties", [(each["goal"], each["what"]) for each in fields["goals"]]),
-            ("Mutants", [(name, sentence(each)) for name, each in self.specification.broken.items()]),
+            ("Mutants", [(name, summary_line(each)) for name, each in self.specification.broken.items()]),
         ):
             if rows:
                 yield Text(f"\n{heading}", style="bold")
@@ -101,17 +104,17 @@ def draw_states(rules: Rules) -> list[str]:
     return [head, *nx.generate_network_text(_graph(rules), sources=[0])]
 
 
-def _fairly(fairness: str) -> str:
+def _format_fairness(fairness: str) -> str:
     return f" ({fairness}ly fair)" if fairness else ""
 
 
 def _graph(rules: Rules) -> nx.DiGraph[int]:
-    found = build_graph(rules)
+    state_graph = build_graph(rules)
     graph: nx.DiGraph[int] = nx.DiGraph()
     graph.add_node(0, label="0")
-    for state in range(len(found.states)):
-        for after, step in found.next_to(state):
-            if after not in graph:
-                graph.add_node(after, label=f"{after} {found.steps[step]}")
-            graph.add_edge(state, after)
+    for state in range(len(state_graph.states)):
+        for successor, label in state_graph.successors(state):
+            if successor not in graph:
+                graph.add_node(successor, label=f"{successor} {state_graph.steps[label]}")
+            graph.add_edge(state, successor)
     return graph

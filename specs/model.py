@@ -1,7 +1,7 @@
 """The interface of a model: a sequential specification of an object.
 
-A model needs only the three members of `Model`. Its `step` yields every possible next state with the corresponding result,
-and the checker compares these with the history. So a model does not have to handle crashes or timeouts.
+A model needs only the three members of `Model`. Its `step` yields every possible next state with the corresponding
+result, and the checker compares these with the history. So a model does not have to handle crashes or timeouts.
 
     class Counter:
         actions = frozenset({"add", "read"})
@@ -17,8 +17,11 @@ and the checker compares these with the history. So a model does not have to han
                     yield state, state
 
 The optional members are declared in five protocols: `ModelSetup`, `ResultRules`, `ExplanationHints`, `SearchHints` and
-`BuiltinHints`. A model may define any subset of them, and does not inherit from the protocols. Other modules read optional
-members only through the accessors below, which apply the defaults, the old names and the inheritance rules.
+`BuiltinHints`. A model may define any subset of them, and does not inherit from the protocols. Other modules read
+optional members only through the accessors below, which apply the defaults, the old names and the inheritance rules.
+
+In the names of members, a *cell* is one register of an object. A *monitor* is a specialized algorithm that checks one
+data type without a search.
 """
 
 from __future__ import annotations

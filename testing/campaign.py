@@ -130,7 +130,7 @@ def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> list[
     registry = registry_of(arguments.system)
     mutants = tuple(filter(None, arguments.mutant.split("+")))
     registry.system(arguments.system).variant(arguments.variant, mutants)
-    named = [arguments.claims] if isinstance(arguments.claims, str) else arguments.claims
+    requested = [arguments.claims] if isinstance(arguments.claims, str) else arguments.claims
     options = Options(
         mutants=mutants,
         runs=arguments.runs,
@@ -139,9 +139,9 @@ def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> list[
         fences=arguments.fences,
         store=Store(store),
     )
-    rows = verify(registry.select(named or [arguments.system]), registry, options, (arguments.variant,))
-    results = [row for row in rows if named or row.required]
-    inapplicable = {name for name in named if name in registry.claims} - {row.id for row in results}
+    rows = verify(registry.select(requested or [arguments.system]), registry, options, (arguments.variant,))
+    results = [row for row in rows if requested or row.required]
+    inapplicable = {name for name in requested if name in registry.claims} - {row.id for row in results}
     if inapplicable or not results:
         problem = f"{min(inapplicable)} does not apply" if inapplicable else "no claim applies"
         raise UsageError(f"{problem} to {arguments.system} {arguments.variant}")

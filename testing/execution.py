@@ -28,7 +28,8 @@ class ScheduledOperation(NamedTuple):
     Attributes:
         call: The action, key and argument.
         slot: The index of the client that invokes it.
-        early, late: How many other linearization points it spans before and after its own, if its client is free.
+        early: The number of other linearization points between its invocation and its own, if its client is free.
+        late: The number of other linearization points between its own and its completion, if its client is free.
         ending: The completion type (`ok`, `info` or `fail`), or None if it never completes.
         takes_effect: Whether it takes effect if its outcome is indeterminate.
         choice: Selects the outcome if the model is nondeterministic.
@@ -113,18 +114,21 @@ class Execution:
 
     def _events(self, mutated_index: int, mutated_result: Value) -> Iterator[tuple[tuple[int, ...], Event]]:
         """Yield each event with a sort key that places it before or after a linearization point."""
-        free = [(-1, 0, 0)] * self.clients
-        for at, (op, process) in enumerate(zip(self.uses, self._processes, strict=True)):
-            begins = max((at - op.early, -1, at), free[op.slot])
+        free_from = [(-1, 0, 0)] * self.clients
+        for index, (op, process) in enumerate(zip(self.uses, self._processes, strict=True)):
+            invoked_at = max((index - op.early, -1, index), free_from[op.slot])
             event = Event(
                 process=process, kind=Kind.INVOKE, action=op.call.action, key=op.call.key, value=op.call.argument
             )
-            yield begins, event
-            later = (other for other in range(at + 1, len(self.uses)) if self.uses[other].slot == op.slot)
-            ends = free[op.slot] = (min(at + op.late, next(later, len(self.uses)) - 1), 1, at)
-            result = mutated_result if at == mutated_index else self.results[at]
+            yield invoked_at, event
+            later = (other for other in range(index + 1, len(self.uses)) if self.uses[other].slot == op.slot)
+            completed_at = free_from[op.slot] = (min(index + op.late, next(later, len(self.uses)) - 1), 1, index)
+            result = mutated_result if index == mutated_index else self.results[index]
             if op.ending is Kind.OK and isinstance(result, Missing):
-                yield ends, replace(event, kind=Kind.FAIL, value=MISSING)  # the model does not allow the call here
+                yield (
+                    completed_at,
+                    replace(event, kind=Kind.FAIL, value=MISSING),
+                )  # the model does not allow the call here
             elif op.ending is not None:
                 value = result if op.ending is Kind.OK else MISSING
-                yield ends, replace(event, kind=op.ending, value=value)
+                yield completed_at, replace(event, kind=op.ending, value=value)

@@ -85,22 +85,22 @@ class Simulate:
         try:
             name = resolve_system(system, self._file)
             registry = registry_of(name)
-            found = registry.system(name)
+            resolved = registry.system(name)
             if plan is None:
                 plan = generate_plan(
-                    found,
+                    resolved,
                     variant=variant,
                     mutants=mutants,
-                    workload=workload or next(iter(found.variant(variant).workloads), ""),
+                    workload=workload or next(iter(resolved.variant(variant).workloads), ""),
                     profile=faults,
                     seed=self._seed if seed is None else seed,
                     nodes=nodes,
                     settings=settings,
                 )
-            run = run_plan(plan if isinstance(plan, Plan) else read_plan(Path(plan)), found)
+            run = run_plan(plan if isinstance(plan, Plan) else read_plan(Path(plan)), resolved)
         except UpheldError as error:
             raise pytest.fail.Exception(f"upheld: {error}") from None
-        self._last = run, registry.named_by_user(found.name)
+        self._last = run, registry.named_by_user(resolved.name)
         return run
 
     def save(self, store: Store) -> str:

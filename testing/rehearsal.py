@@ -123,8 +123,8 @@ class ScriptedCluster:
 
     def _choices(self) -> list[Choice]:
         deliveries = [
-            Choice(f"{receiver} receives {message} from {sender}", receiver, partial(self._deliver, at))
-            for at, (sender, receiver, message) in enumerate(self._in_flight)
+            Choice(f"{receiver} receives {message} from {sender}", receiver, partial(self._deliver, index))
+            for index, (sender, receiver, message) in enumerate(self._in_flight)
         ]
         timers = [
             Choice(f"timer {name} of {node} fires", node, partial(self._fire_timer, node, name))
@@ -133,9 +133,9 @@ class ScriptedCluster:
         crashes = [Choice(f"{name} crashes and restarts", name, partial(self._start, name)) for name in self._names]
         return [*deliveries, *timers, *crashes]
 
-    def _deliver(self, at: int, out: RecordingOutbox) -> None:
+    def _deliver(self, index: int, out: RecordingOutbox) -> None:
 
-        sender, receiver, message = self._in_flight.pop(at)
+        sender, receiver, message = self._in_flight.pop(index)
         self._nodes[receiver].on_message(sender, message, out)
 
     def _fire_timer(self, node: NodeId, name: str, out: RecordingOutbox) -> None:

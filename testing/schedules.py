@@ -40,7 +40,7 @@ def fault_schedules(
         heal_ns: The time at which all faults end.
     """
     kinds = kinds_of(faults)
-    storm = FaultGenerator(
+    generator = FaultGenerator(
         _HypothesisRng(draw),
         kinds,
         Bounds(down_max=nodes, lost_max=(nodes - 1) // 2),
@@ -49,7 +49,7 @@ def fault_schedules(
         heal_ns=heal_ns,
         timeout_ns=500 * MS,
     )
-    drawn = [fault for kind in draw(_kind_lists(kinds)) for fault in FAULTS[kind].draw(storm)]
+    drawn = [fault for kind in draw(_kind_lists(kinds)) for fault in FAULTS[kind].draw(generator)]
     return tuple(sorted((fault for fault in drawn if draw(st.booleans())), key=lambda fault: fault.at_ns or 0))
 
 
@@ -95,7 +95,7 @@ def _subsequences(items: Sequence[T]) -> st.SearchStrategy[tuple[T, ...]]:
     if not items:
         return st.just(())
     indices = st.lists(st.integers(0, len(items) - 1), max_size=len(items))
-    return indices.map(lambda drawn: tuple(items[at] for at in sorted(set(drawn))))
+    return indices.map(lambda drawn: tuple(items[index] for index in sorted(set(drawn))))
 
 
 class _HypothesisRng(SeededRng):

@@ -103,7 +103,7 @@ def events() -> st.SearchStrategy[Event]:
     )
 
 
-# # --- calls
+# --- calls
 
 SMALL: Final = st.integers(1, 3)
 KEYS: Final = st.sampled_from("xy")

@@ -40,10 +40,10 @@ def trace(text: str, *, nodes: Sequence[str] | None = None) -> Trace:
     notes: list[Note] = []
     clock = 0
     for line in text.replace(";", "\n").splitlines():
-        words = line.split("#")[0].split()
-        clock = _clock(words, clock)
-        if words:
-            notes.append(_note(clock, words))
+        tokens = line.split("#")[0].split()
+        clock = _clock(tokens, clock)
+        if tokens:
+            notes.append(_note(clock, tokens))
     return Trace(notes, nodes=sorted({note.node for note in notes}) if nodes is None else nodes)
 
 
@@ -69,19 +69,19 @@ def cases(*rows: tuple[str, str, str]) -> list[Any]:
     return [pytest.param(text, expected, id=name) for name, text, expected in rows]
 
 
-def _clock(words: list[str], clock: int) -> int:
-    if not words or not words[0].startswith("@"):
-        return clock + bool(words)
-    digits = words.pop(0)[1:]
+def _clock(tokens: list[str], clock: int) -> int:
+    if not tokens or not tokens[0].startswith("@"):
+        return clock + bool(tokens)
+    digits = tokens.pop(0)[1:]
     if not digits.isdigit():
         raise UsageError(f"'@{digits}' is not a whole number of milliseconds")
     return int(digits)
 
 
-def _note(clock: int, words: Sequence[str]) -> Note:
-    if len(words) < 2:
-        raise UsageError(f"note '{words[0]}' has no kind; write NODE KIND [FACT...]")
-    return Note(clock * MS, words[0], words[1], tuple(map(_fact, words[2:])))
+def _note(clock: int, tokens: Sequence[str]) -> Note:
+    if len(tokens) < 2:
+        raise UsageError(f"note '{tokens[0]}' has no kind; write NODE KIND [FACT...]")
+    return Note(clock * MS, tokens[0], tokens[1], tuple(map(_fact, tokens[2:])))
 
 
 def _fact(text: str) -> Value:

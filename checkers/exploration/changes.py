@@ -8,23 +8,23 @@ from typing import Any
 from ...specs.protocols.values import fields_of, format_value, in_order
 
 
-def changes(before: Any, after: Any, where: str = "") -> Iterator[str]:
+def changes(before: Any, after: Any, path: str = "") -> Iterator[str]:
     """Yield one line per difference, such as `managers[0] working → prepared` or `messages + Prepared(0)`."""
     if before == after:
         return
     old, new = fields_of(before), fields_of(after)
     if old is not None and new is not None and type(before) is type(after):
         for name in old:
-            yield from changes(old[name], new[name], f"{where}.{name}" if where else name)
+            yield from changes(old[name], new[name], f"{path}.{name}" if path else name)
         return
     match before, after:
         case frozenset(), frozenset():
-            yield from (f"{where} - {format_value(each)}".lstrip() for each in in_order(before - after))
-            yield from (f"{where} + {format_value(each)}".lstrip() for each in in_order(after - before))
+            yield from (f"{path} - {format_value(each)}".lstrip() for each in in_order(before - after))
+            yield from (f"{path} + {format_value(each)}".lstrip() for each in in_order(after - before))
         case tuple(), tuple() if len(before) == len(after):
             for index, (one, other) in enumerate(zip(before, after, strict=True)):
-                yield from changes(one, other, f"{where}[{index}]")
+                yield from changes(one, other, f"{path}[{index}]")
         case tuple(), tuple() if before == after[: len(before)]:
-            yield from (f"{where} + {format_value(each)}".lstrip() for each in after[len(before) :])
+            yield from (f"{path} + {format_value(each)}".lstrip() for each in after[len(before) :])
         case _:
-            yield f"{where} {format_value(before)} → {format_value(after)}".lstrip()
+            yield f"{path} {format_value(before)} → {format_value(after)}".lstrip()

@@ -24,7 +24,11 @@ class CheckOptions:
     Attributes:
         refinement: Whether to check that the protocol refines its abstraction.
         liveness: Whether to check the liveness properties.
-        fingerprints, symmetric, states_max, timeout_s, jobs: See `explore`.
+        fingerprints: Whether to store 64-bit fingerprints instead of states.
+        symmetric: Whether to apply symmetry reduction.
+        states_max: The state limit of each search, or None.
+        timeout_s: The time limit of each check in seconds, or None.
+        jobs: The number of processes.
     """
 
     refinement: bool = False
@@ -53,12 +57,12 @@ class PropertyResult:
 
 def check(rules: Rules, options: CheckOptions, on_progress: ProgressCallback | None = None) -> Iterator[PropertyResult]:
     """Yield each result as soon as it is known. Liveness is checked only if the invariants hold."""
-    first = _check_invariants("invariants", rules, options, on_progress)
-    yield first
+    safety = _check_invariants("invariants", rules, options, on_progress)
+    yield safety
     if options.refinement:
         yield _check_invariants("refinement", with_refinement_check(rules), options, on_progress)
     for goal in rules.goals if options.liveness else ():
-        yield _check_liveness(goal, rules, options, is_safe=isinstance(first.verdict, Upheld))
+        yield _check_liveness(goal, rules, options, is_safe=isinstance(safety.verdict, Upheld))
 
 
 def _check_invariants(

@@ -16,56 +16,56 @@ from .graph import Graph
 
 def components(graph: Graph, part: Collection[int]) -> Iterator[list[int]]:
     """Yield the components of the subgraph induced by `part`. A state that is on no cycle is a component by itself."""
-    inside = set(part)
-    search = _Search(graph, inside)
-    for state in sorted(inside):
-        if state not in search.found:
-            yield from search.begin(state)
+    subgraph = set(part)
+    search = _Search(graph, subgraph)
+    for state in sorted(subgraph):
+        if state not in search.index:
+            yield from search.visit_from(state)
 
 
 class _Search:
     """A depth-first search.
 
     Attributes:
-        found: The discovery index of each state.
+        index: The discovery index of each state.
         low: The low-link of each state on the stack.
-        waiting: The stack of states whose component is incomplete.
+        stack: The stack of states whose component is incomplete.
     """
 
-    def __init__(self, graph: Graph, inside: set[int]) -> None:
-        self.graph, self.inside = graph, inside
-        self.found: dict[int, int] = {}
+    def __init__(self, graph: Graph, subgraph: set[int]) -> None:
+        self.graph, self.subgraph = graph, subgraph
+        self.index: dict[int, int] = {}
         self.low: dict[int, int] = {}
-        self.waiting: list[int] = []
+        self.stack: list[int] = []
 
-    def begin(self, first: int) -> Iterator[list[int]]:
+    def visit_from(self, first: int) -> Iterator[list[int]]:
         """Yield the new components that are reachable from `first`."""
         path = [(first, self._enter(first))]
         while path:
-            state, others = path[-1]
+            state, successors = path[-1]
             low = self.low
-            for other in others:
-                if other not in self.found:
-                    path.append((other, self._enter(other)))
+            for successor in successors:
+                if successor not in self.index:
+                    path.append((successor, self._enter(successor)))
                     break
-                low[state] = min(low[state], low.get(other, low[state]))
+                low[state] = min(low[state], low.get(successor, low[state]))
             else:
                 path.pop()
                 if path:
                     low[path[-1][0]] = min(low[path[-1][0]], low[state])
-                if low[state] == self.found[state]:
-                    yield self._leave(state)
+                if low[state] == self.index[state]:
+                    yield self._pop_component(state)
 
     def _enter(self, state: int) -> Iterator[int]:
-        self.found[state] = self.low[state] = len(self.found)
-        self.waiting.append(state)
-        return (other for other, _ in self.graph.next_to(state) if other in self.inside)
+        self.index[state] = self.low[state] = len(self.index)
+        self.stack.append(state)
+        return (successor for successor, _ in self.graph.successors(state) if successor in self.subgraph)
 
-    def _leave(self, root: int) -> list[int]:
+    def _pop_component(self, root: int) -> list[int]:
         """Pop and return the component whose root is `root`."""
-        component = [self.waiting.pop()]
+        component = [self.stack.pop()]
         while component[-1] != root:
-            component.append(self.waiting.pop())
+            component.append(self.stack.pop())
         for state in component:
             del self.low[state]
         return component

@@ -1,7 +1,8 @@
 """Explicit-state model checking by breadth-first search, which finds a shortest counterexample.
 
-Several processes can share a level. Each worker finds the few steps that lead to new states, and the parent replays
-them in order. The counts and the counterexample are therefore the same as with one process.
+A *level* is the list of states at one depth. With several processes, each expands one slice of the level, its *share*.
+A worker reports only the few steps that lead to new states, and the parent replays them in order. The counts and the
+counterexample are therefore the same as with one process.
 
 Cost: time linear in the reachable transitions, and memory linear in the reachable states.
 """
@@ -79,7 +80,7 @@ def explore(
     Args:
         rules: The protocol, from `rules_of`.
         fingerprints: Store 64-bit fingerprints instead of states.
-        symmetric: Apply symmetry reduction, using the protocol's `unnamed` method.
+        symmetric: Apply symmetry reduction, using the protocol's `canonical` method.
         states_max: Stop after this many states.
         timeout_s: Stop after this many seconds.
         on_progress: A progress callback, called with the number of states and the depth.
@@ -94,7 +95,7 @@ def explore(
     checks = [*rules.invariants.values(), *([check_fingerprintable] if fingerprints else [])]
     explorer = _Explorer(
         rules,
-        _key(rules, fingerprints=fingerprints, symmetric=symmetric),
+        _key_function(rules, fingerprints=fingerprints, symmetric=symmetric),
         checks,
         states_max,
         on_progress or _ignore_progress,
@@ -103,14 +104,14 @@ def explore(
     return explorer.explore(timeout_s)
 
 
-def _key(rules: Rules, *, fingerprints: bool, symmetric: bool) -> Key | None:
+def _key_function(rules: Rules, *, fingerprints: bool, symmetric: bool) -> Key | None:
     """Return the function that identifies a state, or None to use the state itself."""
     if not symmetric:
         return fingerprint if fingerprints else None
-    unnamed = rules.unnamed
-    if unnamed is None:
-        raise UsageError("symmetry reduction needs a method 'unnamed', which the protocol does not have")
-    return (lambda state: fingerprint(unnamed(state))) if fingerprints else unnamed
+    canonical = rules.unnamed
+    if canonical is None:
+        raise UsageError("symmetry reduction needs a method 'canonical', which the protocol does not have")
+    return (lambda state: fingerprint(canonical(state))) if fingerprints else canonical
 
 
 def _ignore_progress(_states: int, _depth: int) -> None:
@@ -153,8 +154,8 @@ class _Explorer:
         try:
             with time_limit(timeout_s):
                 self._visit_all()
-        except _Violation as found:
-            return self._refuted(*found.args)
+        except _Violation as violation:
+            return self._refuted(*violation.args)
         except _StateLimit:
             return self._result(cut_short=f"there are more than {self.states_max:,} states")
         except TimeUp:
@@ -170,76 +171,80 @@ class _Explorer:
             self.depth += bool(level)
 
     def _expand_level(self, level: list[Any]) -> list[Any]:
-        """Return the next level. The parent redoes a share in which the search may end, so that it ends at the same state."""
+        """Return the next level.
+
+        If the search may end within a share, the parent expands that share again, so that it stops at the same state as
+        a single process.
+        """
         jobs = min(self.jobs, len(level) // SHARE_MIN)
         if jobs < 2:
             return list(self._next_level(level))
-        own, *shares = (level[len(level) * job // jobs : len(level) * (job + 1) // jobs] for job in range(jobs))
+        own_share, *shares = (level[len(level) * job // jobs : len(level) * (job + 1) // jobs] for job in range(jobs))
         with forked(self._expand_share, shares) as results:
-            found = list(self._next_level(own))
-            for share, scouted in zip(shares, results, strict=True):
-                if scouted is None or self._is_full(len(scouted[0])):
-                    found += self._next_level(share)
+            next_level = list(self._next_level(own_share))
+            for share, result in zip(shares, results, strict=True):
+                if result is None or self._would_exceed_limit(len(result[0])):
+                    next_level += self._next_level(share)
                 else:
-                    found += self._replay_share(share, scouted)
-        return found
+                    next_level += self._replay_share(share, result)
+        return next_level
 
     def _expand_share(self, share: list[Any]) -> _WorkerResult | None:
         """Expand a share in a worker. Return None if an invariant is violated."""
         rules, seen, key, new = self.rules, self.seen, self.key, set[Any]()
         steps, fired = [], [0] * len(self.fired)
-        for number, state in enumerate(share):
-            for action, chosen, after in rules.successors(state):
+        for state_index, state in enumerate(share):
+            for action, chosen, successor in rules.successors(state):
                 fired[action] += 1
-                found = after if key is None else key(after)
-                if found in new or found in seen:
+                next_key = successor if key is None else key(successor)
+                if next_key in new or next_key in seen:
                     continue
-                if not all(holds(after) for holds in self.checks):
+                if not all(holds(successor) for holds in self.checks):
                     return None
-                if rules.within is None or rules.within(after):
-                    new.add(found)
+                if rules.within is None or rules.within(successor):
+                    new.add(next_key)
                     choices = rules.actions[action].fixed or rules.actions[action].choices(state)
-                    steps.append((number, action, choices.index(chosen)))
+                    steps.append((state_index, action, choices.index(chosen)))
         return steps, fired
 
-    def _replay_share(self, share: list[Any], scouted: _WorkerResult) -> Iterator[Any]:
+    def _replay_share(self, share: list[Any], result: _WorkerResult) -> Iterator[Any]:
         """Replay a worker's steps, and yield the states that no earlier share has reached."""
-        steps, fired = scouted
+        steps, fired = result
         self.fired = [own + more for own, more in zip(self.fired, fired, strict=True)]
         seen, key, actions = self.seen, self.key, self.rules.actions
-        for number, which, place in steps:
-            state, action = share[number], actions[which]
-            chosen = (action.fixed or action.choices(state))[place]
-            after = action.rule(state, chosen) if len(action.domains) == 1 else action.rule(state, *chosen)
-            found = after if key is None else key(after)
-            if found not in seen:
-                seen[found] = state if key is None else key(state)
-                yield after
+        for state_index, action_index, choice_index in steps:
+            state, action = share[state_index], actions[action_index]
+            chosen = (action.fixed or action.choices(state))[choice_index]
+            successor = action.rule(state, chosen) if len(action.domains) == 1 else action.rule(state, *chosen)
+            next_key = successor if key is None else key(successor)
+            if next_key not in seen:
+                seen[next_key] = state if key is None else key(state)
+                yield successor
 
-    def _is_full(self, more: int) -> bool:
-        return self.states_max is not None and len(self.seen) + more > self.states_max
+    def _would_exceed_limit(self, new_states: int) -> bool:
+        return self.states_max is not None and len(self.seen) + new_states > self.states_max
 
     def _next_level(self, level: list[Any]) -> Iterator[Any]:
         """Yield the new successors of the states in `level`."""
         seen, key, fired, checks = self.seen, self.key, self.fired, self.checks
         successors, within = self.rules.successors, self.rules.within
-        for number, state in enumerate(level):
-            if not number % PROGRESS_INTERVAL:
+        for index, state in enumerate(level):
+            if not index % PROGRESS_INTERVAL:
                 self.on_progress(len(seen), self.depth)
             if self.states_max is not None and len(seen) > self.states_max:
                 raise _StateLimit
-            known = state if key is None else key(state)
-            for action, _, after in successors(state):
+            state_key = state if key is None else key(state)
+            for action, _, successor in successors(state):
                 fired[action] += 1
-                found = after if key is None else key(after)
-                if found in seen:
+                next_key = successor if key is None else key(successor)
+                if next_key in seen:
                     continue
                 for holds in checks:
-                    if not holds(after):
-                        raise _Violation(known, found)
-                if within is None or within(after):
-                    seen[found] = known
-                    yield after
+                    if not holds(successor):
+                        raise _Violation(state_key, next_key)
+                if within is None or within(successor):
+                    seen[next_key] = state_key
+                    yield successor
 
     def _key_of(self, state: Any) -> Any:
         return state if self.key is None else self.key(state)
@@ -254,11 +259,11 @@ class _Explorer:
         broken = next(name for name, holds in self.rules.invariants.items() if not holds(run.states[-1]))
         return self._result(broken=broken, run=run)
 
-    def _result(self, **about: Any) -> ExplorationResult:
+    def _result(self, **outcome: Any) -> ExplorationResult:
         return ExplorationResult(
             states=len(self.seen),
             generated=1 + sum(self.fired),
             depth=self.depth,
             fired={action.name: steps for action, steps in zip(self.rules.actions, self.fired, strict=True)},
-            **about,
+            **outcome,
         )

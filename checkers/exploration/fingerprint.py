@@ -20,12 +20,12 @@ MINUS_ONE: Final = msgspec.msgpack.encode(-1)
 
 def check_fingerprintable(state: Any) -> bool:
     """Return True, or raise `UsageError` if the state contains -1, which Python hashes like -2."""
-    if MINUS_ONE in _packed(state) and any(part == -1 for part in _parts(state)):
+    if MINUS_ONE in _serialize(state) and any(part == -1 for part in _leaves(state)):
         raise UsageError("fingerprints cannot distinguish -1 from -2; use None in the protocol, or omit --fingerprints")
     return True
 
 
-def _packed(state: Any) -> bytes:
+def _serialize(state: Any) -> bytes:
     """Serialize the state for a fast scan. If that fails, return bytes that force the slow scan."""
     try:
         return msgspec.msgpack.encode(state)
@@ -33,11 +33,11 @@ def _packed(state: Any) -> bytes:
         return MINUS_ONE
 
 
-def _parts(value: Any) -> Iterator[Any]:
+def _leaves(value: Any) -> Iterator[Any]:
     record = fields_of(value)
-    inside = record.values() if record is not None else value if isinstance(value, tuple | frozenset) else None
-    if inside is None:
+    children = record.values() if record is not None else value if isinstance(value, tuple | frozenset) else None
+    if children is None:
         yield value
     else:
-        for part in inside:
-            yield from _parts(part)
+        for part in children:
+            yield from _leaves(part)

@@ -36,10 +36,10 @@ def forked(work: Callable[[S], R], shares: Sequence[S]) -> Iterator[Iterator[R |
 
     def receive(reader: Connection) -> R | None:
         try:
-            found: R = reader.recv()
+            result: R = reader.recv()
         except (EOFError, OSError):
             return None
-        return found
+        return result
 
     with ExitStack() as stack:
         readers = []

@@ -31,23 +31,25 @@ class Lasso:
 def is_counterexample(rules: Rules, lasso: Lasso, goal: Goal) -> bool:
     """Verify against the protocol, step by step, that `lasso` is a fair run that violates `goal`."""
     states = lasso.run.states
-    last = max((number for number, state in enumerate(states) if goal.holds(state)), default=-1)
-    is_due = last < lasso.back_to and any(goal.after(state) for state in states[last + 1 :])
-    return is_due and is_a_run(rules, lasso.run) and states[-1] == states[lasso.back_to] and is_fair(rules, lasso)
+    last_satisfied = max((number for number, state in enumerate(states) if goal.holds(state)), default=-1)
+    violates_goal = last_satisfied < lasso.back_to and any(goal.after(state) for state in states[last_satisfied + 1 :])
+    return (
+        violates_goal and is_a_run(rules, lasso.run) and states[-1] == states[lasso.back_to] and is_fair(rules, lasso)
+    )
 
 
 def is_fair(rules: Rules, lasso: Lasso) -> bool:
     """Return whether the cycle takes every fair step that is enabled continuously (weak) or repeatedly (strong)."""
-    possible = [{step for step, after in rules.steps(state) if after != state} for state in lasso.cycle]
+    enabled = [{step for step, after in rules.steps(state) if after != state} for state in lasso.cycle]
     return all(
         step in lasso.recurring_steps
         for action in rules.actions
         if action.fairness
-        for step in _together(all if action.fairness == "weak" else any, possible)
+        for step in _enabled_in(all if action.fairness == "weak" else any, enabled)
         if step.action == action.name
     )
 
 
-def _together(quantifier: Callable[[Iterable[bool]], bool], possible: list[set[SpecStep]]) -> set[SpecStep]:
+def _enabled_in(quantifier: Callable[[Iterable[bool]], bool], enabled: list[set[SpecStep]]) -> set[SpecStep]:
     """Return the steps that are enabled in all, or in any, of the states."""
-    return {step for step in set().union(*possible) if quantifier(step in here for here in possible)}
+    return {step for step in set().union(*enabled) if quantifier(step in steps for steps in enabled)}

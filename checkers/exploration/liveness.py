@@ -57,80 +57,105 @@ class _Search:
 
     def lasso(self) -> Lasso | None:
         states = self.graph.states
-        missing = {number for number, state in enumerate(states) if not self.goal.holds(state)}
-        due = [number for number in sorted(missing) if self.goal.after(states[number])]
-        home = {state: inside for inside in self._fair(self._search(due, missing, _never)) for state in inside}
-        if not home:
+        unsatisfied = {number for number, state in enumerate(states) if not self.goal.holds(state)}
+        triggered = [number for number in sorted(unsatisfied) if self.goal.after(states[number])]
+        component_of = {
+            state: members
+            for members in self._fair_components(self._search(triggered, unsatisfied, _never))
+            for state in members
+        }
+        if not component_of:
             return None
-        late = self._shortest_path(due, missing, home.__contains__)
-        path = self._shortest_path([0], range(len(states)), late.states[0].__eq__) + late
-        return Lasso(self._run(path + self._cycle(path.end, home[path.end])), back_to=len(path.labels))
+        to_component = self._shortest_path(triggered, unsatisfied, component_of.__contains__)
+        path = self._shortest_path([0], range(len(states)), to_component.states[0].__eq__) + to_component
+        return Lasso(self._to_behavior(path + self._cycle(path.end, component_of[path.end])), back_to=len(path.labels))
 
-    def _run(self, path: _Path) -> Behavior:
+    def _to_behavior(self, path: _Path) -> Behavior:
         steps, states = self.graph.steps, self.graph.states
         return Behavior(tuple(states[each] for each in path.states), tuple(steps[each] for each in path.labels))
 
-    def _fair(self, part: Collection[int]) -> Iterator[set[int]]:
+    def _fair_components(self, part: Collection[int]) -> Iterator[set[int]]:
         """Yield the strongly connected sets of states that contain a fair cycle."""
         parts = [part]
         while parts:
             for component in components(self.graph, parts.pop()):
-                inside = set(component)
-                taken = {label for state in component for after, label in self.graph.next_to(state) if after in inside}
-                if self.weak.intersection(*map(self.graph.possible, component)) - taken:
+                members = set(component)
+                taken = {
+                    label
+                    for state in component
+                    for successor, label in self.graph.successors(state)
+                    if successor in members
+                }
+                if self.weak.intersection(*map(self.graph.enabled_labels, component)) - taken:
                     continue
-                refused = self.strong.intersection(chain(*map(self.graph.possible, component))) - taken
-                if not refused:
-                    yield inside
+                starved = self.strong.intersection(chain(*map(self.graph.enabled_labels, component))) - taken
+                if not starved:
+                    yield members
                 else:
-                    parts.append([state for state in component if refused.isdisjoint(self.graph.possible(state))])
+                    parts.append([state for state in component if starved.isdisjoint(self.graph.enabled_labels(state))])
 
-    def _cycle(self, begin: int, inside: set[int]) -> _Path:
-        """Return a fair cycle through `begin`."""
-        path = _Path((begin,))
+    def _cycle(self, start: int, members: set[int]) -> _Path:
+        """Return a fair cycle through `start`."""
+        path = _Path((start,))
         for label in sorted(self.weak | self.strong):
-            path += self._fair_extension(path, label, inside)
-        return path + self._shortest_path([path.end], inside, begin.__eq__)
+            path += self._fair_extension(path, label, members)
+        return path + self._shortest_path([path.end], members, start.__eq__)
 
-    def _fair_extension(self, path: _Path, label: int, inside: set[int]) -> _Path:
-        """Return the extension that makes `path` fair to a step: take it or, for weak fairness, reach a state that disables it."""
+    def _fair_extension(self, path: _Path, label: int, members: set[int]) -> _Path:
+        """Return the extension that makes `path` fair to the step `label`.
 
-        def is_impossible(state: int) -> bool:
-            return label in self.weak and label not in self.graph.possible(state)
+        The extension takes the step or, under weak fairness, reaches a state in which the step is disabled.
+        """
 
-        def taken(state: int) -> int | None:
-            return next((after for after, done in self.graph.next_to(state) if done == label and after in inside), None)
+        def is_disabled(state: int) -> bool:
+            return label in self.weak and label not in self.graph.enabled_labels(state)
 
-        nothing = _Path((path.end,))
-        if label in path.labels or any(map(is_impossible, path.states)):
-            return nothing
-        if not any(is_impossible(state) or taken(state) is not None for state in inside):
-            return nothing  # the step is strongly fair and never enabled
-        way = self._shortest_path([path.end], inside, lambda state: is_impossible(state) or taken(state) is not None)
-        after = taken(way.end)
-        return way if is_impossible(way.end) or after is None else way + _Path((way.end, after), (label,))
+        def target_of(state: int) -> int | None:
+            return next(
+                (
+                    successor
+                    for successor, edge_label in self.graph.successors(state)
+                    if edge_label == label and successor in members
+                ),
+                None,
+            )
 
-    def _shortest_path(self, begins: Iterable[int], part: Container[int], is_end: Callable[[int], bool]) -> _Path:
-        """Return a shortest path within `part` from one of `begins` to a state that satisfies `is_end`."""
-        parents = self._search(begins, part, is_end)
+        empty = _Path((path.end,))
+        if label in path.labels or any(map(is_disabled, path.states)):
+            return empty
+        if not any(is_disabled(state) or target_of(state) is not None for state in members):
+            return empty  # the step is strongly fair and never enabled
+        extension = self._shortest_path(
+            [path.end], members, lambda state: is_disabled(state) or target_of(state) is not None
+        )
+        successor = target_of(extension.end)
+        return (
+            extension
+            if is_disabled(extension.end) or successor is None
+            else extension + _Path((extension.end, successor), (label,))
+        )
+
+    def _shortest_path(self, sources: Iterable[int], part: Container[int], is_end: Callable[[int], bool]) -> _Path:
+        """Return a shortest path within `part` from one of `sources` to a state that satisfies `is_end`."""
+        parents = self._search(sources, part, is_end)
         states, labels = [next(reversed(parents))], list[int]()
-        while (way := parents[states[-1]]) is not None:
-            states.append(way[0])
-            labels.append(way[1])
+        while (parent := parents[states[-1]]) is not None:
+            states.append(parent[0])
+            labels.append(parent[1])
         return _Path(tuple(reversed(states)), tuple(reversed(labels)))
 
-    def _search(self, begins: Iterable[int], part: Container[int], is_end: Callable[[int], bool]) -> _Parents:
+    def _search(self, sources: Iterable[int], part: Container[int], is_end: Callable[[int], bool]) -> _Parents:
         """Search breadth first, and return each state's predecessor and step. If an end is found, it is the last key."""
-        parents: _Parents = dict.fromkeys(begins)
+        parents: _Parents = dict.fromkeys(sources)
         reached = list(parents)
         for state in reached:  # the list grows during iteration
             if is_end(state):
                 parents[state] = parents.pop(state)
                 return parents
-            for after, label in self.graph.next_to(state):
-                if after in part and after not in parents:
-                    parents[after] = (state, label)
-                    reached.append(after)
+            for successor, label in self.graph.successors(state):
+                if successor in part and successor not in parents:
+                    parents[successor] = (state, label)
+                    reached.append(successor)
         return parents
 
 

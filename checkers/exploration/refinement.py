@@ -15,7 +15,12 @@ REFINES: Final = "refines"
 
 
 class Foreign(Immutable):
-    """The error state after a step that the abstraction lacks, with the abstract states before (None initially) and after."""
+    """The error state that follows a step which the abstraction does not allow.
+
+    Attributes:
+        before: The abstract state before the step, or None if the initial states already differ.
+        after: The abstract state after the step.
+    """
 
     before: Any
     after: Any
@@ -38,7 +43,7 @@ def with_refinement_check(rules: Rules) -> Rules:
     def allowed(state: Any) -> frozenset[Any]:
         return frozenset([state, *(after for _, after in abstraction.steps(state))])
 
-    def watch(action: Action) -> Action:
+    def with_check(action: Action) -> Action:
         def rule(state: Any, *chosen: Any) -> Any:
             after = action.rule(state, *chosen)
             if after is None or view(after) in allowed(view(state)):
@@ -51,11 +56,11 @@ def with_refinement_check(rules: Rules) -> Rules:
     return replace(
         rules,
         initial=rules.initial if first == abstraction.initial else Foreign(None, first),
-        actions=tuple(map(watch, rules.actions)),
-        invariants={REFINES: _is_known},
+        actions=tuple(map(with_check, rules.actions)),
+        invariants={REFINES: _is_allowed},
     )
 
 
-def _is_known(state: Any) -> bool:
+def _is_allowed(state: Any) -> bool:
     """Every step is a step of the abstraction, or leaves its state unchanged."""
     return not isinstance(state, Foreign)

@@ -35,5 +35,7 @@ def is_a_run(rules: Rules, run: Behavior) -> bool:
     """Verify against the protocol that every step of `run` is enabled and leads to the next state."""
     actions = {action.name: action.rule for action in rules.actions}
     transitions: Sequence[tuple[Any, SpecStep, Any]] = list(zip(run.states, run.steps, run.states[1:], strict=False))
-    is_whole = len(run.states) == len(run.steps) + 1 and run.states[0] == rules.initial
-    return is_whole and all(actions[step.action](before, *step.chosen) == after for before, step, after in transitions)
+    is_well_formed = len(run.states) == len(run.steps) + 1 and run.states[0] == rules.initial
+    return is_well_formed and all(
+        actions[step.action](before, *step.chosen) == after for before, step, after in transitions
+    )

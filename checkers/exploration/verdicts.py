@@ -21,19 +21,19 @@ WIDTH: Final = 76
 
 def invariant_verdict(rules: Rules, explored: ExplorationResult) -> Verdict:
     """Return the verdict on the invariants for `explored`, a result of `explore(rules)`."""
-    about = {
+    evidence = {
         "states": explored.states,
         "generated": explored.generated,
         "depth": explored.depth,
         "fired": dict(explored.fired),
     }
     return conclude(
-        _broken(rules, explored),
+        _invariant_anomaly(rules, explored),
         undecided_reason=explored.cut_short,
-        vacuous=_vacuous(rules, explored),
+        vacuous=_vacuous_reason(rules, explored),
         checker=CHECKER,
         method=f"visiting {'' if explored.run or explored.cut_short else 'all '}{explored.states:,} states",
-        evidence=about,
+        evidence=evidence,
         notes=tuple(f"{name} was never enabled" for name in explored.never_fired),
     )
 
@@ -43,8 +43,8 @@ def liveness_verdict(goal: Goal, lasso: Lasso | None, states: int) -> Verdict:
     anomaly = None
     if lasso is not None:
         steps, cycle = lasso.back_to, len(lasso.run.steps) - lasso.back_to
-        then = f"the run repeats the last {_steps(cycle)} forever" if cycle else "the run stutters forever"
-        when = f"After {_steps(steps)}" if steps else "From the initial state"
+        then = f"the run repeats the last {_count_steps(cycle)} forever" if cycle else "the run stutters forever"
+        when = f"After {_count_steps(steps)}" if steps else "From the initial state"
         head = f"A fair run violates the liveness property: {_describe(goal.name, goal.holds)} {when} {then}."
         anomaly = Anomaly(kind=_kebab(goal.name), explanation=(head, *format_run(lasso.run)))
     method = f"searching for fair cycles in {states:,} states"
@@ -61,15 +61,15 @@ def format_run(run: Behavior) -> list[str]:
     return lines
 
 
-def _broken(rules: Rules, explored: ExplorationResult) -> Anomaly | None:
+def _invariant_anomaly(rules: Rules, explored: ExplorationResult) -> Anomaly | None:
     if explored.run is None:
         return None
     rule = _describe(explored.broken, rules.invariants[explored.broken])
-    head = f"After {_steps(len(explored.run.steps))} an invariant is violated: {rule}"
+    head = f"After {_count_steps(len(explored.run.steps))} an invariant is violated: {rule}"
     return Anomaly(kind=_kebab(explored.broken), explanation=(head, *format_run(explored.run)))
 
 
-def _vacuous(rules: Rules, explored: ExplorationResult) -> str:
+def _vacuous_reason(rules: Rules, explored: ExplorationResult) -> str:
     if not rules.invariants:
         return "the protocol has no invariants; mark one with @invariant"
     return "" if explored.generated > 1 else "no action is enabled in the initial state"
@@ -80,7 +80,7 @@ def _describe(name: str, rule: Any) -> str:
     return (inspect.getdoc(rule) or f"{name}.").partition("\n")[0]
 
 
-def _steps(number: int) -> str:
+def _count_steps(number: int) -> str:
     return "1 step" if number == 1 else f"{number:,} steps"
 
 

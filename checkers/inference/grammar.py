@@ -1,4 +1,8 @@
-"""The forms in which clients record requests and results, and the parsing of keys and values from them."""
+"""The forms in which clients record requests and results, and the parsing of keys and values from them.
+
+The *envelope* of a request or result is the set of fields that describe the message, such as `msg_id`. The other fields
+are its *payload*.
+"""
 
 from __future__ import annotations
 
@@ -15,20 +19,20 @@ KEY_ONLY_ACTIONS: Final = frozenset({"read", "get", "delete", "dequeue", "pop", 
 VALUE_ACTIONS: Final = frozenset({"write", "put", "append", "add", "broadcast", "enqueue", "push"})
 """The actions that take one value."""
 
-SETS: Final = frozenset({"add", "broadcast"})
+SET_ACTIONS: Final = frozenset({"add", "broadcast"})
 """The actions that may add an element to a set."""
 
-SWAPS: Final = frozenset({"cas"})
+CAS_ACTIONS: Final = frozenset({"cas"})
 """The actions that take an old and a new value."""
 
-REQUESTS: Final = KEY_ONLY_ACTIONS | VALUE_ACTIONS | SWAPS
+REQUEST_ACTIONS: Final = KEY_ONLY_ACTIONS | VALUE_ACTIONS | CAS_ACTIONS
 
 Request: TypeAlias = "tuple[Value, Value | Missing]"
 """A key and an argument. The argument is MISSING for actions that take only a key."""
 
 KEY: Final = ("key", "k")
 VALUE: Final = ("value", "v", "val", "element", "message", "delta", "amount")
-SHOWN: Final = (*VALUE, "values", "elements", "messages")
+RESULT_FIELDS: Final = (*VALUE, "values", "elements", "messages")
 _OLD: Final = ("old", "from", "expected", "expect", "compare", "current")
 _NEW: Final = ("new", "to", "desired", "update", "set", "swap", "value")
 
@@ -39,11 +43,11 @@ _STATUS: Final = ("status", "code", "status_code", "statuscode")
 NOT_FOUND: Final = 404
 """The HTTP status for an absent value."""
 
-_NOTHING: Final = re.compile(r"not.?found|no such|does.?n.?t exist|does not exist|absent|^nil$", re.IGNORECASE)
+_ABSENT_PATTERN: Final = re.compile(r"not.?found|no such|does.?n.?t exist|does not exist|absent|^nil$", re.IGNORECASE)
 """The messages by which clients report an absent value."""
 
 
-def with_key(action: str, recorded: Value, keys: Collection[Value] = ()) -> Request | None:
+def split_key(action: str, recorded: Value, keys: Collection[Value] = ()) -> Request | None:
     """Split an argument that includes its key, such as `"cart"`, `["cart", 3]` or `{"key": "cart", "value": 3}`.
 
     One of the known `keys` may also appear as a field name, as in `{"cart": 3}`.
@@ -51,17 +55,17 @@ def with_key(action: str, recorded: Value, keys: Collection[Value] = ()) -> Requ
     match recorded:
         case Map():
             fields = payload(recorded)
-            key, argument = field(fields, KEY), _asked(action, fields)
+            key, argument = field(fields, KEY), _extract_argument(action, fields)
             if isinstance(key, Missing) and len(recorded) == 1 and action not in KEY_ONLY_ACTIONS:
-                ((name, value),) = recorded.items()
-                return (name, without_key(action, value)) if name in keys else None
+                ((field_name, value),) = recorded.items()
+                return (field_name, unwrap_argument(action, value)) if field_name in keys else None
             if isinstance(key, Missing) or isinstance(argument, Missing):
                 return None
             return key, argument if action not in KEY_ONLY_ACTIONS else MISSING
-        case (key, old, new) if action in SWAPS and _is_key(key):
+        case (key, old, new) if action in CAS_ACTIONS and _is_key(key):
             return key, (old, new)
-        case (key, (_, _) | Map() as swap) if action in SWAPS and _is_key(key):
-            return key, without_key(action, swap)
+        case (key, (_, _) | Map() as swap) if action in CAS_ACTIONS and _is_key(key):
+            return key, unwrap_argument(action, swap)
         case (key, value) if _is_key(key) and (
             action in VALUE_ACTIONS or (action in KEY_ONLY_ACTIONS and value is None)
         ):
@@ -73,11 +77,11 @@ def with_key(action: str, recorded: Value, keys: Collection[Value] = ()) -> Requ
     return None
 
 
-def without_key(action: str, recorded: Value) -> Value:
+def unwrap_argument(action: str, recorded: Value) -> Value:
     """Normalize an argument without a key: `{"old": 1, "new": 2}` becomes `[1, 2]`, and `{"value": 3}` becomes 3."""
     if not isinstance(recorded, Map) or not isinstance(field(fields := payload(recorded), KEY), Missing):
         return recorded
-    argument = _asked(action, fields)
+    argument = _extract_argument(action, fields)
     return recorded if isinstance(argument, Missing) else argument
 
 
@@ -87,11 +91,11 @@ def payload(recorded: Mapping[str, Value]) -> dict[str, Value]:
     return {name: value for name, value in fields.items() if name not in _ENVELOPE}
 
 
-def _asked(action: str, recorded: Mapping[str, Value]) -> Value | Missing:
+def _extract_argument(action: str, recorded: Mapping[str, Value]) -> Value | Missing:
     """Return the argument in a request object, or MISSING if the object has other fields besides the key."""
     fields = {name: value for name, value in recorded.items() if name not in KEY}
     value = field(fields, VALUE) if len(fields) == 1 else MISSING
-    if action in SWAPS:
+    if action in CAS_ACTIONS:
         old, new = field(fields, _OLD), field(fields, _NEW)
         if len(fields) == 2 and not isinstance(old, Missing) and not isinstance(new, Missing):
             return old, new
@@ -112,15 +116,15 @@ def extract_value(recorded: Value) -> Value | Missing:
     values = [*_values(recorded)]
     if values:
         return values[0] if len(values) == 1 else MISSING
-    says_nothing = (not each or (isinstance(each, str) and _NOTHING.search(each)) for each in fields.values())
-    return None if all(says_nothing) else MISSING
+    means_absent = (not each or (isinstance(each, str) and _ABSENT_PATTERN.search(each)) for each in fields.values())
+    return None if all(means_absent) else MISSING
 
 
 def _values(recorded: Value) -> Iterator[Value]:
     """Yield the contents of all value fields, at any depth."""
     if isinstance(recorded, Map):
         for name, each in recorded.items():
-            if name.lower() in SHOWN:
+            if name.lower() in RESULT_FIELDS:
                 yield each
             else:
                 yield from _values(each)

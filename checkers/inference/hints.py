@@ -15,7 +15,7 @@ import numpy as np
 from ...histories.event import Missing
 from ...histories.history import History
 from ...histories.values import Map, Value, to_json
-from .grammar import KEY_ONLY_ACTIONS, SETS, SWAPS, VALUE_ACTIONS
+from .grammar import CAS_ACTIONS, KEY_ONLY_ACTIONS, SET_ACTIONS, VALUE_ACTIONS
 from .shapes import NOTHING, Shapes
 
 _EXAMINED_READS_MAX: Final = 1000
@@ -24,31 +24,35 @@ _EXAMINED_READS_MAX: Final = 1000
 _NUMBER: Final = re.compile(r"-?(?:0|[1-9]\d{0,17})", re.ASCII)
 
 
-def text_and_numbers(shapes: Shapes) -> tuple[str, ...]:
+def note_type_confusion(shapes: Shapes) -> tuple[str, ...]:
     """Return a note if a value was written as a number and read as a string, or vice versa."""
-    wrote, read = shapes.arguments(*VALUE_ACTIONS, *SWAPS), shapes.results(*KEY_ONLY_ACTIONS)
-    if not ((int in wrote and str in read) or (str in wrote and int in read) or tuple in wrote | read):
+    written_types, read_types = shapes.arguments(*VALUE_ACTIONS, *CAS_ACTIONS), shapes.results(*KEY_ONLY_ACTIONS)
+    if not (
+        (int in written_types and str in read_types)
+        or (str in written_types and int in read_types)
+        or tuple in written_types | read_types
+    ):
         return ()
-    given = {*_plain(shapes.given(*VALUE_ACTIONS, *SWAPS))}
-    for shown in islice(_plain(shapes.shown(*KEY_ONLY_ACTIONS)), _EXAMINED_READS_MAX):
-        if shown not in given and (other := _written_otherwise(shown)) in given:
-            kinds = ("text", "a number") if isinstance(shown, str) else ("a number", "text")
+    written = {*_scalars(shapes.distinct_arguments(*VALUE_ACTIONS, *CAS_ACTIONS))}
+    for value in islice(_scalars(shapes.distinct_results(*KEY_ONLY_ACTIONS)), _EXAMINED_READS_MAX):
+        if value not in written and (other := _convert_type(value)) in written:
+            kinds = ("text", "a number") if isinstance(value, str) else ("a number", "text")
             note = (
-                f"{to_json(shown)} was read, which is {kinds[0]}, and {to_json(other)} was written, which is {kinds[1]}: "
+                f"{to_json(value)} was read, which is {kinds[0]}, and {to_json(other)} was written, which is {kinds[1]}: "
                 "these are different values. If a client converted one to the other, fix the recording"
             )
             return (note,)
     return ()
 
 
-def _plain(values: Sequence[Value]) -> Iterator[int | str]:
+def _scalars(values: Sequence[Value]) -> Iterator[int | str]:
     for value in values:
         for part in value if isinstance(value, tuple) else (value,):
             if type(part) is int or type(part) is str:
                 yield part
 
 
-def _written_otherwise(value: int | str) -> int | str | None:
+def _convert_type(value: int | str) -> int | str | None:
     if isinstance(value, str):
         return int(value) if _NUMBER.fullmatch(value) else None
     return str(value)
@@ -56,52 +60,56 @@ def _written_otherwise(value: int | str) -> int | str | None:
 
 # --- type mismatches: if numbers are written and objects are read, only a part of each object is the value
 
-_IN: Final = frozenset({"write", "put", "enqueue", "push"})
-_OUT: Final = frozenset({"read", "get", "dequeue", "pop"})
+_WRITE_ACTIONS: Final = frozenset({"write", "put", "enqueue", "push"})
+_READ_ACTIONS: Final = frozenset({"read", "get", "dequeue", "pop"})
 _KINDS: Final[Mapping[type, str]] = {tuple: "an array", Map: "an object"}
 _PLAIN: Final = "a plain value"
 
 
 def find_type_mismatch(shapes: Shapes) -> str:
     """Describe a read whose type matches no written value, or return "". Reads of a set are compared by element."""
-    if shapes.actions <= SETS | {"read"}:
-        return _elements(shapes)
-    wrote, read = shapes.arguments(*_IN) - NOTHING, shapes.results(*_OUT) - NOTHING
-    if not shapes.actions <= _IN | _OUT | {"cas", "delete", "drain"} or not wrote:
+    if shapes.actions <= SET_ACTIONS | {"read"}:
+        return _find_element_mismatch(shapes)
+    written_types, read_types = shapes.arguments(*_WRITE_ACTIONS) - NOTHING, shapes.results(*_READ_ACTIONS) - NOTHING
+    if not shapes.actions <= _WRITE_ACTIONS | _READ_ACTIONS | {"cas", "delete", "drain"} or not written_types:
         return ""
-    kinds = {_kind(each) for each in wrote}
-    if {_kind(each) for each in read} <= kinds:
+    kinds = {_kind(each) for each in written_types}
+    if {_kind(each) for each in read_types} <= kinds:
         return ""
-    kinds |= {_kind(type(pair[-1])) for pair in shapes.given("cas") if isinstance(pair, tuple) and pair}
-    kinds |= _kinds_of_starts(shapes.history.header.initial)
-    odd = [value for value in shapes.shown(*_OUT) if value is not None and _kind(type(value)) not in kinds]
-    return _question(odd[0], shapes.given(*_IN)) if odd else ""
+    kinds |= {_kind(type(pair[-1])) for pair in shapes.distinct_arguments("cas") if isinstance(pair, tuple) and pair}
+    kinds |= _initial_kinds(shapes.history.header.initial)
+    mismatched = [
+        value
+        for value in shapes.distinct_results(*_READ_ACTIONS)
+        if value is not None and _kind(type(value)) not in kinds
+    ]
+    return _describe_mismatch(mismatched[0], shapes.distinct_arguments(*_WRITE_ACTIONS)) if mismatched else ""
 
 
-def _kinds_of_starts(initial: Value | Missing) -> set[str]:
+def _initial_kinds(initial: Value | Missing) -> set[str]:
     """Return the kinds of the initial values, which may be given per key."""
-    starts = [initial, *(initial.values() if isinstance(initial, Map) else ())]
-    return {_kind(type(each)) for each in starts if not isinstance(each, Missing)}
+    values = [initial, *(initial.values() if isinstance(initial, Map) else ())]
+    return {_kind(type(each)) for each in values if not isinstance(each, Missing)}
 
 
-def _elements(shapes: Shapes) -> str:
-    given = shapes.arguments(*SETS) - NOTHING
-    shown = next((each for each in shapes.shown("read") if isinstance(each, tuple) and each), ())
-    kinds = {_kind(each) for each in given}
-    if not given or any(_kind(type(each)) in kinds for each in shown):
+def _find_element_mismatch(shapes: Shapes) -> str:
+    added_types = shapes.arguments(*SET_ACTIONS) - NOTHING
+    elements = next((each for each in shapes.distinct_results("read") if isinstance(each, tuple) and each), ())
+    kinds = {_kind(each) for each in added_types}
+    if not added_types or any(_kind(type(each)) in kinds for each in elements):
         return ""
-    return _question(shown[0], shapes.given(*SETS)) if shown else ""
+    return _describe_mismatch(elements[0], shapes.distinct_arguments(*SET_ACTIONS)) if elements else ""
 
 
-def _kind(of: type) -> str:
-    return _KINDS.get(of, _PLAIN)
+def _kind(value_type: type) -> str:
+    return _KINDS.get(value_type, _PLAIN)
 
 
-def _question(out: Value, given: Iterable[Value]) -> str:
-    into = next((each for each in given if each is not None), None)
+def _describe_mismatch(read: Value, written: Iterable[Value]) -> str:
+    example = next((each for each in written if each is not None), None)
     return (
-        f"{to_json(out)} was read, which is {_kind(type(out))}, and what was written is {_kind(type(into))}, such as "
-        f"{to_json(into)}; record reads in the same form as writes"
+        f"{to_json(read)} was read, which is {_kind(type(read))}, and what was written is {_kind(type(example))}, such as "
+        f"{to_json(example)}; record reads in the same form as writes"
     )
 
 
@@ -111,21 +119,21 @@ _EXAMINED_EVENTS_MAX: Final = 2000
 """The number of events that are examined to recognize a history without some of its actions."""
 
 
-def suggest_omitting(history: History, about: Callable[[History], str]) -> str:
-    """Suggest omitting one or two actions if `about` recognizes the history without them; otherwise return ""."""
+def suggest_omitting(history: History, recognize: Callable[[History], str]) -> str:
+    """Suggest omitting one or two actions if `recognize` recognizes the history without them; otherwise return ""."""
     actions = sorted(Shapes(history).actions)
-    begin = history[:_EXAMINED_EVENTS_MAX]
-    for odd in chain(combinations(actions, 1), combinations(actions, 2)):
-        if len(actions) - len(odd) > 1 and (name := about(_without(begin, odd))):
-            which = " and ".join(odd)
-            them, change = ("them", "they change") if len(odd) > 1 else ("it", "it changes")
+    prefix = history[:_EXAMINED_EVENTS_MAX]
+    for omitted in chain(combinations(actions, 1), combinations(actions, 2)):
+        if len(actions) - len(omitted) > 1 and (name := recognize(_drop_actions(prefix, omitted))):
+            listed = " and ".join(omitted)
+            them, change = ("them", "they change") if len(omitted) > 1 else ("it", "it changes")
             return (
-                f"no checker for this yet: upheld does not know what {which} does. Without {them} this is a history of a {name}: "
+                f"no checker for this yet: upheld does not know what {listed} does. Without {them} this is a history of a {name}: "
                 f"if {change} nothing, remove {them} from the file"
             )
     return ""
 
 
-def _without(history: History, actions: tuple[str, ...]) -> History:
+def _drop_actions(history: History, actions: tuple[str, ...]) -> History:
     columns = history.columns
     return history.at_rows(np.flatnonzero(~(columns.has_action(actions) & columns.is_client())).tolist())

@@ -1,4 +1,7 @@
-"""The entry point of inference: take the model from the caller, the header or the operations, and normalize the history."""
+"""The entry point of inference: choose the model of a history, and normalize the history for it.
+
+The model comes from the caller, or else from the header, or else from the operations.
+"""
 
 from __future__ import annotations
 
@@ -14,27 +17,27 @@ from ...specs.objects.counter import Counter
 from ...specs.objects.registry import MODELS, model_named
 from ..verdict import Checker
 from .counters import infer_counter
-from .hints import find_type_mismatch, suggest_omitting, text_and_numbers
-from .locks import ACTIONS as LOCKS
+from .hints import find_type_mismatch, note_type_confusion, suggest_omitting
+from .locks import ACTIONS as LOCK_ACTIONS
 from .locks import infer_lock
-from .names import known_actions, with_found_start, with_standard_names
+from .names import known_actions, with_observed_initial, with_standard_names
 from .requests import normalize
 from .revision import Unclear
 from .shapes import NOTHING, Shapes
 from .transactions import (
-    LOGS,
+    LOG_STEPS,
     READS_AND_WRITES,
     TRANSACTION,
     are_opaque,
     as_transactions,
     has_empty_results,
-    look_for_long_forks,
+    is_long_fork_workload,
+    normalize_steps,
     step_names,
-    with_plain_steps,
 )
-from .workloads import WRITES, KnownWorkload, guess_workload, log, long_forks, match_workload
+from .workloads import WRITE_SET_NAME, KnownWorkload, guess_workload, log, long_forks, match_workload
 
-CELLS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"})
+REGISTER_ACTIONS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"})
 """The actions of objects that hold a single value per key."""
 
 
@@ -49,7 +52,7 @@ class InferenceResult:
         name: The name of the model or workload, for output.
         notes: The interpretations that were made. Show them with every verdict that depends on them.
         problem: Why the history cannot be checked and what to do, or "". A problem makes the verdict undecided.
-        is_of_cells: Whether the history reads and writes registers, as checkers of other consistency models require.
+        is_of_cells: Whether the history only reads and writes registers, as the weaker consistency models require.
     """
 
     history: History
@@ -67,117 +70,123 @@ def infer(history: History, model: Model[Any] | str | None = None) -> InferenceR
     Args:
         history: The recorded history.
         model: The model, if the user chose one; otherwise the header or the operations determine it. A user's own
-            model, and
-            a built-in one that sets `takes_raw_history`, receives the history unchanged.
+            model receives the history unchanged, as does a built-in one that sets `takes_raw_history`.
 
     Raises:
         UsageError: There is no model with the given name.
         MalformedHistory: The history is malformed.
     """
-    named = history.header.model if model is None else None
-    if named is not None and named not in MODELS:
-        problem = f"the header names the unknown model {named}; the models are {', '.join(MODELS)}"
-        return InferenceResult(history=history, problem=problem, is_of_cells=Shapes(history).actions <= CELLS)
-    declared = model if named is None else named
-    known = model_named(declared) if isinstance(declared, str) else declared
-    is_builtin = type(known) in MODELS.values()
-    if known is not None and (not is_builtin or (isinstance(known, BuiltinModel) and known.takes_raw_history)):
-        return InferenceResult(history=history, model=known, name=model_name(known))
-    found = _normalize(history, known)
-    if found.problem and not found.name and known is None:
-        return replace(found, problem=suggest_omitting(history, _name_of) or found.problem)
-    unknown = [] if known is None or named is None else sorted(Shapes(found.history).actions - known.actions)
-    if unknown and not found.problem:
-        return replace(found, problem=f"the header names the model {named}, which does not have {', '.join(unknown)}")
-    return found
+    header_model = history.header.model if model is None else None
+    if header_model is not None and header_model not in MODELS:
+        problem = f"the header names the unknown model {header_model}; the models are {', '.join(MODELS)}"
+        return InferenceResult(
+            history=history, problem=problem, is_of_cells=Shapes(history).actions <= REGISTER_ACTIONS
+        )
+    requested = model if header_model is None else header_model
+    resolved = model_named(requested) if isinstance(requested, str) else requested
+    is_builtin = type(resolved) in MODELS.values()
+    if resolved is not None and (not is_builtin or (isinstance(resolved, BuiltinModel) and resolved.takes_raw_history)):
+        return InferenceResult(history=history, model=resolved, name=model_name(resolved))
+    result = _normalize(history, resolved)
+    if result.problem and not result.name and resolved is None:
+        return replace(result, problem=suggest_omitting(history, _recognize) or result.problem)
+    unknown_actions = (
+        [] if resolved is None or header_model is None else sorted(Shapes(result.history).actions - resolved.actions)
+    )
+    if unknown_actions and not result.problem:
+        return replace(
+            result,
+            problem=f"the header names the model {header_model}, which does not have {', '.join(unknown_actions)}",
+        )
+    return result
 
 
-def _name_of(history: History) -> str:
+def _recognize(history: History) -> str:
     """Return the name of the history's model or workload, or "" if it cannot be checked."""
-    found = _normalize(history, None)
-    return "" if found.problem else found.name
+    result = _normalize(history, None)
+    return "" if result.problem else result.name
 
 
-def _normalize(history: History, known: Model[Any] | None) -> InferenceResult:
-    """Normalize the history for the `known` model, or for the one that its operations suggest."""
+def _normalize(history: History, model: Model[Any] | None) -> InferenceResult:
+    """Normalize the history for `model` or, if that is None, for the model that its operations suggest."""
     shapes = Shapes(history)
-    words = step_names(shapes)
+    steps = step_names(shapes)
     if (
-        words & {"read", "write"}
-        or (words and has_empty_results(shapes))
-        or (not words and shapes.actions == {TRANSACTION})
+        steps & {"read", "write"}
+        or (steps and has_empty_results(shapes))
+        or (not steps and shapes.actions == {TRANSACTION})
     ):
-        shapes = Shapes(with_plain_steps(history))
-        words = step_names(shapes)
-    if words:
-        return _of_transactions(shapes, words, known)
-    if known is None and are_opaque(shapes):
+        shapes = Shapes(normalize_steps(history))
+        steps = step_names(shapes)
+    if steps:
+        return _infer_transactions(shapes, steps, model)
+    if model is None and are_opaque(shapes):
         problem = (
             'no checker for this yet: transactions that are not lists of reads and writes, such as [["r","x",null]]'
         )
         return InferenceResult(history=history, name="transactions", problem=problem)
-    history, begins = with_found_start(history)
-    if (counted := _of_counters(history, known)) is not None:
-        return replace(counted, notes=(*begins, *counted.notes))
-    history, renamed = with_standard_names(history, known_actions() if known is None else known.actions)
-    if Shapes(history).actions <= LOCKS and shapes.actions:
-        return _of_locks(history, known, renamed)
+    history, initial_notes = with_observed_initial(history)
+    if (counter := _try_counter(history, model)) is not None:
+        return replace(counter, notes=(*initial_notes, *counter.notes))
+    history, rename_notes = with_standard_names(history, known_actions() if model is None else model.actions)
+    if Shapes(history).actions <= LOCK_ACTIONS and shapes.actions:
+        return _infer_locks(history, model, rename_notes)
     history, notes, problem = normalize(history)
     shapes = Shapes(history)
-    workload = _named(known) if known is not None else match_workload(shapes) or guess_workload(shapes)
-    problem = problem or workload.problem or ("" if workload.name == WRITES else find_type_mismatch(shapes))
+    workload = _workload_for(model) if model is not None else match_workload(shapes) or guess_workload(shapes)
+    problem = problem or workload.problem or ("" if workload.name == WRITE_SET_NAME else find_type_mismatch(shapes))
     return InferenceResult(
         history=history,
         model=workload.model,
         checker=workload.checker,
         name=workload.name,
-        notes=(*begins, *renamed, *notes, *filter(None, (workload.note,)), *text_and_numbers(shapes)),
+        notes=(*initial_notes, *rename_notes, *notes, *filter(None, (workload.note,)), *note_type_confusion(shapes)),
         problem=problem,
-        is_of_cells=workload.checker is None and shapes.actions <= CELLS and not problem,
+        is_of_cells=workload.checker is None and shapes.actions <= REGISTER_ACTIONS and not problem,
     )
 
 
-def _of_counters(history: History, known: Model[Any] | None) -> InferenceResult | None:
-    if known is not None and not isinstance(known, Counter):
+def _try_counter(history: History, model: Model[Any] | None) -> InferenceResult | None:
+    if model is not None and not isinstance(model, Counter):
         return None
     try:
-        found = infer_counter(history, known)
+        inferred = infer_counter(history, model)
     except Unclear as unclear:
         return InferenceResult(history=history, name="counter", problem=str(unclear))
-    if found is None:
+    if inferred is None:
         return None
-    normalized, workload = found
+    normalized, workload = inferred
     return InferenceResult(
         history=normalized, model=workload.model, checker=workload.checker, name=workload.name, notes=(workload.note,)
     )
 
 
-def _of_locks(history: History, known: Model[Any] | None, notes: tuple[str, ...]) -> InferenceResult:
-    model, shapes = known, Shapes(history)
-    if model is None or not (shapes.arguments(*LOCKS) <= NOTHING and shapes.results(*LOCKS) <= {bool}):
+def _infer_locks(history: History, requested: Model[Any] | None, notes: tuple[str, ...]) -> InferenceResult:
+    model, shapes = requested, Shapes(history)
+    if model is None or not (shapes.arguments(*LOCK_ACTIONS) <= NOTHING and shapes.results(*LOCK_ACTIONS) <= {bool}):
         try:
             history, mutex, note = infer_lock(history)
         except Unclear as unclear:
             return InferenceResult(history=history, name="mutex", problem=str(unclear))
-        model, notes = (mutex, (*notes, note)) if known is None else (known, notes)
+        model, notes = (mutex, (*notes, note)) if requested is None else (requested, notes)
     header = msgspec.structs.replace(history.header, model=model_name(model))  # so that an excerpt gets the same model
     history = History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
     return InferenceResult(history=history, model=model, name=model_name(model), notes=notes)
 
 
-def _of_transactions(shapes: Shapes, words: frozenset[str], known: Model[Any] | None) -> InferenceResult:
-    history = as_transactions(shapes.history) if words <= READS_AND_WRITES else shapes.history
-    if known is not None:
-        workload = _named(known)
-    elif words <= LOGS:
+def _infer_transactions(shapes: Shapes, step_names: frozenset[str], model: Model[Any] | None) -> InferenceResult:
+    history = as_transactions(shapes.history) if step_names <= READS_AND_WRITES else shapes.history
+    if model is not None:
+        workload = _workload_for(model)
+    elif step_names <= LOG_STEPS:
         workload = log()
-    elif not words <= READS_AND_WRITES:
-        steps = ", ".join(sorted(words))
+    elif not step_names <= READS_AND_WRITES:
+        listed = ", ".join(sorted(step_names))
         workload = KnownWorkload(
-            "transactions", problem=f"no checker for this yet: transactions that consist of {steps}"
+            "transactions", problem=f"no checker for this yet: transactions that consist of {listed}"
         )
     else:
-        workload = long_forks() if look_for_long_forks(shapes) else guess_workload(Shapes(history))
+        workload = long_forks() if is_long_fork_workload(shapes) else guess_workload(Shapes(history))
     return InferenceResult(
         history=history,
         model=workload.model,
@@ -185,9 +194,9 @@ def _of_transactions(shapes: Shapes, words: frozenset[str], known: Model[Any] | 
         name=workload.name,
         notes=tuple(filter(None, (workload.note,))),
         problem=workload.problem,
-        is_of_cells=words <= READS_AND_WRITES,
+        is_of_cells=step_names <= READS_AND_WRITES,
     )
 
 
-def _named(model: Model[Any]) -> KnownWorkload:
+def _workload_for(model: Model[Any]) -> KnownWorkload:
     return KnownWorkload(model_name(model), model=model)

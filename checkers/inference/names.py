@@ -14,20 +14,20 @@ from ...histories.history import History
 from ...histories.values import to_json
 from ...specs.objects.register import INITIAL_READ
 from ...specs.objects.registry import MODELS
-from .objects import names_beside_others
+from .objects import resolve_names_by_context
 from .shapes import Shapes
 
 _WORKLOAD_SYNONYMS: Final = {"increment": ("inc", "incr"), "decrement": ("dec", "decr")}
 """Synonyms for the actions that only workload checkers have. Models declare their own."""
 
-_BY_KEY: Final = {"read": "get", "write": "put"}
+_KEY_VALUE_NAMES: Final = {"read": "get", "write": "put"}
 """The key-value store's names for the actions of a register."""
 
-_CELLS: Final = frozenset({"read", "write", "get", "put", "append", "cas", "delete"})
-_OF_MAPS: Final = frozenset({"get", "put", "append", "delete"})
+_KEY_VALUE_ACTIONS: Final = frozenset({"read", "write", "get", "put", "append", "cas", "delete"})
+_MAP_ONLY_ACTIONS: Final = frozenset({"get", "put", "append", "delete"})
 
 
-ELEMENTS: Final = frozenset({"add", "contains", "read", "remove"})
+_ELEMENT_SET_ACTIONS: Final = frozenset({"add", "contains", "read", "remove"})
 """The actions of a set with removals. In other histories, `remove` means `delete`."""
 
 _WORKLOAD_ACTIONS: Final = (
@@ -75,43 +75,43 @@ def known_actions() -> frozenset[str]:
 
 def plain_name(action: str) -> str:
     """Convert an action to kebab case and drop its receiver and object: `hits.getAndAdd` becomes `get-and-add`."""
-    words = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "-", action).lower().replace("_", "-").strip("!?:/")
-    name = re.split(r"[.:/]+", words)[-1]
+    kebab = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "-", action).lower().replace("_", "-").strip("!?:/")
+    name = re.split(r"[.:/]+", kebab)[-1]
     verb, _, noun = name.rpartition("-")
     return verb if noun in _NOUNS and (verb in known_actions() or verb in _standard_names()) else name
 
 
-def with_standard_names(history: History, known: Collection[str]) -> tuple[History, tuple[str, ...]]:
+def with_standard_names(history: History, model_actions: Collection[str]) -> tuple[History, tuple[str, ...]]:
     """Rename actions to their standard names if that makes all of them known. Return the history and a note per rename."""
     shapes = Shapes(history)
-    asked = sorted(shapes.actions)
-    plain, standard = {action: plain_name(action) for action in asked}, _standard_names()
+    recorded_actions = sorted(shapes.actions)
+    plain, standard = {action: plain_name(action) for action in recorded_actions}, _standard_names()
     names: Mapping[str, str] = {
-        action: action if action in known else standard.get(name, name) for action, name in plain.items()
+        action: action if action in model_actions else standard.get(name, name) for action, name in plain.items()
     }
-    if not any({*names.values()} <= kind for kind in _action_sets()):
-        names = names_beside_others(shapes, plain) or names
-    if {*names.values()} <= _CELLS and {*names.values()} & _OF_MAPS:
-        names = {action: _BY_KEY.get(name, name) for action, name in names.items()}
-    if names.keys() == {*names.values()} or not {*names.values()} <= {*known, *ELEMENTS}:
+    if not any({*names.values()} <= action_set for action_set in _action_sets()):
+        names = resolve_names_by_context(shapes, plain) or names
+    if {*names.values()} <= _KEY_VALUE_ACTIONS and {*names.values()} & _MAP_ONLY_ACTIONS:
+        names = {action: _KEY_VALUE_NAMES.get(name, name) for action, name in names.items()}
+    if names.keys() == {*names.values()} or not {*names.values()} <= {*model_actions, *_ELEMENT_SET_ACTIONS}:
         return history, ()
     columns = history.columns
     actions = list(dict.fromkeys((*columns.actions, *names.values())))
-    means = np.array([actions.index(names.get(action, action)) for action in columns.actions], dtype=np.int32)
-    action = np.where(columns.is_client(), means[columns.action], columns.action)
+    new_codes = np.array([actions.index(names.get(action, action)) for action in columns.actions], dtype=np.int32)
+    action = np.where(columns.is_client(), new_codes[columns.action], columns.action)
     columns = msgspec.structs.replace(columns, actions=tuple(actions), action=action)
     notes = tuple(f"{action} is treated as {name}" for action, name in names.items() if action != name)
-    found = History(columns, header=history.header, notes=history.notes, path=history.path, lines=history.lines)
-    return found, notes
+    renamed = History(columns, header=history.header, notes=history.notes, path=history.path, lines=history.lines)
+    return renamed, notes
 
 
-def with_found_start(history: History) -> tuple[History, tuple[str, ...]]:
+def with_observed_initial(history: History) -> tuple[History, tuple[str, ...]]:
     """Set the header's initial value from the `read-init` operations, if they all returned the same value."""
     if INITIAL_READ not in history.columns.actions or not isinstance(history.header.initial, Missing):
         return history, ()
-    found = Shapes(history).shown(INITIAL_READ)
-    if len(found) != 1 or found[0] is None:
+    initial_values = Shapes(history).distinct_results(INITIAL_READ)
+    if len(initial_values) != 1 or initial_values[0] is None:
         return history, ()
-    header = msgspec.structs.replace(history.header, initial=found[0])
-    begun = History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
-    return begun, (f"registers start with {to_json(found[0])}, the result of {INITIAL_READ}",)
+    header = msgspec.structs.replace(history.header, initial=initial_values[0])
+    updated = History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
+    return updated, (f"registers start with {to_json(initial_values[0])}, the result of {INITIAL_READ}",)

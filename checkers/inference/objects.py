@@ -7,33 +7,33 @@ from typing import Final, NamedTuple
 
 from .shapes import NOTHING, Shapes
 
-Words = Mapping[str, frozenset[str]]
+Synonyms = Mapping[str, frozenset[str]]
 
 
-class _Object(NamedTuple):
+class _ObjectKind(NamedTuple):
     """A kind of object: the synonyms of its actions, and a test that distinguishes it from other kinds."""
 
-    words: Words
-    looks_like: Callable[[Shapes, Mapping[str, str]], bool]
+    synonyms: Synonyms
+    matches: Callable[[Shapes, Mapping[str, str]], bool]
 
 
-def names_beside_others(shapes: Shapes, plain: Mapping[str, str]) -> Mapping[str, str] | None:
+def resolve_names_by_context(shapes: Shapes, plain: Mapping[str, str]) -> Mapping[str, str] | None:
     """Return the standard name of each action, if all of them belong to one kind of object.
 
     Args:
         shapes: The types of the arguments and results.
         plain: The `plain_name` of each action.
     """
-    for known in _OBJECTS:
-        names = {action: _meaning(word, known.words) for action, word in plain.items()}
-        found = {action: name for action, name in names.items() if name is not None}
-        if len(found) == len(names) and known.looks_like(shapes, found):
-            return found
+    for kind in _OBJECT_KINDS:
+        names = {action: _standard_name(plain_name, kind.synonyms) for action, plain_name in plain.items()}
+        resolved = {action: name for action, name in names.items() if name is not None}
+        if len(resolved) == len(names) and kind.matches(shapes, resolved):
+            return resolved
     return None
 
 
-def _meaning(word: str, words: Words) -> str | None:
-    return next((name for name, others in words.items() if word == name or word in others), None)
+def _standard_name(plain_name: str, synonyms: Synonyms) -> str | None:
+    return next((name for name, others in synonyms.items() if plain_name == name or plain_name in others), None)
 
 
 def _has(*wanted: str) -> Callable[[Shapes, Mapping[str, str]], bool]:
@@ -41,7 +41,7 @@ def _has(*wanted: str) -> Callable[[Shapes, Mapping[str, str]], bool]:
     return lambda _, names: {*wanted} <= {*names.values()}
 
 
-def _shows_elements(shapes: Shapes, names: Mapping[str, str]) -> bool:
+def _reads_arrays(shapes: Shapes, names: Mapping[str, str]) -> bool:
     """Return whether elements are added and reads return arrays."""
     reads = [action for action, name in names.items() if name == "read"]
     return "add" in names.values() and tuple in shapes.results(*reads)
@@ -49,11 +49,11 @@ def _shows_elements(shapes: Shapes, names: Mapping[str, str]) -> bool:
 
 def _changes_elements(shapes: Shapes, names: Mapping[str, str]) -> bool:
     """Return whether single elements are added, and removed or looked up, without keys."""
-    done = {*names.values()}
+    actions = {*names.values()}
     changes = [action for action, name in names.items() if name != "read"]
     reads = [action for action, name in names.items() if name == "read"]
     is_plain = tuple not in shapes.arguments(*changes) and shapes.results(*reads) <= NOTHING | {tuple}
-    return "add" in done and bool(done & {"remove", "contains"}) and is_plain and not shapes.has_keys
+    return "add" in actions and bool(actions & {"remove", "contains"}) and is_plain and not shapes.has_keys
 
 
 def _has_keys(shapes: Shapes, names: Mapping[str, str]) -> bool:
@@ -62,8 +62,8 @@ def _has_keys(shapes: Shapes, names: Mapping[str, str]) -> bool:
     return "put" in names.values() and (shapes.has_keys or str in shapes.arguments(*reads))
 
 
-_OBJECTS: Final = (
-    _Object(
+_OBJECT_KINDS: Final = (
+    _ObjectKind(
         {
             "enqueue": frozenset(
                 {"enq", "offer", "put", "push", "publish", "produce", "send", "submit", "add", "append"}
@@ -72,11 +72,11 @@ _OBJECTS: Final = (
         },
         _has("enqueue", "dequeue"),
     ),
-    _Object({"enqueue": frozenset({"lpush"}), "dequeue": frozenset({"rpop"})}, _has("enqueue", "dequeue")),
-    _Object({"enqueue": frozenset({"rpush"}), "dequeue": frozenset({"lpop"})}, _has("enqueue", "dequeue")),
-    _Object({"push": frozenset({"lpush"}), "pop": frozenset({"lpop"})}, _has("push", "pop")),
-    _Object({"push": frozenset({"rpush"}), "pop": frozenset({"rpop"})}, _has("push", "pop")),
-    _Object(
+    _ObjectKind({"enqueue": frozenset({"lpush"}), "dequeue": frozenset({"rpop"})}, _has("enqueue", "dequeue")),
+    _ObjectKind({"enqueue": frozenset({"rpush"}), "dequeue": frozenset({"lpop"})}, _has("enqueue", "dequeue")),
+    _ObjectKind({"push": frozenset({"lpush"}), "pop": frozenset({"lpop"})}, _has("push", "pop")),
+    _ObjectKind({"push": frozenset({"rpush"}), "pop": frozenset({"rpop"})}, _has("push", "pop")),
+    _ObjectKind(
         {
             "acquire": frozenset(
                 {"lock", "try-lock", "try-acquire", "take", "obtain", "grab", "claim", "hold", "enter"}
@@ -85,16 +85,16 @@ _OBJECTS: Final = (
         },
         _has("acquire", "release"),
     ),
-    _Object(
+    _ObjectKind(
         {
             "add": frozenset({"insert", "sadd", "put"}),
             "read": frozenset(
                 {"get", "members", "smembers", "elements", "list", "all", "get-all", "values", "items", "contents"}
             ),
         },
-        _shows_elements,
+        _reads_arrays,
     ),
-    _Object(
+    _ObjectKind(
         {
             "add": frozenset({"insert", "sadd"}),
             "remove": frozenset({"delete", "discard", "srem", "del", "erase"}),
@@ -103,14 +103,14 @@ _OBJECTS: Final = (
         },
         _changes_elements,
     ),
-    _Object(
+    _ObjectKind(
         {
             "transfer": frozenset({"move", "pay", "send-money"}),
             "read": frozenset({"balances", "get-balances", "accounts", "read-all", "get-all", "snapshot"}),
         },
         _has("transfer", "read"),
     ),
-    _Object(
+    _ObjectKind(
         {
             "put": frozenset({"insert", "set", "store", "save", "write", "upsert", "update", "assign"}),
             "get": frozenset({"read", "lookup", "look-up", "find", "fetch", "select", "query", "load", "retrieve"}),

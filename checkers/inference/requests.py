@@ -13,13 +13,13 @@ import numpy as np
 from ...histories.columnar.columns import ABSENT
 from ...histories.history import History
 from ...histories.values import Map, Value
-from .banks import ACTIONS as BANKS
+from .banks import ACTIONS as BANK_ACTIONS
 from .banks import normalize_bank
-from .grammar import KEY_ONLY_ACTIONS, REQUESTS, VALUE_ACTIONS, payload, with_key, without_key
+from .grammar import KEY_ONLY_ACTIONS, REQUEST_ACTIONS, VALUE_ACTIONS, payload, split_key, unwrap_argument
 from .results import drop_acknowledgements, is_acknowledgement, normalize_cas, unwrap_ids, unwrap_reads
 from .revision import Mask, Revision, Unclear
 
-_COUNTED: Final = frozenset({"add"})
+_OPTIONAL_VALUE_ACTIONS: Final = frozenset({"add"})
 """The actions whose value is optional: `add` without a value increments a counter by 1."""
 
 
@@ -48,56 +48,57 @@ def normalize(history: History) -> NormalizationResult:
     return NormalizationResult(revision.history(), tuple(notes))
 
 
-def _blanks(revision: Revision) -> Iterable[str]:
+def _drop_empty_arguments(revision: Revision) -> Iterable[str]:
     """Drop empty arguments: `[]`, `{}`, and objects that have only envelope fields."""
-    selected = revision.does(*KEY_ONLY_ACTIONS) & revision.has_value(revision.argument)
+    selected = revision.has_action(*KEY_ONLY_ACTIONS) & revision.has_value(revision.argument)
     for code, recorded in revision.distinct(revision.argument[selected]):
         if recorded == () or (isinstance(recorded, Map) and not payload(recorded)):
             revision.argument = np.where(selected & (revision.argument == code), np.int32(ABSENT), revision.argument)
     return ()
 
 
-def _keys(revision: Revision) -> Iterator[str]:
+def _extract_keys(revision: Revision) -> Iterator[str]:
     """Move keys out of the arguments of operations that have none, unless reads merely repeat their results there."""
-    bare = revision.key == ABSENT
-    reads = revision.does(*KEY_ONLY_ACTIONS) & revision.has_value(revision.argument) & bare
-    known = _known_keys(revision, reads)
+    keyless = revision.key == ABSENT
+    reads = revision.has_action(*KEY_ONLY_ACTIONS) & revision.has_value(revision.argument) & keyless
+    known_keys = _known_keys(revision, reads)
     if not reads.any():
-        yield from _named_otherwise(revision, bare, known)
+        yield from _extract_remaining_keys(revision, keyless, known_keys)
         return
     keys, arguments = revision.key, revision.argument
     for action in sorted(revision.actions):
-        selected = revision.does(action) & bare
+        selected = revision.has_action(action) & keyless
         parts = {
-            code: with_key(action, recorded, known) for code, recorded in revision.distinct(revision.argument[selected])
+            code: split_key(action, recorded, known_keys)
+            for code, recorded in revision.distinct(revision.argument[selected])
         }
-        named = {code: part for code, part in parts.items() if part is not None}
-        keys = revision.replaced(keys, selected, revision.argument, {code: key for code, (key, _) in named.items()})
-        arguments = revision.replaced(
-            arguments, selected, revision.argument, {code: recorded for code, (_, recorded) in named.items()}
+        parsed = {code: part for code, part in parts.items() if part is not None}
+        keys = revision.substitute(keys, selected, revision.argument, {code: key for code, (key, _) in parsed.items()})
+        arguments = revision.substitute(
+            arguments, selected, revision.argument, {code: recorded for code, (_, recorded) in parsed.items()}
         )
-    nameless = keys == ABSENT
+    still_keyless = keys == ABSENT
     completed = reads & revision.is_ok
-    repeats = np.array_equal(revision.raw_argument[completed], revision.raw_result[completed])
-    if repeats and (nameless.any() or revision.actions <= KEY_ONLY_ACTIONS):
+    echoes_results = np.array_equal(revision.raw_argument[completed], revision.raw_result[completed])
+    if echoes_results and (still_keyless.any() or revision.actions <= KEY_ONLY_ACTIONS):
         revision.argument = np.where(reads, np.int32(ABSENT), revision.argument)
         return
-    groups = nameless & reads & np.isin(revision.argument, [*_groups(revision, reads)])
-    if groups.any():
+    multi_key_reads = still_keyless & reads & np.isin(revision.argument, [*_multi_key_codes(revision, reads)])
+    if multi_key_reads.any():
         raise Unclear(
-            f"{revision.example(groups)} reads several keys. If it reads them atomically, record "
+            f"{revision.example(multi_key_reads)} reads several keys. If it reads them atomically, record "
             'transactions, such as [["r","a",1],["r","b",2]]; if not, record a read for each key'
         )
-    if nameless.any():
+    if still_keyless.any():
         raise Unclear(
-            f"{revision.example(reads)} seems to name a key, but {revision.example(nameless)} does not. "
+            f"{revision.example(reads)} seems to name a key, but {revision.example(still_keyless)} does not. "
             'Give each operation its key in a "key" field'
         )
     revision.key, revision.argument, revision.has_keys = keys, arguments, True
     yield f"keys are taken from arguments, as in {revision.example(reads)}"
 
 
-def _groups(revision: Revision, reads: Mask) -> Iterator[int]:
+def _multi_key_codes(revision: Revision, reads: Mask) -> Iterator[int]:
     """Yield the codes of the read arguments that name several keys."""
     for code, recorded in revision.distinct(revision.argument[reads]):
         if isinstance(recorded, tuple) and len(recorded) > 1 and all(isinstance(key, str) for key in recorded):
@@ -106,84 +107,108 @@ def _groups(revision: Revision, reads: Mask) -> Iterator[int]:
 
 def _known_keys(revision: Revision, reads: Mask) -> frozenset[Value]:
     """Return the keys that appear in these reads or in key fields."""
-    parts = [with_key("read", recorded) for _, recorded in revision.distinct(revision.argument[reads])]
+    parts = [split_key("read", recorded) for _, recorded in revision.distinct(revision.argument[reads])]
     fields: list[Value] = [key for _, key in revision.distinct(revision.key) if key is not None]
     return frozenset((*fields, *(part[0] for part in parts if part is not None)))
 
 
-def _named_otherwise(revision: Revision, bare: Mask, known: Collection[Value]) -> Iterator[str]:
+def _extract_remaining_keys(revision: Revision, keyless: Mask, known_keys: Collection[Value]) -> Iterator[str]:
     """If only some operations have a key field, extract the same keys from the arguments of the other updates."""
-    if not known or not bare.any():
+    if not known_keys or not keyless.any():
         return
     for action in sorted(revision.actions - KEY_ONLY_ACTIONS):
-        selected = bare & revision.does(action)
+        selected = keyless & revision.has_action(action)
         parts = {
-            code: with_key(action, recorded, known) for code, recorded in revision.distinct(revision.argument[selected])
+            code: split_key(action, recorded, known_keys)
+            for code, recorded in revision.distinct(revision.argument[selected])
         }
-        named = {code: part for code, part in parts.items() if part is not None and part[0] in known}
-        if named:
-            rows = selected & np.isin(revision.argument, [*named])
-            asked = revision.argument
-            revision.key = revision.replaced(revision.key, rows, asked, {code: part[0] for code, part in named.items()})
-            normalized = {code: part[1] for code, part in named.items()}
-            revision.argument, revision.has_keys = revision.replaced(asked, rows, asked, normalized), True
+        parsed = {code: part for code, part in parts.items() if part is not None and part[0] in known_keys}
+        if parsed:
+            rows = selected & np.isin(revision.argument, [*parsed])
+            arguments = revision.argument
+            revision.key = revision.substitute(
+                revision.key, rows, arguments, {code: part[0] for code, part in parsed.items()}
+            )
+            normalized = {code: part[1] for code, part in parsed.items()}
+            revision.argument, revision.has_keys = revision.substitute(arguments, rows, arguments, normalized), True
             yield f"keys are taken from arguments, as in {revision.example(rows)}"
 
 
-def _objects(revision: Revision) -> Iterator[str]:
+def _unwrap_objects(revision: Revision) -> Iterator[str]:
     """Unwrap values from request objects without a key, if every written object is such a wrapper."""
     for action in sorted(revision.actions - KEY_ONLY_ACTIONS):
-        selected = revision.does(action)
+        selected = revision.has_action(action)
         objects = [
             (code, each) for code, each in revision.distinct(revision.argument[selected]) if isinstance(each, Map)
         ]
-        normalized = {code: taken for code, each in objects if (taken := without_key(action, each)) is not each}
+        normalized = {
+            code: unwrapped for code, each in objects if (unwrapped := unwrap_argument(action, each)) is not each
+        }
         if normalized and len(normalized) == len(objects):
             rows = selected & np.isin(revision.argument, [*normalized])
-            revision.argument = revision.replaced(revision.argument, selected, revision.argument, normalized)
+            revision.argument = revision.substitute(revision.argument, selected, revision.argument, normalized)
             yield f"values are taken from objects, as in {revision.example(rows)}"
 
 
-def _arrays(revision: Revision) -> Iterator[str]:
+def _unwrap_arrays(revision: Revision) -> Iterator[str]:
     """Unwrap values from argument lists, as in `write([3])`, unless reads also return arrays."""
-    selected = revision.does(*VALUE_ACTIONS)
+    selected = revision.has_action(*VALUE_ACTIONS)
     arguments = revision.distinct(revision.argument[selected & revision.has_value(revision.argument)])
     if not arguments or not all(isinstance(each, tuple) and len(each) == 1 for _, each in arguments):
         return
-    if any(isinstance(each, tuple) for _, each in revision.distinct(revision.result[revision.does(*KEY_ONLY_ACTIONS)])):
+    if any(
+        isinstance(each, tuple)
+        for _, each in revision.distinct(revision.result[revision.has_action(*KEY_ONLY_ACTIONS)])
+    ):
         return
     normalized = {code: each[0] for code, each in arguments if isinstance(each, tuple)}
-    revision.argument = revision.replaced(revision.argument, selected, revision.argument, normalized)
+    revision.argument = revision.substitute(revision.argument, selected, revision.argument, normalized)
     yield f"values are taken from argument lists, as in {revision.example(selected)}"
 
 
-def _late_values(revision: Revision) -> Iterator[str]:
+def _take_values_from_completions(revision: Revision) -> Iterator[str]:
     """Take written values from the completions if no invocation has one."""
-    reads = revision.distinct(revision.result[revision.does("read")]) if revision.actions & _COUNTED else []
+    reads = (
+        revision.distinct(revision.result[revision.has_action("read")])
+        if revision.actions & _OPTIONAL_VALUE_ACTIONS
+        else []
+    )
     is_set = any(isinstance(each, tuple) for _, each in reads)
-    for action in sorted(revision.actions & (VALUE_ACTIONS if is_set else VALUE_ACTIONS - _COUNTED)):
-        selected = revision.does(action)
-        late = selected & revision.has_value(revision.raw_result)
-        if revision.has_value(revision.argument[selected]).any() or not late.any():
+    for action in sorted(revision.actions & (VALUE_ACTIONS if is_set else VALUE_ACTIONS - _OPTIONAL_VALUE_ACTIONS)):
+        selected = revision.has_action(action)
+        has_late_value = selected & revision.has_value(revision.raw_result)
+        if revision.has_value(revision.argument[selected]).any() or not has_late_value.any():
             continue
-        results = dict(revision.distinct(revision.raw_result[late]))
+        results = dict(revision.distinct(revision.raw_result[has_late_value]))
         if all(is_acknowledgement(each) for each in results.values()):
             continue
-        if (unknown := selected & ~late & revision.is_pending).any():
+        if (unknown := selected & ~has_late_value & revision.is_pending).any():
             raise Unclear(
                 f"the value of {revision.example(unknown)} is unknown: it is pending, and only completions have values. "
                 "Record the value with the invocation, too"
             )
-        parts = {code: with_key(action, each) if revision.has_keys else None for code, each in results.items()}
+        parts = {code: split_key(action, each) if revision.has_keys else None for code, each in results.items()}
         normalized = {code: each if (part := parts[code]) is None else part[1] for code, each in results.items()}
-        revision.argument = revision.replaced(revision.argument, late, revision.raw_result, normalized)
-        revision.result = np.where(late, np.int32(ABSENT), revision.result)
-        yield f"the argument of {action} is taken from its completion, as in {revision.example(late)}"
+        revision.argument = revision.substitute(revision.argument, has_late_value, revision.raw_result, normalized)
+        revision.result = np.where(has_late_value, np.int32(ABSENT), revision.result)
+        yield f"the argument of {action} is taken from its completion, as in {revision.example(has_late_value)}"
 
 
 _STEPS: Final[Sequence[tuple[frozenset[str], Sequence[Callable[[Revision], Iterable[str]]]]]] = (
-    (REQUESTS, (_blanks, _keys, _objects, _arrays, _late_values, drop_acknowledgements, normalize_cas, unwrap_reads)),
-    (BANKS, (normalize_bank,)),
+    (
+        REQUEST_ACTIONS,
+        (
+            _drop_empty_arguments,
+            _extract_keys,
+            _unwrap_objects,
+            _unwrap_arrays,
+            _take_values_from_completions,
+            drop_acknowledgements,
+            normalize_cas,
+            unwrap_reads,
+        ),
+    ),
+    (BANK_ACTIONS, (normalize_bank,)),
     (frozenset({"generate"}), (unwrap_ids,)),
 )
 """The normalization steps for each set of actions."""

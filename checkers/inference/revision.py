@@ -1,4 +1,7 @@
-"""An editable, columnar view of a history's operations, used during normalization."""
+"""An editable, columnar view of a history's operations, used during normalization.
+
+A *code* is an index into the history's table of distinct values, and a *mask* selects operations.
+"""
 
 from __future__ import annotations
 
@@ -38,10 +41,12 @@ class Revision:
 
     def __init__(self, history: History) -> None:
         self._history, self._columns = history, history.columns
-        self._begins, self._ends = history.pairing.invocation, history.pairing.completion
-        self.is_ok: Mask = (self._ends != ABSENT) & (self._columns.kind[self._ends] == CODES[Kind.OK])
-        self.key, self.argument = self._columns.key[self._begins], self._columns.value[self._begins]
-        self.raw_result: Codes = np.where(self._ends != ABSENT, self._columns.value[self._ends], np.int32(ABSENT))
+        self._invocations, self._completions = history.pairing.invocation, history.pairing.completion
+        self.is_ok: Mask = (self._completions != ABSENT) & (self._columns.kind[self._completions] == CODES[Kind.OK])
+        self.key, self.argument = self._columns.key[self._invocations], self._columns.value[self._invocations]
+        self.raw_result: Codes = np.where(
+            self._completions != ABSENT, self._columns.value[self._completions], np.int32(ABSENT)
+        )
         self.result: Codes = np.where(self.is_ok, self.raw_result, np.int32(ABSENT))
         self.raw_argument, self.has_keys = self.argument, False
         self._null = next((code for code, value in enumerate(self._columns.values) if value is None), ABSENT)
@@ -49,35 +54,35 @@ class Revision:
 
     @cached_property
     def actions(self) -> frozenset[str]:
-        codes = distinct_codes(self._columns.action[self._begins])
+        codes = distinct_codes(self._columns.action[self._invocations])
         return frozenset(self._columns.actions[code] for code in codes)
 
     @property
     def is_pending(self) -> Mask:
-        pending: Mask = (self._ends == ABSENT) | (self._columns.kind[self._ends] == CODES[Kind.INFO])
+        pending: Mask = (self._completions == ABSENT) | (self._columns.kind[self._completions] == CODES[Kind.INFO])
         return pending
 
-    def does(self, *actions: str) -> Mask:
+    def has_action(self, *actions: str) -> Mask:
         """Return the mask of the operations with one of these actions."""
-        return self._columns.has_action(actions)[self._begins]
+        return self._columns.has_action(actions)[self._invocations]
 
     def has_value(self, codes: Codes) -> Mask:
         """Return the mask of the codes that stand for a value other than null."""
-        something: Mask = (codes != ABSENT) & (codes != self._null)
-        return something
+        mask: Mask = (codes != ABSENT) & (codes != self._null)
+        return mask
 
     def distinct(self, codes: Codes) -> list[tuple[int, Value]]:
         """Return the distinct codes, each with its value."""
         values = self._values
         return [(code, values[code]) for code in distinct_codes(codes[codes != ABSENT])]
 
-    def replaced(self, codes: Codes, rows: Mask, by: Codes, meaning: Mapping[int, Value | Missing]) -> Codes:
-        """Return `codes`, with each of `rows` replaced by the `meaning` of its code in `by`, if it has one."""
-        table, known = self._known(), [*meaning]
-        means = np.full(len(self._values) + 1, ABSENT - 1, dtype=np.int32)
-        means[known] = table.codes([meaning[code] for code in known])
-        found = np.where(rows, means[by], np.int32(ABSENT - 1))
-        return np.where(found < ABSENT, codes, found)
+    def substitute(self, codes: Codes, rows: Mask, by: Codes, replacements: Mapping[int, Value | Missing]) -> Codes:
+        """Return a copy of `codes` in which each of `rows` gets the replacement for its code in `by`, if any."""
+        table, old_codes = self._value_table(), [*replacements]
+        new_codes = np.full(len(self._values) + 1, ABSENT - 1, dtype=np.int32)
+        new_codes[old_codes] = table.codes([replacements[code] for code in old_codes])
+        updated = np.where(rows, new_codes[by], np.int32(ABSENT - 1))
+        return np.where(updated < ABSENT, codes, updated)
 
     def replace_all(
         self,
@@ -86,11 +91,11 @@ class Revision:
         results: Sequence[Value | Missing],
     ) -> None:
         """Replace the key, argument and result of every operation."""
-        table = self._known()
+        table = self._value_table()
         self.key, self.argument, self.result = (table.codes(column) for column in (keys, arguments, results))
         self.has_keys = bool((self.key != ABSENT).any())
 
-    def _known(self) -> Table:
+    def _value_table(self) -> Table:
         if self._table is None:
             self._table = Table()
             self._table.codes(self._columns.values)
@@ -104,19 +109,19 @@ class Revision:
     def example(self, rows: Mask) -> str:
         """Format the first of `rows` as it was recorded."""
         first = int(np.argmax(rows))
-        action = self._columns.actions[self._columns.action[self._begins[first]]]
+        action = self._columns.actions[self._columns.action[self._invocations[first]]]
         argument, result = self.raw_argument[first], self.raw_result[first]
         suffix = f" -> {to_json(self._columns.values[result])}" if self.is_ok[first] and result != ABSENT else ""
         return f"{action}({'' if argument == ABSENT else to_json(self._columns.values[argument])}){suffix}"
 
     def history(self) -> History:
         """Return the normalized history."""
-        columns, has_end = self._columns, self._ends != ABSENT
+        columns, has_end = self._columns, self._completions != ABSENT
         key, value = columns.key.copy(), columns.value.copy()
-        key[self._begins], value[self._begins] = self.key, self.argument
-        value[self._ends[has_end]] = np.where(self.is_ok, self.result, self.argument)[has_end]
+        key[self._invocations], value[self._invocations] = self.key, self.argument
+        value[self._completions[has_end]] = np.where(self.is_ok, self.result, self.argument)[has_end]
         if self.has_keys:
-            key[self._ends[has_end]] = self.key[has_end]
+            key[self._completions[has_end]] = self.key[has_end]
         if np.array_equal(key, columns.key) and np.array_equal(value, columns.value):
             return self._history
         old = self._history

@@ -28,17 +28,17 @@ class Shapes:
 
     Attributes:
         history: The history.
-        begins: The rows of all invocations.
-        ends: The rows of all ok completions.
+        invocations: The rows of all invocations.
+        completions: The rows of all ok completions.
         is_ok: Which invocations completed ok.
     """
 
     def __init__(self, history: History) -> None:
         self.history = history
         pairing, columns = history.pairing, history.columns
-        self.begins = pairing.invocation
+        self.invocations = pairing.invocation
         self.is_ok = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == _OK)
-        self.ends = pairing.completion[self.is_ok]
+        self.completions = pairing.completion[self.is_ok]
 
     @cached_property
     def actions(self) -> frozenset[str]:
@@ -46,7 +46,7 @@ class Shapes:
 
     @cached_property
     def has_keys(self) -> bool:
-        return bool((self.history.columns.key[self.begins] != ABSENT).any())
+        return bool((self.history.columns.key[self.invocations] != ABSENT).any())
 
     def arguments(self, *actions: str) -> Types:
         """Return the types of the arguments of these actions, with `Missing` for no value."""
@@ -56,41 +56,41 @@ class Shapes:
         """Return the types of the results of these actions."""
         return frozenset().union(*(self._result_types.get(action, frozenset()) for action in actions))
 
-    def given(self, *actions: str) -> Sequence[Value]:
+    def distinct_arguments(self, *actions: str) -> Sequence[Value]:
         """Return the distinct arguments of these actions."""
-        return self._different(self.begins, actions)
+        return self._distinct_values(self.invocations, actions)
 
-    def shown(self, *actions: str) -> Sequence[Value]:
+    def distinct_results(self, *actions: str) -> Sequence[Value]:
         """Return the distinct results of these actions."""
-        return self._different(self.ends, actions)
+        return self._distinct_values(self.completions, actions)
 
     @cached_property
     def _types(self) -> tuple[list[type], npt.NDArray[np.int64]]:
         """The distinct types, and the index of each code's type. The last entry is for ABSENT."""
-        of = [*map(type, self.history.columns.values), Missing]
-        types = list(dict.fromkeys(of))
-        number = {each: place for place, each in enumerate(types)}
-        return types, np.fromiter(map(number.__getitem__, of), dtype=np.int64, count=len(of))
+        value_types = [*map(type, self.history.columns.values), Missing]
+        types = list(dict.fromkeys(value_types))
+        index_of = {each: index for index, each in enumerate(types)}
+        return types, np.fromiter(map(index_of.__getitem__, value_types), dtype=np.int64, count=len(value_types))
 
     @cached_property
     def _argument_types(self) -> dict[str, Types]:
-        return self._by_action(self.begins)
+        return self._by_action(self.invocations)
 
     @cached_property
     def _result_types(self) -> dict[str, Types]:
-        return self._by_action(self.ends)
+        return self._by_action(self.completions)
 
     def _by_action(self, rows: npt.NDArray[np.int64]) -> dict[str, Types]:
-        columns, (types, numbers) = self.history.columns, self._types
-        found = np.zeros((len(columns.actions), len(types)), dtype=np.bool_)
-        found[columns.action[rows], numbers[columns.value[rows]]] = True
+        columns, (types, type_indices) = self.history.columns, self._types
+        occurs = np.zeros((len(columns.actions), len(types)), dtype=np.bool_)
+        occurs[columns.action[rows], type_indices[columns.value[rows]]] = True
         return {
-            action: frozenset(types[number] for number in np.flatnonzero(those))
-            for action, those in zip(columns.actions, found, strict=True)
-            if those.any()
+            action: frozenset(types[index] for index in np.flatnonzero(row))
+            for action, row in zip(columns.actions, occurs, strict=True)
+            if row.any()
         }
 
-    def _different(self, rows: npt.NDArray[np.int64], actions: Sequence[str]) -> Sequence[Value]:
+    def _distinct_values(self, rows: npt.NDArray[np.int64], actions: Sequence[str]) -> Sequence[Value]:
         columns = self.history.columns
         codes = distinct(columns.value[rows[columns.has_action(actions)[rows]]], len(columns.values))
         values: Any = columns.values
@@ -99,6 +99,6 @@ class Shapes:
 
 def distinct(codes: Codes, size: int) -> Sequence[int]:
     """Return the distinct codes other than ABSENT, in ascending order. All must be below `size`."""
-    found = np.zeros(size + 1, dtype=np.bool_)
-    found[codes] = True
-    return np.flatnonzero(found[:size]).tolist()
+    occurs = np.zeros(size + 1, dtype=np.bool_)
+    occurs[codes] = True
+    return np.flatnonzero(occurs[:size]).tolist()

@@ -1,4 +1,7 @@
-"""Inference of Jepsen-style transactions, whose arguments are arrays of micro-operations such as `["r", "x", null]`."""
+"""Inference of Jepsen-style transactions, whose arguments are arrays of micro-operations.
+
+A micro-operation, such as `["r", "x", null]`, is called a *step* here.
+"""
 
 from __future__ import annotations
 
@@ -16,35 +19,39 @@ from .grammar import KEY, VALUE, field
 from .revision import Revision
 from .shapes import NOTHING, Shapes
 
-LOGS: Final = frozenset({"send", "poll"})
+LOG_STEPS: Final = frozenset({"send", "poll"})
 READS: Final = frozenset({"r", "read"})
 READS_AND_WRITES: Final = READS | {"w", "write"}
 TRANSACTION: Final = "txn"
 
-_WORD: Final = ("f", "op", "type", "action", "fn")
-_MEANS: Final = {"read": "r", "get": "r", "write": "w", "put": "w", "set": "w", "r": "r", "w": "w"}
+_ACTION_FIELDS: Final = ("f", "op", "type", "action", "fn")
+_STANDARD_NAMES: Final = {"read": "r", "get": "r", "write": "w", "put": "w", "set": "w", "r": "r", "w": "w"}
 
-_MOVES: Final = frozenset({"assign", "subscribe", "crash", "debug-topic-partitions"})
+_CONTROL_ACTIONS: Final = frozenset({"assign", "subscribe", "crash", "debug-topic-partitions"})
 """The actions of log clients that do not consist of micro-operations."""
 
 
 def step_names(shapes: Shapes) -> frozenset[str]:
     """Return the names of all micro-operations, or nothing if some operation does not consist of them."""
-    actions = shapes.actions - _MOVES
+    actions = shapes.actions - _CONTROL_ACTIONS
     if not actions or not shapes.arguments(*actions) <= {tuple}:
         return frozenset()
-    words: set[str] = set()
-    for recorded in shapes.given(*actions):
+    names: set[str] = set()
+    for recorded in shapes.distinct_arguments(*actions):
         if not _are_steps(recorded):
             return frozenset()
-        words.update(str(step[0]) for step in recorded)
-    return frozenset(words)
+        names.update(str(step[0]) for step in recorded)
+    return frozenset(names)
 
 
 def are_opaque(shapes: Shapes) -> bool:
     """Return whether the history has only transactions, and none of them consists of micro-operations."""
-    given = [recorded for recorded in shapes.given(TRANSACTION) if recorded] if shapes.actions == {TRANSACTION} else []
-    return bool(given) and not any(map(_are_steps, given))
+    arguments = (
+        [recorded for recorded in shapes.distinct_arguments(TRANSACTION) if recorded]
+        if shapes.actions == {TRANSACTION}
+        else []
+    )
+    return bool(arguments) and not any(map(_are_steps, arguments))
 
 
 def _are_steps(recorded: Value) -> TypeGuard[tuple[tuple[Value, ...], ...]]:
@@ -64,7 +71,7 @@ def as_transactions(history: History) -> History:
     return History(columns, header=history.header, notes=history.notes, path=history.path, lines=history.lines)
 
 
-def with_plain_steps(history: History) -> History:
+def normalize_steps(history: History) -> History:
     """Normalize micro-operations that are objects or use other names to the form `["r", "x", null]`."""
     revision = Revision(history)
     arguments = [recorded for _, recorded in revision.distinct(revision.argument)]
@@ -73,19 +80,21 @@ def with_plain_steps(history: History) -> History:
     for rows, name in ((revision.argument != ABSENT, "argument"), (revision.is_ok, "result")):
         codes = getattr(revision, name)
         recorded = revision.distinct(codes[rows])
-        normalized = {code: tuple(map(_plain, each)) for code, each in recorded if isinstance(each, tuple)}
-        setattr(revision, name, revision.replaced(codes, rows, codes, normalized))
-    silent = revision.is_ok & ~revision.has_value(revision.result)
+        normalized = {code: tuple(map(_normalize_step, each)) for code, each in recorded if isinstance(each, tuple)}
+        setattr(revision, name, revision.substitute(codes, rows, codes, normalized))
+    without_result = revision.is_ok & ~revision.has_value(revision.result)
     written = {
-        code: recorded for code, recorded in revision.distinct(revision.argument[silent]) if _only_writes(recorded)
+        code: recorded
+        for code, recorded in revision.distinct(revision.argument[without_result])
+        if _only_writes(recorded)
     }
-    revision.result = revision.replaced(revision.result, silent, revision.argument, written)
+    revision.result = revision.substitute(revision.result, without_result, revision.argument, written)
     return revision.history()
 
 
 def has_empty_results(shapes: Shapes) -> bool:
     """Return whether some ok completion has no result, which is valid for a write-only transaction."""
-    return not NOTHING.isdisjoint(shapes.results(*shapes.actions - _MOVES))
+    return not NOTHING.isdisjoint(shapes.results(*shapes.actions - _CONTROL_ACTIONS))
 
 
 def _only_writes(recorded: Value) -> bool:
@@ -93,40 +102,45 @@ def _only_writes(recorded: Value) -> bool:
 
 
 def _is_step(recorded: Value) -> bool:
-    return _plain(recorded) is not recorded or (
+    return _normalize_step(recorded) is not recorded or (
         isinstance(recorded, tuple) and len(recorded) > 0 and isinstance(recorded[0], str)
     )
 
 
-def _plain(step: Value) -> Value:
+def _normalize_step(step: Value) -> Value:
     """Normalize `{"f": "read", "key": "x"}` and `["read", "x"]` to `["r", "x", null]`."""
     if isinstance(step, Map):
         fields = {name.lower(): value for name, value in step.items()}
-        word, key, value = field(fields, _WORD), field(fields, KEY), field(fields, VALUE)
-        if not isinstance(word, str) or isinstance(key, Missing):
+        action, key, value = field(fields, _ACTION_FIELDS), field(fields, KEY), field(fields, VALUE)
+        if not isinstance(action, str) or isinstance(key, Missing):
             return step
-        return _plain((word, key, None if isinstance(value, Missing) else value))
-    if isinstance(step, tuple) and len(step) in {2, 3} and isinstance(step[0], str) and step[0].lower() in _MEANS:
-        return (_MEANS[step[0].lower()], step[1], step[2] if len(step) == 3 else None)
+        return _normalize_step((action, key, None if isinstance(value, Missing) else value))
+    if (
+        isinstance(step, tuple)
+        and len(step) in {2, 3}
+        and isinstance(step[0], str)
+        and step[0].lower() in _STANDARD_NAMES
+    ):
+        return (_STANDARD_NAMES[step[0].lower()], step[1], step[2] if len(step) == 3 else None)
     return step
 
 
-def look_for_long_forks(shapes: Shapes) -> bool:
+def is_long_fork_workload(shapes: Shapes) -> bool:
     """Return whether the history matches Jepsen's long-fork workload.
 
     Each transaction either reads a group of keys or writes 1 to one key, and no key is written twice. Keys are integers
     in aligned groups, such as 6, 7 and 8 for groups of three.
     """
-    wrote, groups = [], set()
-    for recorded in shapes.given(*shapes.actions):
+    written_keys, group_sizes = [], set()
+    for recorded in shapes.distinct_arguments(*shapes.actions):
         steps = recorded if _are_steps(recorded) else ()
         if all(step[0] in READS for step in steps):
-            groups.add(_size_of_group([step[1] for step in steps]))
+            group_sizes.add(_size_of_group([step[1] for step in steps]))
         elif len(steps) == 1 and len(steps[0]) == 3 and steps[0][2] == 1:
-            wrote.append(identity(steps[0][1]))
+            written_keys.append(identity(steps[0][1]))
         else:
             return False
-    return len(groups) == 1 and 0 not in groups and len({*wrote}) == len(wrote)
+    return len(group_sizes) == 1 and 0 not in group_sizes and len({*written_keys}) == len(written_keys)
 
 
 def _size_of_group(keys: Sequence[Value]) -> int:

@@ -37,20 +37,22 @@ def check(
             raise UsageError("--mutations needs logs of a single run, but this mapping splits them with run_of")
         return check_each_run(mapping, {path: events_in(path) for path in paths}, window_s)
     if len(paths) == 1:
-        return _one(mapping, paths[0], mutations, seed)
-    mapping, read = open_logs(mapping, map(events_in, paths))
-    logs = dict(zip(paths, map(list, read), strict=True))
-    found = find_interleaving(mapping, list(logs.values()), window_s)
-    verdict = interleaving_verdict(found, logs)
+        return _check_single_log(mapping, paths[0], mutations, seed)
+    mapping, parsed = open_logs(mapping, map(events_in, paths))
+    logs = dict(zip(paths, map(list, parsed), strict=True))
+    interleaving = find_interleaving(mapping, list(logs.values()), window_s)
+    verdict = interleaving_verdict(interleaving, logs)
     if mutations and isinstance(verdict, Upheld):
-        return trace_verdict(found.validator, run_mutations(mapping, found.events, count=mutations, seed=seed))
+        return trace_verdict(
+            interleaving.validator, run_mutations(mapping, interleaving.events, count=mutations, seed=seed)
+        )
     return verdict
 
 
-def _one(mapping: TraceMapping, path: str, mutations: int, seed: int) -> Verdict:
+def _check_single_log(mapping: TraceMapping, path: str, mutations: int, seed: int) -> Verdict:
     """Check a single log, which is streamed unless it is to be mutated."""
-    mapping, read = open_log(mapping, events_in(path))
-    events = list(read) if mutations else read
+    mapping, parsed = open_log(mapping, events_in(path))
+    events = list(parsed) if mutations else parsed
     validator = validate(mapping, events)
     verdict = trace_verdict(validator)
     if isinstance(events, list) and isinstance(verdict, Upheld):

@@ -16,34 +16,34 @@ class GrowingSet(AbstractSet[Any]):
     """A replacement for `frozenset` with a fast union for a few new elements.
 
     Args:
-        places: The shared table: the position of each element, in insertion order.
+        positions: The shared table: the position of each element, in insertion order.
         end: The length of the prefix that belongs to this set.
-        total: The sum of the hashes of its elements.
+        hash_sum: The sum of the hashes of its elements.
     """
 
-    __slots__ = ("end", "places", "total")
+    __slots__ = ("end", "hash_sum", "positions")
 
-    def __init__(self, places: dict[Any, int], end: int, total: int) -> None:
-        self.places, self.end, self.total = places, end, total
+    def __init__(self, positions: dict[Any, int], end: int, hash_sum: int) -> None:
+        self.positions, self.end, self.hash_sum = positions, end, hash_sum
 
     @classmethod
     def _from_iterable(cls, elements: Iterable[Any]) -> AbstractSet[Any]:
-        return grown_from(elements)
+        return growing_set_of(elements)
 
     def __contains__(self, element: object) -> bool:
-        return self.places.get(element, self.end) < self.end
+        return self.positions.get(element, self.end) < self.end
 
     def __iter__(self) -> Iterator[Any]:
-        return islice(self.places, self.end)
+        return islice(self.positions, self.end)
 
     def __len__(self) -> int:
         return self.end
 
     def __hash__(self) -> int:
-        return hash(self.total)
+        return hash(self.hash_sum)
 
     def __eq__(self, other: object) -> bool:
-        if isinstance(other, GrowingSet) and (self.end, self.total) != (other.end, other.total):
+        if isinstance(other, GrowingSet) and (self.end, self.hash_sum) != (other.end, other.hash_sum):
             return False
         return self is other or super().__eq__(other)
 
@@ -55,12 +55,12 @@ class GrowingSet(AbstractSet[Any]):
         new = [other for other in dict.fromkeys(others) if other not in self]
         if not new:
             return self
-        is_latest = self.end == len(self.places)
-        places = self.places if is_latest else dict(zip(self, range(self.end), strict=True))
-        places.update(zip(new, range(self.end, self.end + len(new)), strict=True))
-        return GrowingSet(places, self.end + len(new), self.total + sum(map(hash, new)))
+        is_latest = self.end == len(self.positions)
+        positions = self.positions if is_latest else dict(zip(self, range(self.end), strict=True))
+        positions.update(zip(new, range(self.end, self.end + len(new)), strict=True))
+        return GrowingSet(positions, self.end + len(new), self.hash_sum + sum(map(hash, new)))
 
 
-def grown_from(elements: Iterable[Any]) -> GrowingSet:
-    places = {element: place for place, element in enumerate(dict.fromkeys(elements))}
-    return GrowingSet(places, len(places), sum(map(hash, places)))
+def growing_set_of(elements: Iterable[Any]) -> GrowingSet:
+    positions = {element: position for position, element in enumerate(dict.fromkeys(elements))}
+    return GrowingSet(positions, len(positions), sum(map(hash, positions)))

@@ -20,7 +20,7 @@ from .validate import Validator, new_validator
 ATTEMPTS_MAX: Final = 200_000
 """The number of failed attempts after which the search gives up as undecided."""
 
-Places: TypeAlias = tuple[int, ...]
+Positions: TypeAlias = tuple[int, ...]
 """The number of events consumed from each log."""
 
 Order: TypeAlias = "tuple[Order, Event] | None"
@@ -33,23 +33,23 @@ class InterleavingResult:
 
     Attributes:
         validator: The validator after that interleaving.
-        places: The number of events that it includes from each log.
+        positions: The number of events that it includes from each log.
         order: Its events.
-        doubt: The reason why a longer interleaving may exist, or "" if there is none.
+        undecided_reason: The reason why a longer interleaving may exist, or "" if there is none.
     """
 
     validator: Validator
-    places: Places
+    positions: Positions
     order: Order = None
-    doubt: str = ""
+    undecided_reason: str = ""
 
     @property
     def events(self) -> list[Event]:
-        found, order = [], self.order
+        events, order = [], self.order
         while order is not None:
             order, event = order
-            found.append(event)
-        return found[::-1]
+            events.append(event)
+        return events[::-1]
 
 
 def find_interleaving(
@@ -85,37 +85,41 @@ class _Search:
 
     def longest(self) -> InterleavingResult:
         """Return the first complete interleaving, or else the longest partial one."""
-        best, doubt, seen = self.first, "", set[Any]()
-        path = [(best, self._next(best.places))]
+        best, undecided_reason, seen = self.first, "", set[Any]()
+        path = [(best, self._eligible_logs(best.positions))]
         for _ in range(ATTEMPTS_MAX + self.total * len(self.logs)):
             if not path or best.validator.events == self.total:
                 break
-            here, logs = path[-1]
-            log = next(logs, None)
+            current, candidates = path[-1]
+            log = next(candidates, None)
             if log is None:
                 if not self.backtracks:
                     break
                 path.pop()
                 continue
-            there = self._after(here, log)
-            doubt = doubt or (there.validator.end.doubt if there.validator.end else "")
-            key = (there.places, frozenset(there.validator.states))
-            if there.validator.end is None and key not in seen:
+            extended = self._extend(current, log)
+            undecided_reason = undecided_reason or (extended.validator.end.doubt if extended.validator.end else "")
+            key = (extended.positions, frozenset(extended.validator.states))
+            if extended.validator.end is None and key not in seen:
                 seen.add(key)
-                path.append((there, self._next(there.places)))
-                best = max(best, there, key=lambda each: each.validator.events)
+                path.append((extended, self._eligible_logs(extended.positions)))
+                best = max(best, extended, key=lambda each: each.validator.events)
         else:
-            doubt = f"there are more than {ATTEMPTS_MAX:,} interleavings of the events"
-        return best if best.validator.events == self.total else replace(best, doubt=doubt)
+            undecided_reason = f"there are more than {ATTEMPTS_MAX:,} interleavings of the events"
+        return best if best.validator.events == self.total else replace(best, undecided_reason=undecided_reason)
 
-    def _after(self, here: InterleavingResult, log: int) -> InterleavingResult:
+    def _extend(self, current: InterleavingResult, log: int) -> InterleavingResult:
         """Append the next event of `log`. The validator records whether it was rejected."""
-        validator, event = here.validator.fork(), self.logs[log][here.places[log]]
+        validator, event = current.validator.fork(), self.logs[log][current.positions[log]]
         validator.follow(event)
-        return InterleavingResult(validator, put(here.places, log, here.places[log] + 1), (here.order, event))
+        return InterleavingResult(
+            validator, put(current.positions, log, current.positions[log] + 1), (current.order, event)
+        )
 
-    def _next(self, places: Places) -> Iterator[int]:
+    def _eligible_logs(self, positions: Positions) -> Iterator[int]:
         """Return the logs whose next event is within the window, oldest first."""
-        waiting = {log: self.times[log][place] for log, place in enumerate(places) if place < len(self.logs[log])}
-        latest = min(waiting.values(), default=0.0) + self.window_s
-        return iter(sorted((log for log in waiting if waiting[log] <= latest), key=waiting.__getitem__))
+        next_times = {
+            log: self.times[log][position] for log, position in enumerate(positions) if position < len(self.logs[log])
+        }
+        latest = min(next_times.values(), default=0.0) + self.window_s
+        return iter(sorted((log for log in next_times if next_times[log] <= latest), key=next_times.__getitem__))

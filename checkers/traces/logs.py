@@ -27,7 +27,7 @@ def events_in(path: str) -> Iterator[Event]:
                 record = decode_object(line)
             except MalformedHistory as problem:
                 raise problem.located(path=source.path, line=source.number) from problem
-            yield _named(record)
+            yield _with_named_facts(record)
 
 
 def notes(trace: Trace) -> Iterator[Event]:
@@ -37,7 +37,7 @@ def notes(trace: Trace) -> Iterator[Event]:
         yield {"time": note.time, "node": note.node, "kind": note.kind, **_facts(note.kind, note.facts)}
 
 
-def _named(record: dict[str, Any]) -> Event:
+def _with_named_facts(record: dict[str, Any]) -> Event:
     """Add the facts of a trace note as named fields. Other events are unchanged."""
     return {**record, **_facts(record.get("kind"), record.get("facts"))}
 

@@ -1,13 +1,15 @@
 """Trace mappings, which relate the events of a log to the steps of a protocol.
 
-class Lamps:
-    protocol = Lamp()
+For example:
 
-    def steps(self, event, state):
-        return [step("press")] if event["kind"] == "pressed" else [()]
+    class Lamps:
+        protocol = Lamp()
 
-    def expected_fields(self, event, state):
-        return {"light": state.light}
+        def steps(self, event, state):
+            return [step("press")] if event["kind"] == "pressed" else [()]
+
+        def expected_fields(self, event, state):
+            return {"light": state.light}
 """
 
 from __future__ import annotations
@@ -137,19 +139,19 @@ def for_first_event(mapping: TraceMapping, event: Event) -> TraceMapping:
 
 def open_log(mapping: LogMap, events: Iterable[Event]) -> tuple[LogMap, Iterator[Event]]:
     """Return the mapping configured for a log, and the log's preprocessed events."""
-    found, (read,) = open_logs(mapping, [events])
-    return found, read
+    configured, (preprocessed,) = open_logs(mapping, [events])
+    return configured, preprocessed
 
 
 def open_logs(mapping: LogMap, logs: Iterable[Iterable[Event]]) -> tuple[LogMap, list[Iterator[Event]]]:
     """Return the mapping configured for several logs, and their preprocessed events. The first nonempty log configures it."""
-    begun = [(next(log, None), log) for log in map(iter, logs)]
-    first = next((event for event, _ in begun if event is not None), None)
+    peeked = [(next(log, None), log) for log in map(iter, logs)]
+    first = next((event for event, _ in peeked if event is not None), None)
     if first is not None:
         mapping = for_first_event(mapping, first)
-    whole: list[Iterable[Event]] = [log if event is None else chain([event], log) for event, log in begun]
+    full_logs: list[Iterable[Event]] = [log if event is None else chain([event], log) for event, log in peeked]
     if (for_events := get_for_events(mapping)) is not None:
-        whole = [list(log) for log in whole]
-        mapping = for_events(list(chain.from_iterable(whole)))
-    read = get_read(mapping) or iter
-    return mapping, [iter(read(log)) for log in whole]
+        full_logs = [list(log) for log in full_logs]
+        mapping = for_events(list(chain.from_iterable(full_logs)))
+    preprocess = get_read(mapping) or iter
+    return mapping, [iter(preprocess(log)) for log in full_logs]

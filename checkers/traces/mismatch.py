@@ -20,36 +20,38 @@ class Mismatch(NamedTuple):
     """The reason why an event does not match one of its interpretations.
 
     Attributes:
-        agreeing: The number of matching fields, or -1 if a step is not enabled.
+        matching_fields: The number of matching fields, or -1 if a step is not enabled.
         problem: The steps and the mismatch, as text.
     """
 
-    agreeing: int
+    matching_fields: int
     problem: str
 
 
 def closest_mismatch(validator: Validator, event: Event) -> Mismatch | None:
     """Return the closest mismatch, or None if the mapping has no interpretation of `event`."""
-    found = [
-        miss for state in list(validator.states)[:EXAMINED_STATES_MAX] for miss in _misses(validator, event, state)
+    mismatches = [
+        mismatch
+        for state in list(validator.states)[:EXAMINED_STATES_MAX]
+        for mismatch in _mismatches(validator, event, state)
     ]
-    return max(found, key=lambda miss: miss.agreeing, default=None)
+    return max(mismatches, key=lambda mismatch: mismatch.matching_fields, default=None)
 
 
-def _misses(validator: Validator, event: Event, state: Any) -> Iterator[Mismatch]:
-    for way in validator.mapping.steps(event, state):
-        steps, after = steps_of(way), state
+def _mismatches(validator: Validator, event: Event, state: Any) -> Iterator[Mismatch]:
+    for interpretation in validator.mapping.steps(event, state):
+        steps, after = steps_of(interpretation), state
         for each in steps:
             before, after = after, validator.taken(after, (each,))
             if after is None:
                 rule = next(action.rule for action in validator.rules.actions if action.name == each.action)
-                yield Mismatch(-1, f"{each} is not enabled: {guard(rule, before, *each.chosen)}")
+                yield Mismatch(-1, f"{each} is not enabled: {find_guard(rule, before, *each.chosen)}")
                 break
         else:
-            yield _compared(validator, event, after, " ".join(map(str, steps)) or "nothing")
+            yield _compare_fields(validator, event, after, " ".join(map(str, steps)) or "nothing")
 
 
-def _compared(validator: Validator, event: Event, after: Any, steps: str) -> Mismatch:
+def _compare_fields(validator: Validator, event: Event, after: Any, steps: str) -> Mismatch:
     expected = {name: value for name, value in validator.expected_fields(event, after).items() if name in event}
     wrong = [
         f"{name} would be {format_value(value)}, not {format_value(event[name])}"
@@ -59,21 +61,21 @@ def _compared(validator: Validator, event: Event, after: Any, steps: str) -> Mis
     return Mismatch(len(expected) - len(wrong), f"after {steps} {', and '.join(wrong)}")
 
 
-def guard(rule: Callable[..., Any], state: Any, *chosen: Any) -> str:
+def find_guard(rule: Callable[..., Any], state: Any, *chosen: Any) -> str:
     """Return the source line that disables an action: its `return None`, or the condition before that."""
     code = getattr(rule, "__func__", rule).__code__
     lines: list[int] = []
 
-    def inside(frame: FrameType, event: str, _argument: Any) -> Any:
+    def trace_lines(frame: FrameType, event: str, _argument: Any) -> Any:
         if event == "line":
             lines.append(frame.f_lineno)
-        return inside
+        return trace_lines
 
-    before = sys.gettrace()
-    sys.settrace(lambda frame, _event, _argument: inside if frame.f_code is code else None)
+    previous_tracer = sys.gettrace()
+    sys.settrace(lambda frame, _event, _argument: trace_lines if frame.f_code is code else None)
     try:
         rule(state, *chosen)
     finally:
-        sys.settrace(before)
+        sys.settrace(previous_tracer)
     texts = [linecache.getline(code.co_filename, line).strip() for line in lines[-2:]]
     return (texts[0] if texts[-1:] == ["return None"] else "".join(texts[-1:])) or "the action returned None"

@@ -19,7 +19,7 @@ from .validate import Validator, new_validator
 class LogMutation(NamedTuple):
     """A mutation: its description, the original events, and their replacement."""
 
-    what: str
+    description: str
     before: Sequence[Event]
     after: Sequence[Event]
 
@@ -40,45 +40,47 @@ class MutationResult:
 def run_mutations(mapping: TraceMapping, events: Sequence[Event], *, count: int, seed: int = 0) -> MutationResult:
     """Mutate a valid log at `count` random positions, or at all positions if there are fewer."""
     rng = Random(seed)  # noqa: S311  # not used for security
-    places = set(rng.sample(range(len(events)), min(count, len(events))))
+    positions = set(rng.sample(range(len(events)), min(count, len(events))))
     validator = new_validator(mapping)
     noticed, missed = 0, []
-    for place, event in enumerate(events):
-        mutations = list(_mutations(validator, events, place)) if place in places else []
+    for position, event in enumerate(events):
+        mutations = list(_mutations(validator, events, position)) if position in positions else []
         if mutations:
             mutation = rng.choice(mutations)
-            if _is_noticed(validator, mutation, events[place + len(mutation.before) :]):
+            if _is_detected(validator, mutation, events[position + len(mutation.before) :]):
                 noticed += 1
             else:
-                missed.append(mutation.what)
+                missed.append(mutation.description)
         validator.follow(event)
     return MutationResult(noticed, tuple(missed))
 
 
-def _is_noticed(validator: Validator, mutation: LogMutation, rest: Sequence[Event]) -> bool:
+def _is_detected(validator: Validator, mutation: LogMutation, rest: Sequence[Event]) -> bool:
     return not all(map(validator.fork().follow, [*mutation.after, *rest]))
 
 
-def _mutations(validator: Validator, events: Sequence[Event], place: int) -> Iterator[LogMutation]:
-    """Return the mutations at `place` that change the set of possible states, possibly to the empty set."""
-    event, number = events[place], place + 1
-    found = [LogMutation(f"event {number:,} duplicated", [event], [event, event])]
-    if place + 1 < len(events):  # a prefix of a valid log is also valid
-        both = [event, events[place + 1]]
-        found.append(LogMutation(f"event {number:,} removed", [event], []))
-        found.append(LogMutation(f"events {number:,} and {number + 1:,} swapped", both, both[::-1]))
+def _mutations(validator: Validator, events: Sequence[Event], position: int) -> Iterator[LogMutation]:
+    """Return the mutations at `position` that change the set of possible states, possibly to the empty set."""
+    event, number = events[position], position + 1
+    candidates = [LogMutation(f"event {number:,} duplicated", [event], [event, event])]
+    if position + 1 < len(events):  # a prefix of a valid log is also valid
+        both = [event, events[position + 1]]
+        candidates.append(LogMutation(f"event {number:,} removed", [event], []))
+        candidates.append(LogMutation(f"events {number:,} and {number + 1:,} swapped", both, both[::-1]))
     expected = validator.expected_fields(event, next(iter(validator.states)))
-    found += [
+    candidates += [
         LogMutation(f"{name} of event {number:,} incremented", [event], [{**event, name: event[name] + 1}])
         for name in expected
         if type(event.get(name)) is int
     ]
     return (
-        mutation for mutation in found if _leads_to(validator, mutation.before) != _leads_to(validator, mutation.after)
+        mutation
+        for mutation in candidates
+        if _states_after(validator, mutation.before) != _states_after(validator, mutation.after)
     )
 
 
-def _leads_to(validator: Validator, events: Sequence[Event]) -> set[object]:
+def _states_after(validator: Validator, events: Sequence[Event]) -> set[object]:
     """Return the possible states after `events`, or an empty set if they are rejected."""
     fork = validator.fork()
     return set(fork.states) if all(map(fork.follow, events)) else set()

@@ -1,7 +1,7 @@
 """Specification coverage: the protocol states that logs reached, and the nearest state that they did not reach.
 
-Terms and logs grow without bound, so almost every state of a long run is new. States are therefore counted by their
-`outline`.
+Raft terms and log lengths grow without bound, so almost every state of a long run is new. Coverage therefore counts
+*outlines*: the coarse summaries of states that the protocol's `outline` method returns.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
-from ...specs.protocols.rules import rules_of
+from ...specs.protocols.rules import canonical_of, rules_of
 from ...specs.protocols.values import format_value
 from ..exploration import explore
 from .mapping import Event, TraceMapping, get_run_of, open_log
@@ -66,27 +66,28 @@ class StatesReached(msgspec.Struct, frozen=True, kw_only=True):
 
 def find_arrivals(mapping: TraceMapping, events: Iterable[Event]) -> list[Arrival]:
     """Return the first occurrence of each pair of an action and a state outline, in the valid prefix of a log."""
-    placed = ({**event, PLACE: place} for place, event in enumerate(events))
-    logs = [run[""] for run in runs_in(mapping, {"": placed}).values()] if get_run_of(mapping) else [placed]
-    found: dict[tuple[Hashable, str], int | None] = {}
-    times: Counter[tuple[Hashable, str]] = Counter()
+    numbered = ({**event, PLACE: position} for position, event in enumerate(events))
+    logs = [run[""] for run in runs_in(mapping, {"": numbered}).values()] if get_run_of(mapping) else [numbered]
+    first_positions: dict[tuple[Hashable, str], int | None] = {}
+    counts: Counter[tuple[Hashable, str]] = Counter()
     for log in logs:
-        for outline, step, place in _arrivals(*open_log(mapping, log)):
-            found.setdefault((outline, step), place)
-            times[outline, step] += 1
+        for outline, step, position in _arrivals(*open_log(mapping, log)):
+            first_positions.setdefault((outline, step), position)
+            counts[outline, step] += 1
     return [
-        Arrival(_format_outline(outline), step, place, times[outline, step]) for (outline, step), place in found.items()
+        Arrival(_format_outline(outline), step, position, counts[outline, step])
+        for (outline, step), position in first_positions.items()
     ]
 
 
 def _arrivals(mapping: TraceMapping, events: Iterable[Event]) -> Iterator[tuple[Hashable, str, int | None]]:
-    read = list(events)
-    followed, outline = validate(mapping, read), _outline_of(mapping.protocol)
+    preprocessed = list(events)
+    validator, outline = validate(mapping, preprocessed), _outline_of(mapping.protocol)
     (state,) = new_validator(mapping).states
     yield outline(state), "", None
-    for event, steps in zip(read, witness(next(iter(followed.states.values()))), strict=False):
+    for event, steps in zip(preprocessed, witness(next(iter(validator.states.values()))), strict=False):
         for step in steps:
-            state = followed.taken(state, (step,))
+            state = validator.taken(state, (step,))
             yield outline(state), step.action, event.get(PLACE)
 
 
@@ -94,14 +95,14 @@ def states_reached(protocol: Any, reached: Collection[str]) -> StatesReached:
     """Compare the outlines in `reached` with those nearest to the protocol's initial state."""
     rules, outline, near = rules_of(protocol), _outline_of(protocol), set[str]()
 
-    def is_noted(state: Any) -> bool:
+    def record_outline(state: Any) -> bool:
         near.add(_format_outline(outline(state)))
         return True
 
     def is_reached(state: Any) -> bool:
         return _format_outline(outline(state)) in reached
 
-    explore(replace(rules, invariants={"noted": is_noted}), states_max=NEAR_STATES_MAX)
+    explore(replace(rules, invariants={"noted": record_outline}), states_max=NEAR_STATES_MAX)
     run = explore(replace(rules, invariants={"reached": is_reached}), states_max=NEAR_STATES_MAX).run
     return StatesReached(
         protocol=type(protocol).__name__,
@@ -113,5 +114,6 @@ def states_reached(protocol: Any, reached: Collection[str]) -> StatesReached:
 
 
 def _outline_of(protocol: Any) -> Callable[[Any], Hashable]:
-    found: Callable[[Any], Hashable] = getattr(protocol, "outline", getattr(protocol, "unnamed", lambda state: state))
-    return found
+    canonical = canonical_of(protocol) or (lambda state: state)
+    outline: Callable[[Any], Hashable] = getattr(protocol, "outline", canonical)
+    return outline

@@ -28,7 +28,7 @@ def check_each_run(
         window_s: The maximum clock skew between logs.
     """
     return combine_verdicts(
-        _named(run, _check_run(mapping, parts, window_s)) for run, parts in runs_in(mapping, logs).items()
+        _with_run_name(run, _check_run(mapping, parts, window_s)) for run, parts in runs_in(mapping, logs).items()
     )
 
 
@@ -49,12 +49,12 @@ def _check_run(mapping: TraceMapping, parts: Logs, window_s: float | None) -> Ve
     if len(parts) == 1:
         (events,) = parts.values()
         return trace_verdict(validate(*open_log(mapping, events)))
-    mapping, read = open_logs(mapping, parts.values())
-    logs = dict(zip(parts, map(list, read), strict=True))
+    mapping, preprocessed = open_logs(mapping, parts.values())
+    logs = dict(zip(parts, map(list, preprocessed), strict=True))
     return interleaving_verdict(find_interleaving(mapping, list(logs.values()), window_s), logs)
 
 
-def _named(run: Any, verdict: Verdict) -> Verdict:
+def _with_run_name(run: Any, verdict: Verdict) -> Verdict:
     """Add the name of the run to the explanation of a refutation."""
     if not isinstance(verdict, Refuted):
         return verdict
@@ -65,15 +65,17 @@ def _named(run: Any, verdict: Verdict) -> Verdict:
 
 def combine_verdicts(verdicts: Iterator[Verdict]) -> Verdict:
     """Return the first refutation, else the first undecided verdict, else a summary. Vacuous runs count only if all are."""
-    found = []
+    unrefuted = []
     for verdict in verdicts:
         if isinstance(verdict, Refuted):
             return verdict
-        found.append(verdict)
-    undecided = next((verdict for verdict in found if isinstance(verdict, Undecided) and not verdict.is_vacuous), None)
-    upheld = [verdict for verdict in found if isinstance(verdict, Upheld)]
+        unrefuted.append(verdict)
+    undecided = next(
+        (verdict for verdict in unrefuted if isinstance(verdict, Undecided) and not verdict.is_vacuous), None
+    )
+    upheld = [verdict for verdict in unrefuted if isinstance(verdict, Upheld)]
     if undecided is not None or not upheld:
-        return undecided or next(iter(found), Undecided("the log has no run", is_vacuous=True, checker=CHECKER))
+        return undecided or next(iter(unrefuted), Undecided("the log has no run", is_vacuous=True, checker=CHECKER))
     events = sum(verdict.evidence["events"] for verdict in upheld)
     steps = sum((Counter(verdict.evidence["steps"]) for verdict in upheld), Counter[str]())
     return Upheld(

@@ -17,7 +17,7 @@ from typing import Any, Final, TypeAlias
 from msgspec import Struct, structs
 
 from ...specs.protocols.rules import Rules, SpecStep, rules_of
-from .growing_set import grown_from
+from .growing_set import growing_set_of
 from .mapping import (
     Event,
     ExpectedFields,
@@ -40,7 +40,7 @@ Trail: TypeAlias = "tuple[Trail, tuple[SpecStep, ...]] | None"
 _Layer: TypeAlias = "dict[Any, tuple[Trail, tuple[SpecStep, ...]]]"
 """The states between two events, each with its trail up to the first event and the unlogged steps since then."""
 
-_Found: TypeAlias = "dict[Any, tuple[Trail, list[str]]]"
+_Matches: TypeAlias = "dict[Any, tuple[Trail, list[str]]]"
 """The states after an event, each with its trail and the names of the fields that were compared."""
 
 
@@ -68,7 +68,7 @@ class Validator:
         unlogged_steps: The mapping's method of that name.
         states: The states that the protocol may be in, each with a trail that leads to it.
         events: The number of events accepted.
-        states_most: The largest number of states that were possible at once.
+        peak_states: The largest number of states that were possible at once.
         compared: How often each field was compared and matched.
         end: The reason why validation stopped, or None.
     """
@@ -79,7 +79,7 @@ class Validator:
     unlogged_steps: UnloggedSteps
     states: Mapping[Any, Trail]
     events: int = 0
-    states_most: int = 1
+    peak_states: int = 1
     compared: Counter[str] = field(default_factory=Counter)
     end: StopReason | None = None
 
@@ -93,12 +93,12 @@ class Validator:
     def follow(self, event: Event) -> bool:
         """Consume one event, and return whether it was accepted."""
         layer: _Layer = {state: (trail, ()) for state, trail in self.states.items()}
-        known = set(layer)
+        seen = set(layer)
         for _ in range(UNLOGGED_STEPS_MAX + 1):
-            if found := self._after(event, layer):
-                return self._enter(event, found)
-            layer = {state: way for state, way in self._after_unlogged(event, layer) if state not in known}
-            known.update(layer)
+            if matches := self._match_event(event, layer):
+                return self._advance(event, matches)
+            layer = {state: entry for state, entry in self._after_unlogged(event, layer) if state not in seen}
+            seen.update(layer)
             if not layer:
                 return self._stop(event)
         return self._stop(event, doubt=f"more than {UNLOGGED_STEPS_MAX} consecutive unlogged steps may have been taken")
@@ -111,17 +111,17 @@ class Validator:
                 return None
         return state
 
-    def _after(self, event: Event, layer: _Layer) -> _Found:
-        found: _Found = {}
-        for state, (trail, done) in layer.items():
-            for way in self.mapping.steps(event, state):
-                steps = steps_of(way)
+    def _match_event(self, event: Event, layer: _Layer) -> _Matches:
+        matches: _Matches = {}
+        for state, (trail, unlogged) in layer.items():
+            for interpretation in self.mapping.steps(event, state):
+                steps = steps_of(interpretation)
                 after = self.taken(state, steps)
-                if after is not None and (fields := self._agreeing(event, after)) is not None:
-                    found[after] = (trail, done + steps), fields
-        return found
+                if after is not None and (fields := self._matching_fields(event, after)) is not None:
+                    matches[after] = (trail, unlogged + steps), fields
+        return matches
 
-    def _agreeing(self, event: Event, state: Any) -> list[str] | None:
+    def _matching_fields(self, event: Event, state: Any) -> list[str] | None:
         """Return the names of the compared fields, or None if one does not match `state`."""
         fields = []
         for name, value in self.expected_fields(event, state).items():
@@ -132,26 +132,26 @@ class Validator:
         return fields
 
     def _after_unlogged(self, event: Event, layer: _Layer) -> Iterator[tuple[Any, tuple[Trail, tuple[SpecStep, ...]]]]:
-        for state, (trail, done) in layer.items():
+        for state, (trail, unlogged) in layer.items():
             for each in self.unlogged_steps(event, state):
                 after = self.taken(state, (each,))
                 if after is not None:
-                    yield after, (trail, (*done, each))
+                    yield after, (trail, (*unlogged, each))
 
-    def _enter(self, event: Event, found: _Found) -> bool:
-        """Advance to the states in `found` that satisfy the invariants."""
-        valid = {state: trail for state, (trail, _) in found.items() if not self._broken_in(state)}
+    def _advance(self, event: Event, matches: _Matches) -> bool:
+        """Advance to the states in `matches` that satisfy the invariants."""
+        valid = {state: trail for state, (trail, _) in matches.items() if not self._violated_invariant(state)}
         if not valid:
-            return self._stop(event, broken=self._broken_in(next(iter(found))))
+            return self._stop(event, broken=self._violated_invariant(next(iter(matches))))
         if len(valid) > STATES_MAX:
             return self._stop(event, doubt=f"the protocol may be in more than {STATES_MAX:,} states; log more")
         self.events += 1
-        self.states, self.states_most = valid, max(self.states_most, len(valid))
-        for name in found[next(iter(valid))][1]:
+        self.states, self.peak_states = valid, max(self.peak_states, len(valid))
+        for name in matches[next(iter(valid))][1]:
             self.compared[name] += 1
         return True
 
-    def _broken_in(self, state: Any) -> str:
+    def _violated_invariant(self, state: Any) -> str:
         if self.events and state in self.states:  # already checked after the previous event
             return ""
         for name, holds in self.rules.invariants.items():
@@ -159,8 +159,8 @@ class Validator:
                 return name
         return ""
 
-    def _stop(self, event: Event, **why: str) -> bool:
-        self.end = StopReason(event=event, **why)
+    def _stop(self, event: Event, **reason: str) -> bool:
+        self.end = StopReason(event=event, **reason)
         return False
 
 
@@ -169,7 +169,7 @@ def new_validator(mapping: TraceMapping) -> Validator:
     rules = rules_of(mapping.protocol)
     first, messages = rules.initial, getattr(rules.initial, "messages", None)
     if isinstance(first, Struct) and isinstance(messages, frozenset):  # the set of messages will grow large
-        first = structs.replace(first, messages=grown_from(messages))
+        first = structs.replace(first, messages=growing_set_of(messages))
     return Validator(mapping, rules, get_expected_fields(mapping), get_unlogged_steps(mapping), {first: None})
 
 
@@ -190,25 +190,25 @@ def validate(mapping: TraceMapping, events: Iterable[Event]) -> Validator:
     return validator
 
 
-def steps_of(way: Interpretation) -> tuple[SpecStep, ...]:
-    return (way,) if isinstance(way, SpecStep) else tuple(way)
+def steps_of(interpretation: Interpretation) -> tuple[SpecStep, ...]:
+    return (interpretation,) if isinstance(interpretation, SpecStep) else tuple(interpretation)
 
 
 def witness(trail: Trail) -> tuple[tuple[SpecStep, ...], ...]:
     """Return the steps of each event in a trail."""
-    found = []
+    per_event = []
     while trail is not None:
         trail, steps = trail
-        found.append(steps)
-    return tuple(reversed(found))
+        per_event.append(steps)
+    return tuple(reversed(per_event))
 
 
 def verify_witness(mapping: TraceMapping, events: Iterable[Event], steps: Iterable[Iterable[SpecStep]]) -> bool:
     """Verify a witness without a search: replay the steps of each event and compare its fields."""
     protocol, state = mapping.protocol, mapping.protocol.initial()
     expected_fields = get_expected_fields(mapping)
-    for event, ways in zip(events, steps, strict=True):
-        for each in ways:
+    for event, event_steps in zip(events, steps, strict=True):
+        for each in event_steps:
             state = getattr(protocol, each.action)(state, *each.chosen)
             if state is None:
                 return False

@@ -62,8 +62,8 @@ def stronger(name: str) -> frozenset[str]:
 
 def refuting(name: str) -> tuple[str, ...]:
     """Return the anomalies that refute `name` or a weaker model, in lattice order."""
-    concerned = weaker(name) | {name}
-    kinds = (kind for each, model in MODELS.items() if each in concerned for kind in model.refuted_by)
+    implied = weaker(name) | {name}
+    kinds = (kind for each, model in MODELS.items() if each in implied for kind in model.refuted_by)
     return tuple(dict.fromkeys(kinds))
 
 
@@ -73,19 +73,19 @@ def propagate(verdicts: Mapping[str, Word]) -> dict[str, Conclusion]:
     Raises:
         Contradiction: A model is upheld although one that it implies is refuted.
     """
-    reach: Final = {"upheld": weaker, "refuted": stronger}
-    found: dict[str, Conclusion] = {}
-    for name, word in verdicts.items():
-        for other in (name, *sorted(reach[word](name))):
-            known = found.get(other)
-            if known is not None and known.word != word:
+    affected: Final = {"upheld": weaker, "refuted": stronger}
+    conclusions: dict[str, Conclusion] = {}
+    for name, outcome in verdicts.items():
+        for other in (name, *sorted(affected[outcome](name))):
+            previous = conclusions.get(other)
+            if previous is not None and previous.word != outcome:
                 raise Contradiction(
-                    f"{name} is {word}, which implies that {other} is too, but {known.because} is {known.word}: "
-                    f"one of the two checkers is wrong, {_checker(name)} or {_checker(known.because)}"
+                    f"{name} is {outcome}, which implies that {other} is too, but {previous.because} is {previous.word}: "
+                    f"one of the two checkers is wrong, {_checker(name)} or {_checker(previous.because)}"
                 )
-            if known is None or other == name:
-                found[other] = Conclusion(word, name)
-    return {name: found[name] for name in MODELS if name in found}
+            if previous is None or other == name:
+                conclusions[other] = Conclusion(outcome, name)
+    return {name: conclusions[name] for name in MODELS if name in conclusions}
 
 
 def _checker(name: str) -> str:

@@ -40,18 +40,18 @@ class Consistency(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         id: The qualified name that the command line accepts.
-        words: The guarantee, in one sentence.
+        description: The guarantee, in one sentence.
         axioms: The names of its axioms, excluding those of the models that it implies.
         implies: The next weaker models.
         refuted_by: The anomalies that refute this model but no weaker one.
         checker: The module of `checkers` that checks it, or "" if there is none.
-        cost: The time to check n operations in k sessions.
+        cost: The time complexity of the check.
         assumes: The preconditions on a history.
         source: The publication that defines it.
     """
 
     id: str
-    words: str
+    description: str
     axioms: tuple[str, ...] = ()
     implies: tuple[str, ...] = ()
     refuted_by: tuple[str, ...] = ()
@@ -60,29 +60,40 @@ class Consistency(msgspec.Struct, frozen=True, kw_only=True):
     assumes: tuple[str, ...] = ()
     source: str
 
+    @property
+    def words(self) -> str:
+        """Alias of `description`."""
+        return self.description
+
 
 _session: Final = partial(
     Consistency,
     refuted_by=("session-guarantee-cycle",),
     checker="sessions.decision",
-    cost="O(n k log n)",
+    cost="O(n k log n) for n operations in k sessions",
     assumes=(UNIQUE,),
 )
 _by_views: Final = partial(
     Consistency,
     checker="sequential.views",
-    cost="O(n k) while views agree, O(n² k²) at worst",
+    cost="O(n k) while views agree, O(n² k²) at worst, for n operations in k sessions",
     assumes=(UNIQUE,),
 )
-_causal: Final = partial(Consistency, checker="causality.decision", cost="O(n k)", assumes=(UNIQUE,))
-_register: Final = partial(Consistency, checker="staleness", cost="O(n log n)", assumes=(UNIQUE, CLOCK))
-_isolation: Final = partial(Consistency, cost="O(n) with known versions", assumes=(TRANSACTIONS, VERSIONS))
+_causal: Final = partial(
+    Consistency, checker="causality.decision", cost="O(n k) for n operations in k sessions", assumes=(UNIQUE,)
+)
+_register: Final = partial(
+    Consistency, checker="staleness", cost="O(n log n) for n operations", assumes=(UNIQUE, CLOCK)
+)
+_isolation: Final = partial(
+    Consistency, cost="O(n) for n operations with known versions", assumes=(TRANSACTIONS, VERSIONS)
+)
 """Constructors with the defaults of each family of models."""
 
 CONVERGENCE: Final = (
     Consistency(
         id="eventual.visibility",
-        words="every acknowledged update eventually reaches every replica, and all replicas read the same written value",
+        description="every acknowledged update eventually reaches every replica, and all replicas read the same written value",
         axioms=("eventual-visibility",),
         refuted_by=("missing-update", "divergent-finals", "phantom", "duplicate"),
         checker="convergence.decision",
@@ -92,12 +103,12 @@ CONVERGENCE: Final = (
     ),
     Consistency(
         id="eventual.strong",
-        words="replicas that have the same updates have the same state, and every update reaches every replica",
+        description="replicas that have the same updates have the same state, and every update reaches every replica",
         axioms=("strong-convergence",),
         implies=("eventual.visibility",),
         refuted_by=("divergent-states",),
         checker="convergence.decision",
-        cost="O(n)",
+        cost="O(n) for n operations",
         assumes=(QUIET, STATES),
         source="Shapiro, Preguica, Baquero and Zawirski, Conflict-Free Replicated Data Types, 2011",
     ),
@@ -106,50 +117,50 @@ CONVERGENCE: Final = (
 SESSIONS: Final = (
     _session(
         id="session.read-your-writes",
-        words="a session reads what it wrote, or something newer",
+        description="a session reads what it wrote, or something newer",
         axioms=("return-value", "read-your-writes"),
         source=f"{TERRY}; {VIOTTI}, 3.3",
     ),
     _session(
         id="session.monotonic-reads",
-        words="a session never reads anything older than its earlier reads",
+        description="a session never reads anything older than its earlier reads",
         axioms=("return-value", "monotonic-reads"),
         source=f"{TERRY}; {VIOTTI}, 3.3",
     ),
     _session(
         id="session.monotonic-writes.weak",
-        words="a session's writes are ordered in session order",
+        description="a session's writes are ordered in session order",
         axioms=("return-value", "monotonic-writes-weak"),
         source=f"{VIOTTI}, 3.3",
     ),
     _session(
         id="session.monotonic-writes",
-        words="a session's writes take effect in session order at every replica",
+        description="a session's writes take effect in session order at every replica",
         axioms=("monotonic-writes",),
         implies=("session.monotonic-writes.weak",),
         source=f"{TERRY}; {VIOTTI}, 3.3",
     ),
     _session(
         id="session.writes-follow-reads.weak",
-        words="a write is ordered after every write that its session had read",
+        description="a write is ordered after every write that its session had read",
         axioms=("return-value", "writes-follow-reads-weak"),
         source=f"{VIOTTI}, 3.3",
     ),
     _session(
         id="session.writes-follow-reads",
-        words="a write takes effect after every write that its session had read, at every replica",
+        description="a write takes effect after every write that its session had read, at every replica",
         axioms=("writes-follow-reads",),
         implies=("session.writes-follow-reads.weak",),
         source=f"{TERRY}; {VIOTTI}, 3.3",
     ),
     _session(
         id="session.three.local",
-        words="read-your-writes, monotonic reads and monotonic writes, for each session separately",
+        description="three session guarantees (read-your-writes, monotonic reads and monotonic writes), for each session separately",
         source=VIOTTI,
     ),
     Consistency(
         id="session.three.global",
-        words="read-your-writes, monotonic reads and monotonic writes, with one write order for all sessions",
+        description="three session guarantees (read-your-writes, monotonic reads and monotonic writes), with one write order for all sessions",
         implies=(
             "session.three.local",
             "session.read-your-writes",
@@ -158,19 +169,19 @@ SESSIONS: Final = (
         ),
         refuted_by=("session-guarantee-cycle",),
         checker="sessions.decision",
-        cost="O(n k log n)",
+        cost="O(n k log n) for n operations in k sessions",
         assumes=(UNIQUE,),
         source=VIOTTI,
     ),
     _session(
         id="session.four.local",
-        words="all four session guarantees, for each session separately",
+        description="all four session guarantees (read-your-writes, monotonic reads, monotonic writes and writes-follow-reads), for each session separately",
         implies=("session.three.local", "causal.weak"),
         source=VIOTTI,
     ),
     Consistency(
         id="fifo.slow",
-        words="for each session and key, one order of all writes explains the session's reads",
+        description="for each session and key, one order of all writes explains the session's reads",
         axioms=("key-views",),
         refuted_by=(
             "cyclic-view",
@@ -182,13 +193,13 @@ SESSIONS: Final = (
             "G1b",
         ),
         checker="sequential.views",
-        cost="O(n k) while views agree, O(n² k²) at worst",
+        cost="O(n k) while views agree, O(n² k²) at worst, for n operations in k sessions",
         assumes=(UNIQUE,),
         source="Hutto and Ahamad, Slow Memory, 1990",
     ),
     _by_views(
         id="fifo.pram",
-        words="for each session, one order of all writes that respects session order explains its reads",
+        description="for each session, one order of all writes that respects session order explains its reads",
         axioms=("session-views",),
         implies=("fifo.slow", "session.three.local"),
         refuted_by=("cyclic-view", "view-initial-read"),
@@ -199,15 +210,15 @@ SESSIONS: Final = (
 CAUSALITY: Final = (
     _causal(
         id="causal.no-circularity",
-        words="every value read was written, and not as a consequence of that read",
+        description="every value read was written, and not as a consequence of that read",
         axioms=("no-circular-causality",),
         refuted_by=("cyclic-causality", "thin-air-read", "own-future-read", "G1a"),
-        cost="O(n)",
+        cost="O(n) for n operations",
         source=f"{BURCKHARDT}, 5.1",
     ),
     _causal(
         id="causal.weak",
-        words="each read is explained by its causal past",
+        description="each read is explained by its causal past",
         axioms=("causal-past",),
         implies=("causal.no-circularity",),
         refuted_by=("overwritten-initial-read", "overwritten-read", "cyclic-past", "internal-read", "G1b"),
@@ -215,7 +226,7 @@ CAUSALITY: Final = (
     ),
     _by_views(
         id="causal.memory",
-        words="all reads of a session are explained by one order of its causal past",
+        description="all reads of a session are explained by one order of its causal past",
         axioms=("causal-views",),
         implies=("fifo.pram", "session.four.local"),
         refuted_by=("cyclic-view", "view-initial-read"),
@@ -223,7 +234,7 @@ CAUSALITY: Final = (
     ),
     _causal(
         id="causal.convergence",
-        words="reads are explained by their causal past and one order of all writes",
+        description="reads are explained by their causal past and one order of all writes",
         axioms=("causal-visibility", "causal-arbitration"),
         implies=("causal.weak", "session.three.global", "session.writes-follow-reads"),
         refuted_by=("cyclic-arbitration",),
@@ -231,7 +242,7 @@ CAUSALITY: Final = (
     ),
     _causal(
         id="causal.real-time",
-        words="causal convergence, and the arbitration order respects real time",
+        description="causal convergence, and the arbitration order respects real time",
         axioms=("real-time",),
         implies=("causal.convergence",),
         refuted_by=("cyclic-time",),
@@ -246,41 +257,41 @@ ODD_READS: Final = ("thin-air-read", "own-future-read", "G1a", "internal-read", 
 REGISTERS: Final = (
     _register(
         id="register.safe",
-        words="a read that overlaps no write returns the last write",
+        description="a read that overlaps no write returns the last write",
         refuted_by=("stale-read", "future-read", *ODD_READS),
         source=LAMPORT,
     ),
     _register(
         id="register.regular",
-        words="a read returns the last write before it, or one that overlaps it",
+        description="a read returns the last write before it, or one that overlaps it",
         implies=("register.safe",),
         source=LAMPORT,
     ),
     _register(
         id="register.t-visible",
-        words="a read returns the latest write that it sees, and sees every write that completed a bounded time earlier",
+        description="a read returns the latest write that it sees, and sees every write that completed a bounded time earlier",
         axioms=("return-value", "timed-visibility", "real-time"),
         refuted_by=("overwritten-initial-read", "overwritten-read", "cyclic-arbitration", "future-read", *ODD_READS),
-        cost="O(n log n) for each bound tried, at most 62",
+        cost="O(n log n) for n operations, for each of at most 62 bounds tried",
         source="Torres-Rojas, Ahamad and Raynal, Timed Consistency for Shared Distributed Objects, 1999",
     ),
     _register(
         id="register.k-atomic",
-        words="a read returns one of the last k writes, in one order that respects real time",
+        description="a read returns one of the last k writes, in one order that respects real time",
         refuted_by=("zone-overlap", "future-read", *ODD_READS),
-        cost="O(n log n) for k = 1, O(n c) for k = 2 and c concurrent writes, exponential at worst for more",
+        cost="for n operations, O(n log n) for k = 1, O(n c) for k = 2 and c concurrent writes, exponential at worst for more",
         source="Aiyer, Alvisi and Bazzi, On the Availability of Non-strict Quorum Systems, 2005",
     ),
     _register(
         id="register.delta-atomic",
-        words="reads are those of a linearizable register a bounded time ago",
+        description="reads are those of a linearizable register a bounded time ago",
         refuted_by=("zone-overlap", "future-read", *ODD_READS),
-        cost="O(n log n) for each bound tried, at most 62",
+        cost="O(n log n) for n operations, for each of at most 62 bounds tried",
         source="Golab, Li and Shah, Analyzing Consistency Properties for Fun and Profit, 2011",
     ),
     Consistency(
         id="sequential.per-key",
-        words="for each key there is one order of all operations that respects session order",
+        description="for each key there is one order of all operations that respects session order",
         implies=("fifo.slow",),
         refuted_by=("no-single-order",),
         checker="sequential.decision",
@@ -290,7 +301,7 @@ REGISTERS: Final = (
     ),
     Consistency(
         id="sequential",
-        words="there is one order of all operations that respects session order",
+        description="there is one order of all operations that respects session order",
         axioms=("session-order", "single-order"),
         implies=("sequential.per-key", "causal.memory", "causal.convergence"),
         checker="sequential.decision",
@@ -300,7 +311,7 @@ REGISTERS: Final = (
     ),
     Consistency(
         id="linearizable",
-        words="there is one order of all operations that respects real time",
+        description="there is one order of all operations that respects real time",
         axioms=("real-time", "single-order"),
         implies=(
             "sequential",
@@ -321,60 +332,60 @@ REGISTERS: Final = (
 ISOLATION: Final = (
     _isolation(
         id="isolation.read-uncommitted",
-        words="transactions write in one order",
+        description="transactions write in one order",
         refuted_by=("G0",),
-        cost="O(n)",
+        cost="O(n) for n operations",
         source=f"{ADYA}, PL-1",
     ),
     _isolation(
         id="isolation.read-committed",
-        words="transactions read only committed values",
+        description="transactions read only committed values",
         axioms=("committed-reads",),
         implies=("isolation.read-uncommitted",),
         refuted_by=("G1a", "G1b", "G1c"),
-        cost="O(n)",
+        cost="O(n) for n operations",
         source=f"{ADYA}, PL-2",
     ),
     _isolation(
         id="isolation.read-committed.monotonic",
-        words="once a transaction has read from another, that one's writes stay visible to it",
+        description="once a transaction has read from another, that one's writes stay visible to it",
         implies=("isolation.read-committed",),
         refuted_by=("non-monotonic-read",),
-        cost="O(n^1.5)",
+        cost="O(n^1.5) for n operations",
         assumes=(TRANSACTIONS, UNIQUE),
         source=f"{BISWAS}, RC; {ADYA}, PL-2L",
     ),
     _isolation(
         id="isolation.cursor-stability",
-        words="the item under a cursor is not overwritten concurrently",
+        description="the item under a cursor is not overwritten concurrently",
         implies=("isolation.read-committed",),
         refuted_by=("lost-update",),
-        cost="O(n)",
+        cost="O(n) for n operations",
         source=f"{ADYA}, PL-CS",
     ),
     _isolation(
         id="isolation.read-atomic",
-        words="a transaction sees all or none of another transaction's writes",
+        description="a transaction sees all or none of another transaction's writes",
         axioms=("external-reads",),
         implies=("isolation.read-committed.monotonic",),
         refuted_by=("fractured-read",),
-        cost="O(n^1.5)",
+        cost="O(n^1.5) for n operations",
         assumes=(TRANSACTIONS, UNIQUE),
         source="Bailis et al., Scalable Atomic Visibility with RAMP Transactions, 2014",
     ),
     _isolation(
         id="isolation.update-atomic",
-        words="read atomic, and no update is lost",
+        description="read atomic, and no update is lost",
         axioms=("no-conflict",),
         implies=("isolation.read-atomic", "isolation.cursor-stability"),
         refuted_by=("lost-update",),
-        cost="O(n^1.5)",
+        cost="O(n^1.5) for n operations",
         assumes=(TRANSACTIONS, UNIQUE),
         source=CERONE,
     ),
     _causal(
         id="isolation.causal",
-        words="causal convergence of transactions: a transaction sees whole transactions, and all of its causes",
+        description="causal convergence of transactions: a transaction sees whole transactions, and all of its causes",
         axioms=("causal-visibility", "causal-arbitration"),
         implies=("isolation.read-atomic", "causal.convergence"),
         assumes=(TRANSACTIONS, UNIQUE),
@@ -382,15 +393,15 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.consistent-view",
-        words="a transaction that sees another also sees everything that the other depends on",
+        description="a transaction that sees another also sees everything that the other depends on",
         implies=("isolation.cursor-stability",),
         refuted_by=("G-single",),
-        cost="O(n)",
+        cost="O(n) for n operations",
         source=f"{ADYA}, PL-2+",
     ),
     _isolation(
         id="isolation.snapshot.parallel",
-        words="causal, and of two transactions that write the same key one saw the other",
+        description="causal, and of two transactions that write the same key one saw the other",
         axioms=("no-conflict",),
         implies=("isolation.causal", "isolation.update-atomic", "isolation.consistent-view"),
         refuted_by=("G-single-session",),
@@ -398,25 +409,25 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.prefix",
-        words="a transaction sees a prefix of one order of all transactions",
+        description="a transaction sees a prefix of one order of all transactions",
         axioms=("prefix",),
         implies=("isolation.causal",),
         refuted_by=("long-fork",),
-        cost="O(n) with known versions, NP-complete without",
+        cost="O(n) for n operations with known versions, NP-complete without",
         source=f"{BISWAS}, PC; {CERONE}",
     ),
     _isolation(
         id="isolation.snapshot",
-        words="a transaction reads from a snapshot, and of two concurrent ones that write the same key one aborts",
+        description="a transaction reads from a snapshot, and of two concurrent ones that write the same key one aborts",
         axioms=("prefix", "no-conflict"),
         implies=("isolation.consistent-view",),
         refuted_by=("G-nonadjacent",),
-        cost="O(n) with known versions, NP-complete without",
+        cost="O(n) for n operations with known versions, NP-complete without",
         source="Berenson et al., A Critique of ANSI SQL Isolation Levels, 1995",
     ),
     _isolation(
         id="isolation.snapshot.strong-session",
-        words="snapshot isolation in which a snapshot includes the session's earlier transactions",
+        description="snapshot isolation in which a snapshot includes the session's earlier transactions",
         axioms=("session-order",),
         implies=("isolation.snapshot", "isolation.snapshot.parallel", "isolation.prefix"),
         refuted_by=("G-nonadjacent-session",),
@@ -424,7 +435,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.snapshot.strong",
-        words="snapshot isolation in which a snapshot includes all earlier commits",
+        description="snapshot isolation in which a snapshot includes all earlier commits",
         axioms=("real-time",),
         implies=("isolation.snapshot.strong-session",),
         refuted_by=("G2-realtime",),
@@ -433,44 +444,44 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.repeatable-read",
-        words="serializable, except for predicate reads",
+        description="serializable, except for predicate reads",
         implies=("isolation.cursor-stability",),
         refuted_by=("G2-item",),
-        cost="O(n) with known versions, NP-complete without",
+        cost="O(n) for n operations with known versions, NP-complete without",
         source=f"{ADYA}, PL-2.99",
     ),
     _isolation(
         id="isolation.update-serializable",
-        words="the update transactions are serializable together with any one read-only transaction",
+        description="the update transactions are serializable together with any one read-only transaction",
         implies=("isolation.consistent-view",),
         refuted_by=("G-single",),
         source=f"{ADYA}, PL-3U",
     ),
     _isolation(
         id="isolation.serializable",
-        words="there is one order of all transactions",
+        description="there is one order of all transactions",
         axioms=("single-order",),
         implies=("isolation.snapshot", "isolation.repeatable-read", "isolation.update-serializable"),
         refuted_by=("G2-item",),
-        cost="O(n) with known versions, NP-complete without",
+        cost="O(n) for n operations with known versions, NP-complete without",
         source=f"Papadimitriou, The Serializability of Concurrent Database Updates, 1979; {ADYA}, PL-3",
     ),
     _isolation(
         id="isolation.serializable.strong-session",
-        words="there is one order of all transactions that respects session order",
+        description="there is one order of all transactions that respects session order",
         axioms=("session-order",),
         implies=("isolation.serializable", "isolation.snapshot.strong-session", "sequential"),
         refuted_by=("G2-session",),
-        cost="O(n) with known versions, NP-complete without",
+        cost="O(n) for n operations with known versions, NP-complete without",
         source="Daudjee and Salem, Lazy Database Replication with Ordering Guarantees, 2004",
     ),
     _isolation(
         id="isolation.serializable.strict",
-        words="there is one order of all transactions that respects real time",
+        description="there is one order of all transactions that respects real time",
         axioms=("real-time",),
         implies=("isolation.serializable.strong-session", "isolation.snapshot.strong", "linearizable"),
         refuted_by=("G2-realtime",),
-        cost="O(n) with known versions, NP-complete without",
+        cost="O(n) for n operations with known versions, NP-complete without",
         assumes=(TRANSACTIONS, VERSIONS, CLOCK),
         source="Papadimitriou, The Serializability of Concurrent Database Updates, 1979",
     ),

@@ -21,12 +21,17 @@ class Axiom(msgspec.Struct, frozen=True):
     Attributes:
         name: The name, in kebab case.
         formula: The axiom as a formula over so, rb, vis, ar and hb.
-        words: The axiom as a sentence.
+        description: The axiom as a sentence.
     """
 
     name: str
     formula: str
-    words: str
+    description: str
+
+    @property
+    def words(self) -> str:
+        """Alias of `description`."""
+        return self.description
 
 
 AXIOMS: Final[Mapping[str, Axiom]] = {
@@ -83,12 +88,17 @@ class AnomalyKind(msgspec.Struct, frozen=True):
         name: The name that checkers report.
         shape: The pattern in a history. `wr` is reads-from, `ww` is version order, and `rw` leads from a read to the write
             that overwrote the value read.
-        words: The pattern as a sentence.
+        description: The pattern as a sentence.
     """
 
     name: str
     shape: str
-    words: str
+    description: str
+
+    @property
+    def words(self) -> str:
+        """Alias of `description`."""
+        return self.description
 
 
 ANOMALIES: Final[Mapping[str, AnomalyKind]] = {

@@ -22,7 +22,7 @@ class Objects:
         self._initial = model.initial()
         self._is_sharded, self._by_process = get_shard(model) is not None, is_by_process(model)
 
-    def held(self, key: Value) -> Any:
+    def state_of(self, key: Value) -> Any:
         """Return the state of the object `key`, for models that are sharded by key."""
         return self.states.get(key if type(key) is int else identity(key), self._initial)
 
@@ -39,8 +39,8 @@ class Objects:
         shard: Any = shard_of(self.model, call) if self._is_sharded else call.key
         if type(shard) is not int:
             shard = identity(shard)
-        possible = list(self.model.step(self.states.get(shard, self._initial), call))
-        if not possible:
+        outcomes = list(self.model.step(self.states.get(shard, self._initial), call))
+        if not outcomes:
             return MISSING
-        self.states[shard], result = possible[choice % len(possible)] if choice else possible[0]
+        self.states[shard], result = outcomes[choice % len(outcomes)] if choice else outcomes[0]
         return result

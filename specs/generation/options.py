@@ -12,8 +12,8 @@ from ...histories.values import Value
 from ..objects.registry import MODELS
 from .planting import TWO_OBJECT_ANOMALIES
 
-ACTORS: Final = 3
-"""The number of processes that a scene needs."""
+SCRIPT_PROCESSES: Final = 3
+"""The number of processes that a script needs."""
 
 
 class GenerationOptions(msgspec.Struct, frozen=True, kw_only=True):
@@ -48,11 +48,11 @@ class GenerationOptions(msgspec.Struct, frozen=True, kw_only=True):
         if self.model not in MODELS:
             raise no_such("model", self.model, sorted(MODELS))
         model = MODELS[self.model]
-        if self.anomaly and self.anomaly not in model.scenes:
-            available = ", ".join(sorted(model.scenes)) or "none"
+        if self.anomaly and self.anomaly not in model.anomalies:
+            available = ", ".join(sorted(model.anomalies)) or "none"
             raise UsageError(f"cannot plant {self.anomaly!r} in {self.model}; available anomalies: {available}")
-        if self.anomaly and self.processes < ACTORS:
-            raise UsageError(f"an anomaly needs {ACTORS} processes, got {self.processes}")
+        if self.anomaly and self.processes < SCRIPT_PROCESSES:
+            raise UsageError(f"an anomaly needs {SCRIPT_PROCESSES} processes, got {self.processes}")
         if min(self.operations, self.processes, self.objects, 1 if self.values is None else self.values) < 1:
             raise UsageError("operations, processes, keys and values must be at least 1")
         if self.anomaly in TWO_OBJECT_ANOMALIES and self.objects < 2:

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from typing import Final
 
 from ..objects.registry import MODELS
-from ..scenes import Scene
+from ..scenes import AnomalyScript
 
-SCENES: Final[Mapping[str, Mapping[str, Scene]]] = {name: model.scenes for name, model in MODELS.items()}
-"""The scenes that each built-in model declares, by model and anomaly."""
+SCENES: Final[Mapping[str, Mapping[str, AnomalyScript]]] = {name: model.anomalies for name, model in MODELS.items()}
+"""The scripts that each built-in model declares, by model and anomaly."""
 
 TWO_OBJECT_ANOMALIES: Final = frozenset({"overwritten-read"})
-"""The anomalies whose scenes need two objects."""
+"""The anomalies whose scripts need two objects."""

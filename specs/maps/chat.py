@@ -9,7 +9,7 @@ from typing import Any, Final
 from ..protocols.causal_broadcast import CausalBroadcast, Message, State
 from ..protocols.rules import SpecStep, step
 from ..renamed import AliasedMapping
-from .notes import THREE, Noted, nodes_of
+from .notes import DEFAULT_NODES, NoteEvent, nodes_of
 
 __all__ = ["MAP", "ChatNotes"]
 
@@ -21,36 +21,36 @@ class ChatNotes(AliasedMapping):
         nodes: The node names.
     """
 
-    def __init__(self, nodes: Sequence[str] = THREE) -> None:
+    def __init__(self, nodes: Sequence[str] = DEFAULT_NODES) -> None:
         self.nodes = list(nodes)
         self.protocol = CausalBroadcast(processes=len(nodes), messages=sys.maxsize)
 
-    def starting(self, event: Noted) -> ChatNotes:
+    def starting(self, event: NoteEvent) -> ChatNotes:
         return ChatNotes(nodes_of(event))
 
-    def read(self, events: Iterable[Noted]) -> Iterator[Noted]:
+    def read(self, events: Iterable[NoteEvent]) -> Iterator[NoteEvent]:
         """Yield the posts and deliveries, each with the sender and vector clock of its post.
 
         Between a restart and the next arrival, a node repeats the notes for the messages on its disk. Those are
         skipped.
         """
-        posts: dict[str, Noted] = {}
-        noted: set[tuple[Any, ...]] = set()
+        posts: dict[str, NoteEvent] = {}
+        seen: set[tuple[Any, ...]] = set()
         is_restarting: dict[str, bool] = {}
         for event in events:
             kind, node = event.get("kind"), event.get("node", "")
             if kind in {"restart", "arrived"}:
                 is_restarting[node] = kind == "restart"
-            words = (node, event.get("message"), event.get("text"))
-            if kind not in {"posted", "delivered"} or (is_restarting.get(node) and words in noted):
+            identity = (node, event.get("message"), event.get("text"))
+            if kind not in {"posted", "delivered"} or (is_restarting.get(node) and identity in seen):
                 continue
-            noted.add(words)
+            seen.add(identity)
             if kind == "posted":
                 counts = dict(event["clock"])
                 posts[event["message"]] = {"sender": node, "clock": tuple(counts.get(each, 0) for each in self.nodes)}
             yield {**event, **posts.get(event["message"], {})}
 
-    def steps(self, event: Noted, _state: State) -> Iterator[SpecStep]:
+    def steps(self, event: NoteEvent, _state: State) -> Iterator[SpecStep]:
         """Yield the step for a note. The delivery of a message that was never posted has none, so it is rejected."""
         process = self.nodes.index(event["node"])
         if event["kind"] == "posted":
@@ -58,7 +58,7 @@ class ChatNotes(AliasedMapping):
         elif "sender" in event:
             yield step("deliver", process, Message(self.nodes.index(event["sender"]), event["clock"]))
 
-    def expected_fields(self, event: Noted, state: State) -> Mapping[str, Any]:
+    def expected_fields(self, event: NoteEvent, state: State) -> Mapping[str, Any]:
         if event["kind"] != "posted":
             return {}
         return {"clock": self.protocol.clock(state, self.nodes.index(event["node"]))}

@@ -76,7 +76,7 @@ class Properties(msgspec.Struct):
     cc: ConfChange | None = None
 
 
-class Traced(msgspec.Struct):
+class TraceEvent(msgspec.Struct):
     """A trace event. The second list in `conf` is nonempty only during joint consensus, which is not supported."""
 
     name: Name
@@ -100,23 +100,23 @@ def flatten_event(number: int, record: Any) -> Mapping[str, Any]:
         UsageError: The event is malformed, or uses a feature that the protocol does not model.
     """
     try:
-        event = msgspec.convert(record, Traced, strict=False)  # the library writes node IDs as strings
+        event = msgspec.convert(record, TraceEvent, strict=False)  # the library writes node IDs as strings
     except msgspec.ValidationError as problem:
-        raise _unread(number, str(problem)) from problem
+        raise _parse_error(number, str(problem)) from problem
     if event.name == "InitState" and (event.state.term or event.log):
-        raise _unread(number, "Restarts are not supported")
+        raise _parse_error(number, "Restarts are not supported")
     if event.name.startswith(("Send", "Receive")) != (event.msg is not None):
-        raise _unread(number, "Its message is missing or unexpected")
-    found: dict[str, Any] = {"name": event.name, "nid": event.nid, **msgspec.structs.asdict(event.state)}
-    found |= {"log": event.log, "role": event.role, "conf": event.conf[0]}
+        raise _parse_error(number, "Its message is missing or unexpected")
+    fields: dict[str, Any] = {"name": event.name, "nid": event.nid, **msgspec.structs.asdict(event.state)}
+    fields |= {"log": event.log, "role": event.role, "conf": event.conf[0]}
     if event.msg is not None:
-        found |= _message(event.msg)
+        fields |= _message_fields(event.msg)
     if event.prop.match is not None:
-        found["match"] = event.prop.match
-    return {**found, **_change(number, event)}
+        fields["match"] = event.prop.match
+    return {**fields, **_membership_fields(number, event)}
 
 
-def _message(message: EtcdMessage) -> Mapping[str, Any]:
+def _message_fields(message: EtcdMessage) -> Mapping[str, Any]:
     return {
         "type": message.type,
         "message term": message.term,
@@ -131,12 +131,12 @@ def _message(message: EtcdMessage) -> Mapping[str, Any]:
     }
 
 
-def _change(number: int, event: Traced) -> Mapping[str, Any]:
+def _membership_fields(number: int, event: TraceEvent) -> Mapping[str, Any]:
     """Return the node that is added or removed, or the new members."""
     if event.name not in {"ChangeConf", "ApplyConfChange"}:
         return {}
     if event.prop.cc is None or (event.name == "ChangeConf") != bool(event.prop.cc.changes):
-        raise _unread(number, "The membership change is missing")
+        raise _parse_error(number, "The membership change is missing")
     if event.name == "ApplyConfChange":
         return {"newconf": event.prop.cc.newconf}
     change = event.prop.cc.changes[0]
@@ -144,5 +144,5 @@ def _change(number: int, event: Traced) -> Mapping[str, Any]:
     return {"joins": change.nid if joins else 0, "leaves": 0 if joins else change.nid}
 
 
-def _unread(number: int, problem: str) -> UsageError:
+def _parse_error(number: int, problem: str) -> UsageError:
     return UsageError(f"the mapping for etcd's raft library cannot read event {number:,}: {problem}")

@@ -97,7 +97,7 @@ class EtcdRaft(AliasedMapping):
         """Return the node's state and the fields of the last message that it sent or received."""
         node = state.node(event["nid"])
         members = "newconf" if event["name"] == "ApplyConfChange" else "conf"
-        known = {
+        fields = {
             "term": node.term,
             "role": ROLES[node.role],
             "log": len(node.log),
@@ -105,8 +105,8 @@ class EtcdRaft(AliasedMapping):
             members: list(node.members),
         }
         if event["name"] != "SendRequestVoteResponse" or node.role == "candidate":  # a vote is logged after it is sent
-            known["vote"] = node.vote
-        return {**known, **last_message_fields(node)} if "type" in event else known
+            fields["vote"] = node.vote
+        return {**fields, **last_message_fields(node)} if "type" in event else fields
 
 
 def parse_message(event: Mapping[str, Any]) -> Message:

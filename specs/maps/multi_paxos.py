@@ -9,7 +9,7 @@ from ...histories.values import freeze
 from ..protocols.multi_paxos import PaxosLog, State
 from ..protocols.rules import SpecStep, step
 from ..renamed import AliasedMapping
-from .notes import THREE, Noted, nodes_of
+from .notes import DEFAULT_NODES, NoteEvent, nodes_of
 
 __all__ = ["MAP", "PaxosNotes"]
 
@@ -24,37 +24,37 @@ class PaxosNotes(AliasedMapping):
         slots: The number of slots.
     """
 
-    def __init__(self, nodes: Sequence[str] = THREE, slots: int = 2) -> None:
+    def __init__(self, nodes: Sequence[str] = DEFAULT_NODES, slots: int = 2) -> None:
         self.nodes = list(nodes)
         self.protocol = PaxosLog(nodes=len(nodes), slots=slots)
 
-    def starting(self, event: Noted) -> PaxosNotes:
+    def starting(self, event: NoteEvent) -> PaxosNotes:
         return PaxosNotes(nodes_of(event))
 
-    def for_events(self, events: Sequence[Noted]) -> PaxosNotes:
+    def for_events(self, events: Sequence[NoteEvent]) -> PaxosNotes:
         """Return the mapping with one more slot than the trace uses."""
         return PaxosNotes(self.nodes, 1 + max((event.get("slot") or 0 for event in events), default=0))
 
-    def read(self, events: Iterable[Noted]) -> Iterator[Noted]:
+    def read(self, events: Iterable[NoteEvent]) -> Iterator[NoteEvent]:
         """Yield the relevant notes. A restarting node repeats its stored votes, whose slots become the field `kept`."""
-        kept: dict[str, list[int]] = {node: [] for node in self.nodes}
+        voted_slots: dict[str, list[int]] = {node: [] for node in self.nodes}
         for event in events:
             kind = event.get("kind")
             if kind == "accepted":
-                kept[event["node"]].append(event["slot"])
+                voted_slots[event["node"]].append(event["slot"])
             if kind == "restart":
-                kept[event["node"]] = []
+                voted_slots[event["node"]] = []
                 yield event
             elif kind == "restored":
-                yield {**event, "kept": tuple(kept[event["node"]])}
+                yield {**event, "kept": tuple(voted_slots[event["node"]])}
             elif kind in KINDS:
                 yield event
 
-    def steps(self, event: Noted, state: State) -> Iterator[SpecStep | Sequence[SpecStep]]:
+    def steps(self, event: NoteEvent, state: State) -> Iterator[SpecStep | Sequence[SpecStep]]:
         node = self.nodes.index(event["node"])
         match event["kind"]:
             case "accepted":
-                yield list(self.voted(node, event, state))
+                yield list(self.vote_steps(node, event, state))
             case "decided":
                 yield step("decide", event["slot"], freeze(event["value"]))
             case "applied" if event["command"]:
@@ -72,7 +72,7 @@ class PaxosNotes(AliasedMapping):
             case _:
                 yield []
 
-    def voted(self, node: int, event: Noted, state: State) -> Iterator[SpecStep]:
+    def vote_steps(self, node: int, event: NoteEvent, state: State) -> Iterator[SpecStep]:
         """Yield the steps of a vote. The first vote for a command implies its proposal, and a node may repeat its last vote."""
         number, ballot, command = event["slot"], tuple(event["ballot"]), freeze(event["value"])
         slot = state.slots[number - 1]
@@ -81,15 +81,17 @@ class PaxosNotes(AliasedMapping):
         if slot.last_vote(node) != ballot:
             yield step("accept", node, number, ballot)
 
-    def expected_fields(self, event: Noted, state: State) -> Mapping[str, Any]:
+    def expected_fields(self, event: NoteEvent, state: State) -> Mapping[str, Any]:
         """Return the node's applied index or, after a restart, its promise and the slots it voted in above its snapshot."""
         node = self.nodes.index(event["node"])
         applied = state.applied[node]
         if event["kind"] != "restored":
             return {"index": applied}
         number, proposer = state.promised[node] or (0, "")
-        kept = tuple(at for at, slot in enumerate(state.slots, 1) if at > applied and slot.last_vote(node))
-        return {"term": number, "voted": proposer or None, "kept": kept}
+        voted_slots = tuple(
+            index for index, slot in enumerate(state.slots, 1) if index > applied and slot.last_vote(node)
+        )
+        return {"term": number, "voted": proposer or None, "kept": voted_slots}
 
 
 MAP: Final = PaxosNotes()

@@ -62,7 +62,7 @@ class RaftElections(AliasedMapping):
         Raises:
             UsageError: The membership changes.
         """
-        before: Mapping[str, Any] = {}
+        previous: Mapping[str, Any] = {}
         down: set[Any] = set()
         for event in events:
             kind, node = event.get("kind"), event.get("node")
@@ -73,12 +73,12 @@ class RaftElections(AliasedMapping):
                     f"{node} joined the cluster later; this mapping supports only clusters with fixed membership"
                 )
             down = down | {node} if kind == "crash" else down - {node}
-            stands = kind == "voted" and event["candidate"] == node
-            if before and not (stands and (before["kind"], before["node"]) == ("term", node)):
-                yield before
-            before = {**event, "kind": "stands" if stands else kind, "down": sorted(down)}
-        if before:
-            yield before
+            is_candidacy = kind == "voted" and event["candidate"] == node
+            if previous and not (is_candidacy and (previous["kind"], previous["node"]) == ("term", node)):
+                yield previous
+            previous = {**event, "kind": "stands" if is_candidacy else kind, "down": sorted(down)}
+        if previous:
+            yield previous
 
     def steps(self, event: Mapping[str, Any], state: State) -> Iterable[SpecStep | Sequence[SpecStep]]:
         number = self.nodes.index(event["node"])
@@ -91,23 +91,23 @@ class RaftElections(AliasedMapping):
             case "voted":
                 return [step("vote", number, RequestVote(event["term"], self.nodes.index(event["candidate"])))]
             case "leads":
-                return self.elected(number, event, state)
+                return self.election_steps(number, event, state)
             case "crash":
                 return [step("restart", number)]
-        return self.restored(number, event["term"], event["voted"])
+        return self.recovery_steps(number, event["term"], event["voted"])
 
-    def elected(self, number: int, event: Mapping[str, Any], state: State) -> Iterator[Sequence[SpecStep]]:
+    def election_steps(self, number: int, event: Mapping[str, Any], state: State) -> Iterator[Sequence[SpecStep]]:
         """Yield the ways to win an election. A crashed node may have voted without noting it."""
         term = event["term"]
-        given = [voter for voter in range(len(self.nodes)) if Vote(term, voter, number) in state.messages]
-        yield [*(step("count", Vote(term, voter, number)) for voter in given), step("lead", number)]
-        for more in range(1, len(event["down"]) + 1):
-            for down in combinations(map(self.nodes.index, event["down"]), more):
+        voters = [voter for voter in range(len(self.nodes)) if Vote(term, voter, number) in state.messages]
+        yield [*(step("count", Vote(term, voter, number)) for voter in voters), step("lead", number)]
+        for count in range(1, len(event["down"]) + 1):
+            for down in combinations(map(self.nodes.index, event["down"]), count):
                 votes = [step("vote", voter, RequestVote(term, number)) for voter in down]
-                counts = [step("count", Vote(term, voter, number)) for voter in (*given, *down)]
+                counts = [step("count", Vote(term, voter, number)) for voter in (*voters, *down)]
                 yield [*votes, *counts, step("lead", number)]
 
-    def restored(self, number: int, term: int, voted: str | None) -> Iterator[Sequence[SpecStep]]:
+    def recovery_steps(self, number: int, term: int, voted: str | None) -> Iterator[Sequence[SpecStep]]:
         """Yield the ways to reach the restored state. The last vote or term may not have been noted before the crash."""
         yield []
         if voted is None:

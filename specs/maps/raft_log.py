@@ -10,7 +10,7 @@ from ..protocols.raft_log import RaftLog
 from ..protocols.raft_log_state import Entries, LogEntry, State
 from ..protocols.rules import SpecStep, step
 from ..renamed import AliasedMapping
-from .notes import THREE, Noted, nodes_of
+from .notes import DEFAULT_NODES, NoteEvent, nodes_of
 from .raft_notes import merge_notes
 
 __all__ = ["MAP", "RaftNotes"]
@@ -25,7 +25,7 @@ class RaftNotes(AliasedMapping):
             note.
     """
 
-    def __init__(self, founders: Sequence[str] = THREE, notes: Sequence[Noted] = ()) -> None:
+    def __init__(self, founders: Sequence[str] = DEFAULT_NODES, notes: Sequence[NoteEvent] = ()) -> None:
         self.founders = founders
         self.names = list(dict.fromkeys([*founders, *(note["node"] for note in notes if note.get("kind") == "start")]))
         self.numbers = {name: number for number, name in enumerate(self.names)}
@@ -36,23 +36,23 @@ class RaftNotes(AliasedMapping):
         }
         self.protocol = RaftLog(nodes=len(self.names), founders=len(founders))
 
-    def starting(self, event: Noted) -> RaftNotes:
+    def starting(self, event: NoteEvent) -> RaftNotes:
         return RaftNotes(nodes_of(event))
 
-    def for_events(self, events: Sequence[Noted]) -> RaftNotes:
+    def for_events(self, events: Sequence[NoteEvent]) -> RaftNotes:
         return RaftNotes(self.founders, events)
 
-    def read(self, events: Iterable[Noted]) -> Iterable[Noted]:
+    def read(self, events: Iterable[NoteEvent]) -> Iterable[NoteEvent]:
         return merge_notes(events)
 
-    def steps(self, event: Noted, state: State) -> Iterator[SpecStep | Sequence[SpecStep]]:
+    def steps(self, event: NoteEvent, state: State) -> Iterator[SpecStep | Sequence[SpecStep]]:
         number = self.numbers[event["node"]]
         leads = state.nodes[number].role == "leader"
         match event["kind"]:
             case "applied":
                 yield step("apply", number)
             case "appended" if leads:
-                yield self.proposal(number, event, state, freeze(event["command"]))
+                yield self.proposal_step(number, event, state, freeze(event["command"]))
             case "appended":
                 yield step("append", number, LogEntry(event["index"], event["term"], freeze(event["command"])))
             case "committed":
@@ -64,11 +64,11 @@ class RaftNotes(AliasedMapping):
             case "installed":
                 yield step("install", number, event["index"])
             case "restored":
-                yield from self.restored(number, event, state)
+                yield from self.recovery_steps(number, event, state)
             case _:
-                yield self.election(number, event, state)
+                yield self.election_steps(number, event, state)
 
-    def election(self, number: int, event: Noted, state: State) -> Sequence[SpecStep]:
+    def election_steps(self, number: int, event: NoteEvent, state: State) -> Sequence[SpecStep]:
         if event["kind"] == "voted":
             return [step("vote", number, self.numbers[event["candidate"]])]
         if event["kind"] == "leads":
@@ -80,7 +80,7 @@ class RaftNotes(AliasedMapping):
             return [step("time_out", number)]
         return [step("hear", number, event["term"])]
 
-    def proposal(self, number: int, event: Noted, state: State, command: Hashable) -> SpecStep:
+    def proposal_step(self, number: int, event: NoteEvent, state: State, command: Hashable) -> SpecStep:
         """Return the step for a leader's next entry: a membership change if the event has new members, otherwise a proposal."""
         log = state.nodes[number].log
         changed = log.members ^ {self.numbers[name] for name in event["members"]} if "members" in event else ()
@@ -88,16 +88,20 @@ class RaftNotes(AliasedMapping):
 
     # --- recovery from disk
 
-    def restored(self, number: int, event: Noted, state: State) -> Iterator[Sequence[SpecStep]]:
+    def recovery_steps(self, number: int, event: NoteEvent, state: State) -> Iterator[Sequence[SpecStep]]:
         """Yield a restart, preceded by the steps that reached the disk without being noted."""
         restart = step("restart", number, event["snapshot_index"])
         if number >= len(self.founders) and not state.nodes[number].term and event["last_index"]:
-            for steps in self.inherited(number, event, state):
+            for steps in self.inherited_disk_steps(number, event, state):
                 yield [*steps, restart]
         else:
-            yield [*self.ballot(number, event, state), *self.written(number, event, state), restart]
+            yield [
+                *self.unnoted_vote_steps(number, event, state),
+                *self.unnoted_log_steps(number, event, state),
+                restart,
+            ]
 
-    def ballot(self, number: int, event: Noted, state: State) -> Iterator[SpecStep]:
+    def unnoted_vote_steps(self, number: int, event: NoteEvent, state: State) -> Iterator[SpecStep]:
         """Yield the steps for a term and a vote that were not noted."""
         node, vote = state.nodes[number], self.numbers.get(event["voted"])
         if event["term"] > node.term:
@@ -105,7 +109,7 @@ class RaftNotes(AliasedMapping):
         if vote not in {None, number} and (event["term"], vote) != (node.term, node.voted_for):
             yield step("vote", number, vote)
 
-    def written(self, number: int, event: Noted, state: State) -> Iterator[SpecStep]:
+    def unnoted_log_steps(self, number: int, event: NoteEvent, state: State) -> Iterator[SpecStep]:
         """Yield the log change that was not noted. There is at most one, because each is noted before the next."""
         node, last = state.nodes[number], event["last_index"]
         if event["snapshot_index"] > node.commit:
@@ -113,19 +117,23 @@ class RaftNotes(AliasedMapping):
         elif last < node.log.length:
             yield step("truncate", number, last + 1)
         elif last > node.log.length and node.role == "leader":
-            yield self.proposal(number, event, state, self.entry(last, node.term).command)
+            yield self.proposal_step(number, event, state, self.entry(last, node.term).command)
         else:
-            yield from self.copied(number, state.terms[node.term].log or node.log, node.log.length, last)
+            yield from self.copy_steps(number, state.terms[node.term].log or node.log, node.log.length, last)
 
-    def inherited(self, number: int, event: Noted, state: State) -> Iterator[Sequence[SpecStep]]:
+    def inherited_disk_steps(self, number: int, event: NoteEvent, state: State) -> Iterator[Sequence[SpecStep]]:
         """Yield the ways in which a node that joins with another node's old disk could have received that log from a leader."""
-        last, snapshot, ballot = event["last_index"], event["snapshot_index"], list(self.ballot(number, event, state))
+        last, snapshot, ballot = (
+            event["last_index"],
+            event["snapshot_index"],
+            list(self.unnoted_vote_steps(number, event, state)),
+        )
         logs = [(term, each.log) for term, each in enumerate(state.terms[: event["term"] + 1]) if each.log]
         for log, term in {log.up_to(last): term for term, log in logs if last <= log.length}.items():
-            copied = [*self.copied(number, log, 0, last), *([step("learn", number, snapshot)] if snapshot else [])]
+            copied = [*self.copy_steps(number, log, 0, last), *([step("learn", number, snapshot)] if snapshot else [])]
             yield [*ballot, *copied] if term == event["term"] else [step("hear", number, term), *copied, *ballot]
 
-    def unlogged_steps(self, event: Noted, state: State) -> Iterator[SpecStep]:
+    def unlogged_steps(self, event: NoteEvent, state: State) -> Iterator[SpecStep]:
         """Yield the last step of a crashed leader or candidate whose disk a joining node inherited."""
         if event["kind"] != "restored" or event["node"] in self.founders:
             return
@@ -136,11 +144,11 @@ class RaftNotes(AliasedMapping):
         if event["term"] == node.term + 1:
             yield step("time_out", number)
         elif (event["term"], event["last_index"]) == (node.term, node.log.length + 1):
-            yield self.proposal(number, event, state, self.entry(event["last_index"], node.term).command)
+            yield self.proposal_step(number, event, state, self.entry(event["last_index"], node.term).command)
 
-    def copied(self, number: int, log: Entries, has: int, last: int) -> Iterator[SpecStep]:
-        """Yield the steps by which a node with `has` entries copies `log` up to index `last`."""
-        for index in range(has + 1, min(last, log.length) + 1):
+    def copy_steps(self, number: int, log: Entries, length: int, last: int) -> Iterator[SpecStep]:
+        """Yield the steps by which a node with `length` entries copies `log` up to index `last`."""
+        for index in range(length + 1, min(last, log.length) + 1):
             yield step("append", number, self.entry(index, log.term_at(index) or 0))
 
     def entry(self, index: int, term: int) -> LogEntry:
@@ -149,7 +157,7 @@ class RaftNotes(AliasedMapping):
 
     # --- expected fields
 
-    def expected_fields(self, event: Noted, state: State) -> Mapping[str, Any]:
+    def expected_fields(self, event: NoteEvent, state: State) -> Mapping[str, Any]:
         """Return the entry that the event concerns, or else the node's term and vote; and the members if the event has them."""
         node = state.nodes[self.numbers[event["node"]]]
         log = node.log

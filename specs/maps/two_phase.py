@@ -8,7 +8,7 @@ from typing import Any, Final
 from ..protocols.rules import SpecStep, step
 from ..protocols.two_phase import State, TwoPhase
 from ..renamed import AliasedMapping
-from .notes import THREE
+from .notes import DEFAULT_NODES
 
 __all__ = ["MAP", "Transactions"]
 
@@ -23,7 +23,7 @@ class Transactions(AliasedMapping):
         participants: The nodes whose shards the transaction touches, possibly including the coordinator.
     """
 
-    def __init__(self, coordinator: str = "", participants: Sequence[str] = THREE) -> None:
+    def __init__(self, coordinator: str = "", participants: Sequence[str] = DEFAULT_NODES) -> None:
         self.coordinator, self.participants = coordinator, list(participants)
         self.protocol = TwoPhase(managers=len(participants))
 
@@ -44,27 +44,27 @@ class Transactions(AliasedMapping):
                 yield step("choose_to_abort", number)
             case "concluded", decision:
                 if node == self.coordinator:
-                    yield self.decided(decision)
+                    yield self.decision_steps(decision)
                 if number is not None:
                     yield step(decision, number)
-                    is_over = state.managers[number] == PHASES[decision]
-                    yield [] if is_over else [*self.decided(decision), step(decision, number)]
+                    is_finished = state.managers[number] == PHASES[decision]
+                    yield [] if is_finished else [*self.decision_steps(decision), step(decision, number)]
             case _:
                 yield []
 
-    def decided(self, decision: str) -> Sequence[SpecStep]:
+    def decision_steps(self, decision: str) -> Sequence[SpecStep]:
         """Return the steps of the coordinator's decision. A commit requires the votes of all participants."""
-        heard = (
+        votes = (
             [step("hear_prepared", number) for number in range(len(self.participants))] if decision == "commit" else []
         )
-        return [*heard, step(f"decide_to_{decision}")]
+        return [*votes, step(f"decide_to_{decision}")]
 
     def expected_fields(self, event: Mapping[str, Any], state: State) -> Mapping[str, Any]:
         """Return the decision that the node knows, as a participant or as the coordinator."""
         node = event["node"]
-        known: set[str] = {state.decision} if node == self.coordinator else set()
-        known |= {name for name, phase in PHASES.items() if phase == self.phase_of(node, state)}
-        return {"decision": event["decision"] if event.get("decision") in known else "none"}
+        decisions: set[str] = {state.decision} if node == self.coordinator else set()
+        decisions |= {name for name, phase in PHASES.items() if phase == self.phase_of(node, state)}
+        return {"decision": event["decision"] if event.get("decision") in decisions else "none"}
 
     def phase_of(self, node: str, state: State) -> str:
         return state.managers[self.participants.index(node)] if node in self.participants else ""

@@ -8,7 +8,7 @@ from typing import ClassVar
 from ...histories.errors import MalformedHistory
 from ...histories.values import Value, to_json
 from ..model import ActsAs, Call, DequeShape
-from ..scenes import Scene, container_scenes
+from ..scenes import AnomalyScript, container_anomalies
 from .queue import QUEUE_ACTIONS, Elements, Queue
 
 
@@ -16,22 +16,22 @@ class Bag(Queue):
     """An unordered queue: `enqueue` adds its argument, `dequeue` removes any element, and `peek` returns any element."""
 
     name: ClassVar = "bag"
-    scenes: ClassVar[Mapping[str, Scene]] = {
-        name: scene for name, scene in Queue.scenes.items() if name != "out-of-order"
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {
+        name: script for name, script in Queue.anomalies.items() if name != "out-of-order"
     }
 
     @property
     def acts_as(self) -> ActsAs | None:
-        return self._kind(QUEUE_ACTIONS)
+        return self._declare_as(QUEUE_ACTIONS)
 
     @property
     def as_deque(self) -> DequeShape | None:
         return None if self.initial() else DequeShape(self.ends, reach=2**31)
 
-    def _with(self, state: Elements, element: Value) -> Elements:
+    def _add(self, state: Elements, element: Value) -> Elements:
         return tuple(sorted((*state, element), key=to_json))  # sorted, so that equal bags are equal states
 
-    def _next(self, state: Elements) -> Iterator[int]:
+    def _removable_indices(self, state: Elements) -> Iterator[int]:
         yield from range(len(state))
 
 
@@ -43,11 +43,11 @@ class PriorityQueue(Bag):
 
     name: ClassVar = "priority-queue"
     tells_all: ClassVar = False
-    scenes: ClassVar[Mapping[str, Scene]] = container_scenes("enqueue", "dequeue", is_fifo=False)
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = container_anomalies("enqueue", "dequeue", is_fifo=False)
 
     @property
     def acts_as(self) -> ActsAs | None:
-        return self._kind(QUEUE_ACTIONS)
+        return self._declare_as(QUEUE_ACTIONS)
 
     def validate(self, call: Call) -> None:
         super().validate(call)
@@ -58,10 +58,10 @@ class PriorityQueue(Bag):
                 hint="Use numbers, or arrays that start with a number",
             )
 
-    def _next(self, state: Elements) -> Iterator[int]:
+    def _removable_indices(self, state: Elements) -> Iterator[int]:
         priorities = [priority(element) for element in state]
         lowest = min(each for each in priorities if each is not None)
-        yield from (place for place, each in enumerate(priorities) if each == lowest)
+        yield from (index for index, each in enumerate(priorities) if each == lowest)
 
 
 def priority(element: Value) -> float | None:

@@ -10,7 +10,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Map, Value, to_json
 from ..model import IMPOSSIBLE_SHIFT, Call, Shift
-from ..scenes import READ_SCENES, Scene, lost_update
+from ..scenes import READ_ANOMALIES, AnomalyScript, lost_update
 from .base import BuiltinModel, CallMix
 
 _ACCOUNTS: Final = ("a", "b", "c", "d")
@@ -55,9 +55,12 @@ class Bank(BuiltinModel):
     acknowledgements: ClassVar[Mapping[str, Value]] = {"transfer": True}
     is_guessable: ClassVar = True
     call_mix: ClassVar = CallMix(
-        ask=_random_call, read="read", change=lambda _, key, *__: Call("transfer", key, _SAVING), initial=_BALANCES
+        random_call=_random_call,
+        read="read",
+        change=lambda _, key, *__: Call("transfer", key, _SAVING),
+        initial=_BALANCES,
     )
-    scenes: ClassVar[Mapping[str, Scene]] = {**READ_SCENES, "lost-update": lost_update}
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**READ_ANOMALIES, "lost-update": lost_update}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
@@ -103,29 +106,29 @@ class Bank(BuiltinModel):
         return ()
 
     @cached_property
-    def _began(self) -> dict[str, int]:
+    def _initial_state(self) -> dict[str, int]:
         return cast("dict[str, int]", dict(self.initial()))
 
     @property
     def sums(self) -> Sequence[tuple[str, int]]:
-        return [(f"the balance of {to_json(account)}", first) for account, first in self._began.items()]
+        return [(f"the balance of {to_json(account)}", first) for account, first in self._initial_state.items()]
 
     def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
-        began = self._began
+        balances = self._initial_state
         if call.action == "transfer":
             source, target, amount = parse_transfer(call)
-            if amount <= 0 or source not in began or target not in began:
+            if amount <= 0 or source not in balances or target not in balances:
                 yield IMPOSSIBLE_SHIFT
             elif result is False:
-                yield Shift([*began].index(source), most=amount - 1 - began[source])
+                yield Shift([*balances].index(source), most=amount - 1 - balances[source])
             else:
                 moved = amount * (source != target)
-                yield Shift([*began].index(source), -moved, least=amount - began[source])
-                yield Shift([*began].index(target), moved)
-        elif isinstance(result, Map) and len(result) == len(began):
-            for place, (account, first) in enumerate(began.items()):
+                yield Shift([*balances].index(source), -moved, least=amount - balances[source])
+                yield Shift([*balances].index(target), moved)
+        elif isinstance(result, Map) and len(result) == len(balances):
+            for index, (account, first) in enumerate(balances.items()):
                 balance = result.get(account)
-                yield Shift(place, 0, balance - first, balance - first) if type(balance) is int else IMPOSSIBLE_SHIFT
+                yield Shift(index, 0, balance - first, balance - first) if type(balance) is int else IMPOSSIBLE_SHIFT
         elif result is not MISSING:
             yield IMPOSSIBLE_SHIFT
 

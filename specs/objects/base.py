@@ -11,7 +11,7 @@ from ...histories.event import MISSING, Missing, Operation
 from ...histories.values import Value
 from ..model import Call, Model
 from ..renamed import AliasedModel
-from ..scenes import Scene
+from ..scenes import AnomalyScript
 
 CallFactory: TypeAlias = Callable[[int, Value, int, Any], Call]
 """A function that builds a call from at least twelve random bits, a key, a value to write and that key's current state."""
@@ -21,14 +21,14 @@ class CallMix(msgspec.Struct, frozen=True, kw_only=True):
     """The calls that `upheld generate` makes to a model.
 
     Attributes:
-        ask: Builds a random call.
+        random_call: Builds a random call.
         change: Builds an update that no other call repeats or cancels, so that a later read must observe it.
         read: The action that returns the whole state, or "" if there is none.
         read_argument: The argument of that action.
         initial: The initial value of the objects.
     """
 
-    ask: CallFactory
+    random_call: CallFactory
     change: CallFactory
     read: str = ""
     read_argument: Value = None
@@ -55,7 +55,7 @@ class BuiltinModel(AliasedModel):
         name: The name for `--model` and for history headers.
         actions: The model's actions.
         call_mix: The calls that `upheld generate` makes.
-        scenes: The anomalies that `upheld generate` can plant, by name.
+        anomalies: The anomalies that `upheld generate` can plant, by name.
         is_sized: Whether the initial value is a size, which `upheld generate --size` sets.
         is_guessable: Whether a history's actions suffice to select this model. They do not if other objects have the same
             actions (a set and a counter), or if the model has an order or a capacity that the actions do not reveal.
@@ -66,7 +66,7 @@ class BuiltinModel(AliasedModel):
     name: ClassVar[str]
     actions: ClassVar[frozenset[str]]
     call_mix: ClassVar[CallMix]
-    scenes: ClassVar[Mapping[str, Scene]] = {}
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {}
     is_sized: ClassVar[bool] = False
     is_guessable: ClassVar[bool] = False
     synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {}
@@ -90,7 +90,7 @@ class BuiltinModel(AliasedModel):
 
     @classmethod
     def can_plant(cls, anomaly: str, size: int) -> bool:  # noqa: ARG003  # for subclasses
-        """Return whether the scene `anomaly` is still a violation for an object of this size."""
+        """Return whether the script `anomaly` is still a violation for an object of this size."""
         return True
 
     def confirm_guess(self, operations: Iterable[Operation]) -> None:

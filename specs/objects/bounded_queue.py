@@ -9,13 +9,13 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
 from ..model import Call, DequeShape
-from ..scenes import Scene, SceneStage
+from ..scenes import AnomalyScript, ScriptContext
 from .queue import Elements, Queue
 
 
-def _phantom(stage: SceneStage) -> None:
+def _phantom(context: ScriptContext) -> None:
     """Dequeue an element that was never enqueued."""
-    stage.call(1, "dequeue", result=stage.number())
+    context.call(1, "dequeue", result=context.unique_number())
 
 
 class BoundedQueue(Queue):
@@ -68,7 +68,7 @@ class BlockingQueue(BoundedQueue):
 
     name: ClassVar = "blocking-queue"
     acknowledgements: ClassVar[Mapping[str, Value]] = Queue.acknowledgements
-    scenes: ClassVar[Mapping[str, Scene]] = {"phantom": _phantom}
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"phantom": _phantom}
 
     def step(self, state: Elements, call: Call) -> Iterator[tuple[Elements, Value]]:
         for after, result in super().step(state, call):

@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 from ...histories.event import Missing
 from ...histories.values import Value, same
 from ..model import ActsAs, Call, Touch
-from ..scenes import READ_SCENES, Scene, lost_cas
+from ..scenes import READ_ANOMALIES, AnomalyScript, lost_cas
 from .base import CallMix, with_number
 from .cell import old_and_new
 from .register import Register
@@ -16,7 +16,7 @@ from .register import Register
 
 def _random_call(bits: int, key: Value, number: int, state: Any) -> Call:
     if bits & 3:
-        return Register.call_mix.ask(bits >> 1, key, number, state)
+        return Register.call_mix.random_call(bits >> 1, key, number, state)
     return Call("cas", key, (state if bits & 28 else number, number))  # one in eight expects the wrong value
 
 
@@ -29,8 +29,8 @@ class CasRegister(Register):
     synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "cas": ("compare-and-set", "compare-and-swap", "compare-and-exchange", "test-and-set", "cmpxchg")
     }
-    call_mix: ClassVar = CallMix(ask=_random_call, read="read", change=with_number("write"))
-    scenes: ClassVar[Mapping[str, Scene]] = {**READ_SCENES, "lost-update": lost_cas}
+    call_mix: ClassVar = CallMix(random_call=_random_call, read="read", change=with_number("write"))
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**READ_ANOMALIES, "lost-update": lost_cas}
 
     @property
     def acts_as(self) -> ActsAs:

@@ -27,13 +27,13 @@ def old_and_new(call: Call) -> tuple[Value, Value]:
     )
 
 
-def holds(noun: str, value: Value, call: Call) -> str:
+def describe_value(noun: str, value: Value, call: Call) -> str:
     """Describe a value, as in `the register holds 7` or `key "x" is absent`."""
     which = f"the {noun}" if call.key is None else f"{noun} {to_json(call.key)}"
     return f"{which} is absent" if value is None else f"{which} holds {to_json(value)}"
 
 
-def held_after(touches: Iterable[Touch]) -> Iterator[Value]:
+def values_after(touches: Iterable[Touch]) -> Iterator[Value]:
     """Yield the value of the register after each access that determines it."""
     for touch in touches:
         value = touch.found if isinstance(touch.left, Missing) else touch.left

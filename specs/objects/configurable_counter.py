@@ -29,53 +29,55 @@ class ConfigurableCounter(AliasedModel):
     """A counter with actions such as `get_and_increment`, which change it by their argument (default 1).
 
     Args:
-        words: The meaning of each action.
+        meanings: The meaning of each action.
         initial: The initial sum. Default: from the history's header, or 0.
     """
 
     name: ClassVar = "counter"
     adds_up: ClassVar = True
 
-    def __init__(self, words: Mapping[str, CounterAction], initial: Value | Missing = MISSING) -> None:
-        self._words, self._initial = words, initial
-        self.actions = frozenset(words)
-        self.acknowledgements = {action: None for action, word in words.items() if word.returns == "nothing"}
+    def __init__(self, meanings: Mapping[str, CounterAction], initial: Value | Missing = MISSING) -> None:
+        self._meanings, self._initial = meanings, initial
+        self.actions = frozenset(meanings)
+        self.acknowledgements = {action: None for action, meaning in meanings.items() if meaning.returns == "nothing"}
 
     @property
     def acts_as(self) -> ActsAs | None:
         """The declaration that selects the ticket monitor, if every update is a fetch-and-add."""
-        known = {(1, "before"): "take", (0, "before"): "look", (0, "after"): "look"}
-        words = {action: known.get((word.sign, word.returns), "") for action, word in self._words.items()}
-        return None if self.initial() or "" in words.values() else ActsAs("tickets", words)
+        monitor_names = {(1, "before"): "take", (0, "before"): "look", (0, "after"): "look"}
+        names = {
+            action: monitor_names.get((meaning.sign, meaning.returns), "") for action, meaning in self._meanings.items()
+        }
+        return None if self.initial() or "" in names.values() else ActsAs("tickets", names)
 
     def with_initial(self, value: Value) -> Self:
-        return type(self)(self._words, value) if isinstance(self._initial, Missing) else self
+        return type(self)(self._meanings, value) if isinstance(self._initial, Missing) else self
 
     def initial(self) -> int:
         return 0 if isinstance(self._initial, Missing) else integer(self._initial)
 
     def validate(self, call: Call) -> None:
-        self._change(call)
+        self._delta(call)
 
     def step(self, state: int, call: Call) -> Iterator[tuple[int, Value]]:
-        after = state + self._change(call)
-        yield after, {"before": state, "after": after, "nothing": None}[self._words[call.action].returns]
+        after = state + self._delta(call)
+        yield after, {"before": state, "after": after, "nothing": None}[self._meanings[call.action].returns]
 
     def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002
-        return not self._words[call.action].sign
+        return not self._meanings[call.action].sign
 
     def states_before(self, call: Call, result: Value) -> Iterator[int]:
-        word = self._words[call.action]
-        if word.returns != "nothing" and type(result) is int:
-            yield result - (self._change(call) if word.returns == "after" else 0)
+        meaning = self._meanings[call.action]
+        if meaning.returns != "nothing" and type(result) is int:
+            yield result - (self._delta(call) if meaning.returns == "after" else 0)
 
     def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[int]:
         """Yield the first observed sum minus the changes before it, allowing for operations that completed near it."""
-        sums = [0, *accumulate(self._change(call) for call, _ in operations)]
-        for at, (call, result) in enumerate(operations):
+        sums = [0, *accumulate(self._delta(call) for call, _ in operations)]
+        for index, (call, result) in enumerate(operations):
             for seen in () if isinstance(result, Missing) else self.states_before(call, result):
                 yield from (
-                    seen - counted for counted in sums[max(0, at - NEARBY_UPDATES_MAX) : at + NEARBY_UPDATES_MAX]
+                    seen - counted for counted in sums[max(0, index - NEARBY_UPDATES_MAX) : index + NEARBY_UPDATES_MAX]
                 )
                 return
 
@@ -88,6 +90,6 @@ class ConfigurableCounter(AliasedModel):
     def explain(self, state: int, call: Call) -> str:  # noqa: ARG002
         return f"the counter holds {state}"
 
-    def _change(self, call: Call) -> int:
-        sign = self._words[call.action].sign
+    def _delta(self, call: Call) -> int:
+        sign = self._meanings[call.action].sign
         return sign if not sign or call.argument is None else sign * integer(call.argument)

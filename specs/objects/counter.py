@@ -10,7 +10,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
 from ..model import IMPOSSIBLE_SHIFT, ActsAs, Call, Shift
-from ..scenes import STALE_READ_SCENES, Scene, lost_update
+from ..scenes import STALE_READ_ANOMALIES, AnomalyScript, lost_update
 from .base import BuiltinModel, CallMix
 
 
@@ -30,10 +30,10 @@ class Counter(BuiltinModel):
     actions: ClassVar = frozenset({"add", "read"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"add": None}
     call_mix: ClassVar = CallMix(
-        ask=_random_call, read="read", change=lambda _, key, __, state: Call("add", key, state + 1)
+        random_call=_random_call, read="read", change=lambda _, key, __, state: Call("add", key, state + 1)
     )
     # There is no thin-air read: pending additions could explain a sum that was never reached.
-    scenes: ClassVar[Mapping[str, Scene]] = {**STALE_READ_SCENES, "lost-update": lost_update}
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**STALE_READ_ANOMALIES, "lost-update": lost_update}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
@@ -49,11 +49,11 @@ class Counter(BuiltinModel):
         return 0 if isinstance(self._initial, Missing) else integer(self._initial)
 
     def validate(self, call: Call) -> None:
-        _added(call)
+        _amount(call)
 
     def step(self, state: int, call: Call) -> Iterator[tuple[int, Value]]:
         if call.action == "add":
-            yield state + _added(call), None
+            yield state + _amount(call), None
         else:
             yield state, state
 
@@ -62,11 +62,12 @@ class Counter(BuiltinModel):
 
     def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[int]:
         """Yield the first read minus the additions before it, allowing for additions that completed near it."""
-        sums = [0, *accumulate(_added(call) for call, _ in operations if call.action == "add")]
-        for at, (call, result) in enumerate(operations):
+        sums = [0, *accumulate(_amount(call) for call, _ in operations if call.action == "add")]
+        for index, (call, result) in enumerate(operations):
             if call.action == "read" and not isinstance(result, Missing):
                 yield from (
-                    integer(result) - added for added in sums[max(0, at - NEARBY_UPDATES_MAX) : at + NEARBY_UPDATES_MAX]
+                    integer(result) - added
+                    for added in sums[max(0, index - NEARBY_UPDATES_MAX) : index + NEARBY_UPDATES_MAX]
                 )
                 return
 
@@ -82,7 +83,7 @@ class Counter(BuiltinModel):
 
     def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
         if call.action == "add":
-            yield Shift(added=_added(call))
+            yield Shift(added=_amount(call))
         elif type(result) is int:
             yield Shift(least=result - self.initial(), most=result - self.initial())
         elif result is not MISSING:
@@ -100,7 +101,7 @@ NEARBY_UPDATES_MAX: Final = 8
 """The number of additions before and after the first read that it may or may not include."""
 
 
-def _added(call: Call) -> int:
+def _amount(call: Call) -> int:
     return 1 if call.argument is None or call.action != "add" else integer(call.argument)
 
 

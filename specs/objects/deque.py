@@ -7,7 +7,7 @@ from typing import Any, ClassVar
 
 from ...histories.values import Value
 from ..model import Call
-from ..scenes import Scene, container_scenes
+from ..scenes import AnomalyScript, container_anomalies
 from .base import CallMix, with_number
 from .queue import Elements, Queue
 
@@ -24,8 +24,8 @@ class Deque(Queue):
     actions: ClassVar = frozenset({"push_front", "push_back", "pop_front", "pop_back"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"push_front": None, "push_back": None}
     ends: ClassVar[Mapping[str, int]] = {"push_front": 0, "push_back": 1, "pop_front": 0, "pop_back": 1}
-    call_mix: ClassVar = CallMix(ask=_random_call, change=with_number("push_back"))
-    scenes: ClassVar[Mapping[str, Scene]] = container_scenes("push_back", "pop_front", is_fifo=True)
+    call_mix: ClassVar = CallMix(random_call=_random_call, change=with_number("push_back"))
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = container_anomalies("push_back", "pop_front", is_fifo=True)
 
     def step(self, state: Elements, call: Call) -> Iterator[tuple[Elements, Value]]:
         match call.action:

@@ -14,7 +14,7 @@ from ...histories.event import MISSING, Missing
 from ...histories.history import History
 from ...histories.values import Value, freeze, to_json
 from ..model import IMPOSSIBLE_TOUCH, ActsAs, Call, Touch
-from ..scenes import Scene, stale_read
+from ..scenes import AnomalyScript, stale_read
 from .base import BuiltinModel, CallMix, with_number
 
 Elements: TypeAlias = frozenset[str]
@@ -35,15 +35,15 @@ class ElementSet(BuiltinModel):
 
     Args:
         initial: The initial elements. Default: from the history's header, or none.
-        tells: Whether `add` and `remove` return whether they changed the set. If not, their results are ignored.
+        reports_changes: Whether `add` and `remove` return whether they changed the set. If not, their results are ignored.
     """
 
     name: ClassVar = "set"
     actions: ClassVar = frozenset({"add", "contains", "remove", "read"})
     steps_tell: ClassVar = True
     acknowledgements: ClassVar[Mapping[str, Value]] = {"add": None, "remove": None}
-    call_mix: ClassVar = CallMix(ask=_random_call, read="read", change=with_number("add"))
-    scenes: ClassVar[Mapping[str, Scene]] = {"stale-read": stale_read}
+    call_mix: ClassVar = CallMix(random_call=_random_call, read="read", change=with_number("add"))
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": stale_read}
 
     def __init__(self, initial: Value | Missing = MISSING, *, reports_changes: bool = False) -> None:
         self._initial, self._reports_changes, self._is_per_element = initial, reports_changes, False
@@ -54,18 +54,18 @@ class ElementSet(BuiltinModel):
 
     def for_history(self, history: History) -> ElementSet:
         """Treat each element as an independent object if the history never reads the whole set."""
-        found = ElementSet(self._initial, reports_changes=self._reports_changes)
-        found._is_per_element = not history.columns.has_action({"read"}).any()
+        model = ElementSet(self._initial, reports_changes=self._reports_changes)
+        model._is_per_element = not history.columns.has_action({"read"}).any()
         columns = history.columns
         added = np.flatnonzero(np.bincount(columns.value[columns.has_action({"add"})] - ABSENT)) + ABSENT
-        if found._is_per_element or len(added) <= TOUCHED_MAX:
-            named = (
+        if model._is_per_element or len(added) <= TOUCHED_MAX:
+            elements = (
                 ()
-                if found._is_per_element
+                if model._is_per_element
                 else (None if code == ABSENT else columns.values[code] for code in added.tolist())
             )
-            found._all_elements = sorted({*map(to_json, named), *self.initial()})
-        return found
+            model._all_elements = sorted({*map(to_json, elements), *self.initial()})
+        return model
 
     def shard(self, call: Call) -> Value:
         return (call.key, call.argument) if self._is_per_element else call.key
@@ -92,9 +92,9 @@ class ElementSet(BuiltinModel):
 
     def accepts(self, state: Elements, call: Call, result: Value | Missing) -> Iterator[Elements]:
         if call.action == "read":
-            shown = result if isinstance(result, tuple) else ()
-            elements = frozenset(map(to_json, shown))
-            if isinstance(result, Missing) or (elements == state and len(elements) == len(shown)):
+            returned = result if isinstance(result, tuple) else ()
+            elements = frozenset(map(to_json, returned))
+            if isinstance(result, Missing) or (elements == state and len(elements) == len(returned)):
                 yield state
             return
         for after, expected in self.step(state, call):
@@ -119,27 +119,31 @@ class ElementSet(BuiltinModel):
         return self._all_elements is not None
 
     @cached_property
-    def _began(self) -> Elements:
+    def _initial_state(self) -> Elements:
         return self.initial()
 
     def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
         """Treat each element as a register that holds null while its membership is as it was initially, and 1 otherwise."""
 
-        def held(element: str, is_there: object) -> Value:
-            return None if is_there is (element in self._began) else 1
+        def register_value(element: str, is_member: object) -> Value:
+            return None if is_member is (element in self._initial_state) else 1
 
         element, adds = to_json(call.argument), call.action == "add"
         if call.action in self.acknowledgements:
             is_reported = self._reports_changes and isinstance(result, bool)
-            yield Touch(element, held(element, result is not adds) if is_reported else MISSING, held(element, adds))
+            yield Touch(
+                element,
+                register_value(element, result is not adds) if is_reported else MISSING,
+                register_value(element, adds),
+            )
         elif call.action == "contains" and result is not MISSING:
-            yield Touch(element, held(element, result)) if isinstance(result, bool) else IMPOSSIBLE_TOUCH
+            yield Touch(element, register_value(element, result)) if isinstance(result, bool) else IMPOSSIBLE_TOUCH
         elif not isinstance(result, Missing):
-            shown = dict.fromkeys(map(to_json, self.shows(call, result)), True)
-            if len(shown) < len(self.shows(call, result)):
+            returned = dict.fromkeys(map(to_json, self.shows(call, result)), True)
+            if len(returned) < len(self.shows(call, result)):
                 yield IMPOSSIBLE_TOUCH
-            for each, is_there in (dict.fromkeys(self._all_elements or (), False) | shown).items():
-                yield Touch(each, held(each, is_there))
+            for each, is_member in (dict.fromkeys(self._all_elements or (), False) | returned).items():
+                yield Touch(each, register_value(each, is_member))
 
     def state_after(self, call: Call, result: Value) -> Iterator[Elements]:
         if call.action == "read" and isinstance(result, tuple):

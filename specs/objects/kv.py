@@ -9,9 +9,9 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
 from ..model import ActsAs, Call, Touch
-from ..scenes import READ_SCENES, Scene, lost_cas, read_older_than_yours
+from ..scenes import READ_ANOMALIES, AnomalyScript, lost_cas, read_older_than_yours
 from .base import BuiltinModel, CallMix
-from .cell import held_after, holds, old_and_new, present
+from .cell import describe_value, old_and_new, present, values_after
 
 
 def _random_call(bits: int, key: Value, number: int, state: Any) -> Call:
@@ -45,10 +45,10 @@ class KeyValue(BuiltinModel):
     is_guessable: ClassVar = True
     synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {"delete": ("del", "remove", "unset", "erase")}
     call_mix: ClassVar = CallMix(
-        ask=_random_call, read="get", change=lambda _, key, number, __: Call("put", key, str(number))
+        random_call=_random_call, read="get", change=lambda _, key, number, __: Call("put", key, str(number))
     )
-    scenes: ClassVar[Mapping[str, Scene]] = {
-        **READ_SCENES,
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {
+        **READ_ANOMALIES,
         "read-your-writes": read_older_than_yours,
         "lost-update": lost_cas,
     }
@@ -66,9 +66,9 @@ class KeyValue(BuiltinModel):
     @property
     def acts_as(self) -> ActsAs:
         """The declaration that selects the register monitor, or the monitor for growing strings if there are appends."""
-        words = {"get": "read", "put": "write", "delete": "clear", "cas": "cas"}
-        grows = ActsAs("texts", {"put": "put", "append": "append", "get": "get"}, self.absent_reads)
-        return ActsAs("register", words, self.absent_reads, otherwise=grows)
+        names = {"get": "read", "put": "write", "delete": "clear", "cas": "cas"}
+        with_appends = ActsAs("texts", {"put": "put", "append": "append", "get": "get"}, self.absent_reads)
+        return ActsAs("register", names, self.absent_reads, otherwise=with_appends)
 
     def with_initial(self, value: Value) -> KeyValue:
         """Return a store whose absent keys read as `value`, or `self` if it already has an initial value."""
@@ -85,27 +85,27 @@ class KeyValue(BuiltinModel):
         if call.action == "cas":
             old_and_new(call)
         elif call.action == "append":
-            appended(call)
+            parse_suffix(call)
 
     examine = validate
 
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
         """Yield the key's next value and the result."""
-        held = self._read(state)
+        value = self._read(state)
         match call.action:
             case "get":
-                yield state, held
+                yield state, value
             case "put":
                 yield call.argument, None
             case "delete":
                 yield None, None
             case "append":
-                begun, more = "" if held is None else held, appended(call)
-                if isinstance(begun, str):
-                    yield begun + more, None
+                prefix, suffix = "" if value is None else value, parse_suffix(call)
+                if isinstance(prefix, str):
+                    yield prefix + suffix, None
             case "cas":
                 old, new = old_and_new(call)
-                yield (new, True) if same(held, old) else (state, False)
+                yield (new, True) if same(value, old) else (state, False)
 
     def is_pure(self, call: Call, result: Value) -> bool:
         """Return whether the operation is a get or a failed cas."""
@@ -145,7 +145,7 @@ class KeyValue(BuiltinModel):
 
     def state_after(self, call: Call, result: Value) -> Iterator[Value]:
         """Yield the value that was written or read."""
-        return held_after(self.touches(call, result))
+        return values_after(self.touches(call, result))
 
     leaves = state_after
 
@@ -154,10 +154,10 @@ class KeyValue(BuiltinModel):
 
     def explain(self, state: Value, call: Call) -> str:
         """Describe the key's value."""
-        return holds("key", self._read(state), call)
+        return describe_value("key", self._read(state), call)
 
 
-def appended(call: Call) -> str:
+def parse_suffix(call: Call) -> str:
     """Return the string that an append adds, or raise `MalformedHistory`."""
     if isinstance(call.argument, str):
         return call.argument

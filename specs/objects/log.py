@@ -8,7 +8,7 @@ from typing import Any, ClassVar, TypeAlias
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
 from ..model import ActsAs, Call, Model
-from ..scenes import Scene, SceneStage
+from ..scenes import AnomalyScript, ScriptContext
 from .base import BuiltinModel, CallMix, with_number
 
 Entries: TypeAlias = tuple[Value, ...]
@@ -19,8 +19,8 @@ def _random_call(bits: int, key: Value, number: int, state: Any) -> Call:
     return Call("append", key, number) if bits & 1 else Call("read", key, max(0, len(state) - (bits >> 1 & 7)))
 
 
-def _same_offset(stage: SceneStage) -> None:
-    stage.call(1, "append", stage.number(), result=stage.call(0, "append", stage.number()))
+def _same_offset(context: ScriptContext) -> None:
+    context.call(1, "append", context.unique_number(), result=context.call(0, "append", context.unique_number()))
 
 
 class Log(BuiltinModel):
@@ -33,8 +33,8 @@ class Log(BuiltinModel):
     name: ClassVar = "log"
     actions: ClassVar = frozenset({"append", "read"})
     takes_raw_history: ClassVar = True  # inference would treat offsets as keys and acknowledgements
-    call_mix: ClassVar = CallMix(ask=_random_call, change=with_number("append"))
-    scenes: ClassVar[Mapping[str, Scene]] = {"duplicate": _same_offset}
+    call_mix: ClassVar = CallMix(random_call=_random_call, change=with_number("append"))
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"duplicate": _same_offset}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial

@@ -8,9 +8,9 @@ from typing import Any, ClassVar
 from ...histories.event import Missing
 from ...histories.values import Value
 from ..model import Call, Touch
-from ..scenes import READ_SCENES, Scene, read_older_than_yours
+from ..scenes import READ_ANOMALIES, AnomalyScript, read_older_than_yours
 from .base import CallMix, with_number
-from .cell import holds
+from .cell import describe_value
 from .register import Register
 
 
@@ -29,8 +29,8 @@ class LossyMap(Register):
     name: ClassVar = "lossy-map"
     actions: ClassVar = frozenset({"delete", "get", "set"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"delete": None, "set": None}
-    call_mix: ClassVar = CallMix(ask=_random_call, read="get", change=with_number("set"))
-    scenes: ClassVar[Mapping[str, Scene]] = {**READ_SCENES, "read-your-writes": read_older_than_yours}
+    call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("set"))
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**READ_ANOMALIES, "read-your-writes": read_older_than_yours}
 
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
         match call.action:
@@ -60,4 +60,4 @@ class LossyMap(Register):
             yield Touch(left=call.argument if call.action == "set" else None)
 
     def explain(self, state: Value, call: Call) -> str:
-        return holds("key", state, call)
+        return describe_value("key", state, call)

@@ -9,7 +9,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
 from ..model import Call, Touch
-from ..scenes import Scene, SceneStage
+from ..scenes import AnomalyScript, ScriptContext
 from .base import BuiltinModel, CallMix, with_number
 
 Entries: TypeAlias = tuple[tuple[Value, Value], ...]
@@ -20,11 +20,11 @@ def _random_call(bits: int, key: Value, number: int, _state: Any) -> Call:
     return Call("put", key, number) if bits & 3 == 0 else Call("get", key)
 
 
-def _stale_read(stage: SceneStage) -> None:
-    old = stage.number()
-    stage.call(0, "put", old)
-    stage.change(1)
-    stage.call(2, "get", result=old)
+def _stale_read(context: ScriptContext) -> None:
+    old = context.unique_number()
+    context.call(0, "put", old)
+    context.change(1)
+    context.call(2, "get", result=old)
 
 
 class LruCache(BuiltinModel):
@@ -38,8 +38,8 @@ class LruCache(BuiltinModel):
     actions: ClassVar = frozenset({"get", "put"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"put": None}
     is_sized: ClassVar = True
-    call_mix: ClassVar = CallMix(ask=_random_call, read="get", change=with_number("put"))
-    scenes: ClassVar[Mapping[str, Scene]] = {"stale-read": _stale_read}
+    call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("put"))
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": _stale_read}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         if not isinstance(initial, Missing) and (type(initial) is not int or initial < 1):
@@ -59,9 +59,9 @@ class LruCache(BuiltinModel):
 
     def step(self, state: Entries, call: Call) -> Iterator[tuple[Entries, Value]]:
         others = tuple(entry for entry in state if not same(entry[0], call.key))
-        found = next((value for key, value in state if same(key, call.key)), None)
+        cached = next((value for key, value in state if same(key, call.key)), None)
         if call.action == "get":
-            yield (*others, (call.key, found)) if len(others) < len(state) else state, found
+            yield (*others, (call.key, cached)) if len(others) < len(state) else state, cached
         else:
             entries = (*others, (call.key, call.argument))
             yield entries if isinstance(self._capacity, Missing) else entries[-self._capacity :], None

@@ -17,7 +17,7 @@ from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identities, identity, same, to_json
 from ..model import IMPOSSIBLE_TOUCH, Call, Touch
-from ..scenes import READ_SCENES, Scene, SceneStage
+from ..scenes import READ_ANOMALIES, AnomalyScript, ScriptContext
 from .base import BuiltinModel, CallMix
 from .cell import present
 from .pages import Registers
@@ -35,18 +35,18 @@ KINDS: Final = frozenset({"r", ":r"}) | WRITES
 def _random_call(bits: int, key: Value, number: int, _state: Any) -> Call:
     """Read or write one to three registers. At least every third transaction is read-only."""
     first, count, writes = bits % 3, 1 + bits // 3 % 3, 0 if bits // 9 % 3 == 0 else bits // 27
-    names = ["xyz"[(first + place) % 3] for place in range(count)]
-    steps = [("w", name, number) if writes >> place & 1 else ("r", name, None) for place, name in enumerate(names)]
+    names = ["xyz"[(first + index) % 3] for index in range(count)]
+    steps = [("w", name, number) if writes >> index & 1 else ("r", name, None) for index, name in enumerate(names)]
     return Call("txn", key, tuple(steps))
 
 
-def _lost_update(stage: SceneStage) -> None:
+def _lost_update(context: ScriptContext) -> None:
     """Let two consecutive transactions read the same value and replace it."""
-    found = stage.number()
-    stage.call(0, "txn", (("w", "x", found),))
-    stage.call(1, "txn", (("r", "x", None), ("w", "x", stage.number())))
-    write = ("w", "x", stage.number())
-    stage.call(2, "txn", (("r", "x", None), write), result=(("r", "x", found), write))
+    old = context.unique_number()
+    context.call(0, "txn", (("w", "x", old),))
+    context.call(1, "txn", (("r", "x", None), ("w", "x", context.unique_number())))
+    write = ("w", "x", context.unique_number())
+    context.call(2, "txn", (("r", "x", None), write), result=(("r", "x", old), write))
 
 
 class MultiRegister(BuiltinModel):
@@ -66,16 +66,16 @@ class MultiRegister(BuiltinModel):
     steps_tell: ClassVar = True
     is_guessable: ClassVar = True
     call_mix: ClassVar = CallMix(
-        ask=_random_call,
+        random_call=_random_call,
         read="txn",
         read_argument=(("r", "x", None),),
         change=lambda _, key, number, __: Call("txn", key, (("w", "x", number),)),
     )
-    scenes: ClassVar[Mapping[str, Scene]] = {**READ_SCENES, "lost-update": _lost_update}
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**READ_ANOMALIES, "lost-update": _lost_update}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
-        self._bound: Mapping[Any, Value] | None = None
+        self._key_groups: Mapping[Any, Value] | None = None
         self._transactions: Sequence[Transaction] | None = None
         self._skips_null = False
 
@@ -96,19 +96,19 @@ class MultiRegister(BuiltinModel):
         Raises:
             MalformedHistory: A result does not match its transaction.
         """
-        found = MultiRegister(self._initial)
-        found._transactions = _transactions(history)
-        found._bound = bound_keys(found._transactions)
-        found._skips_null = history.header.nil_read == "unknown"
-        return found
+        model = MultiRegister(self._initial)
+        model._transactions = _transactions(history)
+        model._key_groups = group_keys(model._transactions)
+        model._skips_null = history.header.nil_read == "unknown"
+        return model
 
     def shard(self, call: Call) -> Value:
         """Return the representative of the transaction's group of keys, or `call.key` before `for_history`."""
         steps: Any = call.argument
-        if self._bound is None or not steps:
+        if self._key_groups is None or not steps:
             return call.key
         key = next((key for action, key, _ in steps if action in WRITES), steps[0][1])
-        key = self._bound.get((identity(call.key), identity(key)), key)
+        key = self._key_groups.get((identity(call.key), identity(key)), key)
         return key if call.key is None and not isinstance(key, tuple) else (call.key, key)
 
     def initial(self) -> Registers:
@@ -120,7 +120,7 @@ class MultiRegister(BuiltinModel):
             steps_of(call)
 
     def step(self, state: Registers, call: Call) -> Iterator[tuple[Registers, Value]]:
-        began = present(self._initial)
+        initial = present(self._initial)
         written, results = dict[Any, Value](), list[Value]()
         for action, key, value in steps_of(call):
             register = identity(key)
@@ -128,14 +128,16 @@ class MultiRegister(BuiltinModel):
                 written[register] = value
                 results.append((action, key, value))
             else:
-                results.append((action, key, written[register] if register in written else state.get(register, began)))
+                results.append(
+                    (action, key, written[register] if register in written else state.get(register, initial))
+                )
         for register, value in written.items():
-            state = state.without(register) if same(value, began) else state.holding(register, value)
+            state = state.without(register) if same(value, initial) else state.with_value(register, value)
         yield state, tuple(results)
 
     def accepts(self, state: Registers, call: Call, result: Value | Missing) -> Iterator[Registers]:
         """Yield the next state if `result` is possible. A pending transaction whose values were never read has no effect."""
-        if isinstance(result, Missing) and not self._may_be_seen(call):
+        if isinstance(result, Missing) and not self._may_have_been_read(call):
             yield state
             return
         yield from (
@@ -154,11 +156,11 @@ class MultiRegister(BuiltinModel):
         )
 
     @cached_property
-    def _seen(self) -> frozenset[Any] | None:
-        return None if self._transactions is None else seen_values(self._transactions)
+    def _values_read(self) -> frozenset[Any] | None:
+        return None if self._transactions is None else values_read(self._transactions)
 
-    def _may_be_seen(self, call: Call) -> bool:
-        seen = self._seen
+    def _may_have_been_read(self, call: Call) -> bool:
+        seen = self._values_read
         return seen is None or any(
             action in WRITES and (identity((call.key, key)), identity(value)) in seen
             for action, key, value in steps_of(call)
@@ -169,15 +171,15 @@ class MultiRegister(BuiltinModel):
 
     def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[Registers]:
         """Yield the state in which each register holds the first value read from it, unless a write came first."""
-        state, known = Registers(), set[Any]()
+        state, accessed = Registers(), set[Any]()
         for call, result in operations:
             for action, key, value in (
                 steps_of(call) if isinstance(result, Missing) else cast("tuple[Step, ...]", result)
             ):
                 register = identity(key)
-                if register not in known and action not in WRITES and value is not None:
-                    state = state.holding(register, value)
-                known.add(register)
+                if register not in accessed and action not in WRITES and value is not None:
+                    state = state.with_value(register, value)
+                accessed.add(register)
         yield state
 
     def puts(self, call: Call) -> tuple[Value, ...]:
@@ -224,7 +226,7 @@ def steps_of(call: Call) -> tuple[Step, ...]:
     return cast("tuple[Step, ...]", steps)
 
 
-def bound_keys(transactions: Sequence[Transaction]) -> Mapping[Any, Value]:
+def group_keys(transactions: Sequence[Transaction]) -> Mapping[Any, Value]:
     """Return the representative key of each register's group, computed by union-find.
 
     A register is identified by the operation's key and its own key. A transaction connects the registers that it writes
@@ -244,15 +246,15 @@ def bound_keys(transactions: Sequence[Transaction]) -> Mapping[Any, Value]:
         if (shape := identities((name, *touched))) in seen:
             continue
         seen.add(shape)
-        bound = [((shape[0], identity(key)), key) for key in touched]
-        for register, key in bound:
+        connected = [((shape[0], identity(key)), key) for key in touched]
+        for register, key in connected:
             parent.setdefault(register, register)
             keys.setdefault(register, key)
-            parent[root(register)] = root(bound[0][0])
+            parent[root(register)] = root(connected[0][0])
     return {register: keys[root(register)] for register in parent}
 
 
-def seen_values(transactions: Sequence[Transaction]) -> frozenset[Any]:
+def values_read(transactions: Sequence[Transaction]) -> frozenset[Any]:
     """Return every pair of a register and a value read from it."""
     return frozenset(
         (identity((name, key)), identity(value))
@@ -264,7 +266,7 @@ def seen_values(transactions: Sequence[Transaction]) -> frozenset[Any]:
 
 def _transactions(history: History) -> list[Transaction]:
     """Return the distinct transactions, or raise `MalformedHistory`. Other actions are reported when the history is prepared."""
-    columns, found = history.columns, []
+    columns, transactions = history.columns, []
     pairing = history.pairing.take(columns.has_action(MultiRegister.actions)[history.pairing.invocation])
     is_ok = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == CODES[Kind.OK])
     results = np.where(is_ok, columns.value[pairing.completion], ABSENT)
@@ -275,15 +277,15 @@ def _transactions(history: History) -> list[Transaction]:
             steps = steps_of(Call("txn", None, values[argument]))
             if result not in {ABSENT, argument} and not is_result_of(steps, values[result]):
                 break
-            found.append((values[key], result != ABSENT, steps if result == ABSENT else values[result]))
+            transactions.append((values[key], result != ABSENT, steps if result == ABSENT else values[result]))
         else:
-            return found
+            return transactions
     for operation in operations(columns, pairing):
-        _steps_in(history, operation)
-    raise AssertionError("one of them is malformed")
+        _validate_operation(history, operation)
+    raise AssertionError("a malformed transaction was detected but not found again")
 
 
-def _steps_in(history: History, operation: Operation) -> tuple[Step, ...]:
+def _validate_operation(history: History, operation: Operation) -> tuple[Step, ...]:
     try:
         steps = steps_of(Call(operation.action, argument=operation.argument))
     except MalformedHistory as problem:

@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
 from ..model import IMPOSSIBLE_SHIFT, Call, Shift
-from ..scenes import Scene, SceneStage
+from ..scenes import AnomalyScript, ScriptContext
 from .base import BuiltinModel, CallMix, with_number
 
 
@@ -16,10 +16,10 @@ def _random_call(bits: int, key: Value, _number: int, _state: Any) -> Call:
     return Call(("add", "count", "remove", "add")[bits & 3], key, bits >> 2 & 15)
 
 
-def _lost_element(stage: SceneStage) -> None:
-    element = stage.number()
-    stage.call(0, "add", element)
-    stage.call(1, "count", element, result=0)
+def _lost_element(context: ScriptContext) -> None:
+    element = context.unique_number()
+    context.call(0, "add", element)
+    context.call(1, "count", element, result=0)
 
 
 class Multiset(BuiltinModel):
@@ -30,8 +30,8 @@ class Multiset(BuiltinModel):
     sums: ClassVar = (("the count", 0),)
     actions: ClassVar = frozenset({"add", "count", "remove"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"add": None, "remove": True}
-    call_mix: ClassVar = CallMix(ask=_random_call, change=with_number("add"))
-    scenes: ClassVar[Mapping[str, Scene]] = {"lost-element": _lost_element}
+    call_mix: ClassVar = CallMix(random_call=_random_call, change=with_number("add"))
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"lost-element": _lost_element}
 
     def shard(self, call: Call) -> Value:
         """Treat each element as an independent object, whose state is its count."""

@@ -8,7 +8,7 @@ from typing import ClassVar, NamedTuple, Self
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
 from ..model import ActsAs, Call, Shift, acts_as
-from ..scenes import Scene
+from ..scenes import AnomalyScript
 from .base import BuiltinModel
 from .cell import present
 from .semaphore import Semaphore
@@ -39,7 +39,7 @@ class Mutex(BuiltinModel):
         "release": ("unlock",),
     }
     call_mix: ClassVar = Semaphore.call_mix
-    scenes: ClassVar[Mapping[str, Scene]] = Semaphore.scenes
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = Semaphore.anomalies
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial

@@ -23,8 +23,8 @@ class Registers:
 
     __slots__ = ("_hash", "_pages")
 
-    def __init__(self, pages: tuple[Page, ...] = ({},) * PAGES, code: int = 0) -> None:
-        self._pages, self._hash = pages, code
+    def __init__(self, pages: tuple[Page, ...] = ({},) * PAGES, hash_value: int = 0) -> None:
+        self._pages, self._hash = pages, hash_value
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Registers) and self._hash == other._hash and self._pages == other._pages
@@ -33,25 +33,25 @@ class Registers:
         return self._hash
 
     def get(self, register: Any, default: Value) -> Value:
-        held = self._pages[hash(register) % PAGES].get(register)
-        return default if held is None else held[1]
+        entry = self._pages[hash(register) % PAGES].get(register)
+        return default if entry is None else entry[1]
 
-    def holding(self, register: Any, value: Value) -> Registers:
+    def with_value(self, register: Any, value: Value) -> Registers:
         """Return a copy in which `register` holds `value`."""
-        number = hash(register) % PAGES
-        page = dict(self._pages[number])
-        held = identity(value), value
-        code = self._hash ^ hash((register, held[0]))
+        page_index = hash(register) % PAGES
+        page = dict(self._pages[page_index])
+        entry = identity(value), value
+        hash_value = self._hash ^ hash((register, entry[0]))
         if register in page:
-            code ^= hash((register, page[register][0]))
-        page[register] = held
-        return Registers((*self._pages[:number], page, *self._pages[number + 1 :]), code)
+            hash_value ^= hash((register, page[register][0]))
+        page[register] = entry
+        return Registers((*self._pages[:page_index], page, *self._pages[page_index + 1 :]), hash_value)
 
     def without(self, register: Any) -> Registers:
         """Return a copy in which `register` has its initial value."""
-        number = hash(register) % PAGES
-        page = dict(self._pages[number])
+        page_index = hash(register) % PAGES
+        page = dict(self._pages[page_index])
         if register not in page:
             return self
-        code = self._hash ^ hash((register, page.pop(register)[0]))
-        return Registers((*self._pages[:number], page, *self._pages[number + 1 :]), code)
+        hash_value = self._hash ^ hash((register, page.pop(register)[0]))
+        return Registers((*self._pages[:page_index], page, *self._pages[page_index + 1 :]), hash_value)

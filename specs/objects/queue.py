@@ -9,7 +9,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, identity, to_json
 from ..model import ActsAs, Call, DequeShape
-from ..scenes import Scene, container_scenes
+from ..scenes import AnomalyScript, container_anomalies
 from .base import BuiltinModel, CallMix, with_number
 
 Elements: TypeAlias = tuple[Value, ...]
@@ -26,7 +26,7 @@ def _call_mix(add: str, take: str) -> CallMix:
             return Call(add, key, number)
         return Call("peek" if bits & 15 == 15 else take, key)
 
-    return CallMix(ask=random_call, change=with_number(add))
+    return CallMix(random_call=random_call, change=with_number(add))
 
 
 class Queue(BuiltinModel):
@@ -47,7 +47,7 @@ class Queue(BuiltinModel):
         "dequeue": ("deq", "take", "consume", "receive", "recv"),
     }
     call_mix: ClassVar = _call_mix("enqueue", "dequeue")
-    scenes: ClassVar[Mapping[str, Scene]] = container_scenes("enqueue", "dequeue", is_fifo=True)
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = container_anomalies("enqueue", "dequeue", is_fifo=True)
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         if not isinstance(initial, Missing | tuple):
@@ -58,14 +58,14 @@ class Queue(BuiltinModel):
 
     @property
     def acts_as(self) -> ActsAs | None:
-        return self._kind(QUEUE_ACTIONS)
+        return self._declare_as(QUEUE_ACTIONS)
 
     @property
     def as_deque(self) -> DequeShape | None:
         return None if self.initial() else DequeShape(self.ends)
 
-    def _kind(self, words: Mapping[str, str]) -> ActsAs | None:
-        return None if self.initial() else ActsAs(self.name, words)
+    def _declare_as(self, names: Mapping[str, str]) -> ActsAs | None:
+        return None if self.initial() else ActsAs(self.name, names)
 
     def with_initial(self, value: Value) -> Self:
         return type(self)(value) if isinstance(self._initial, Missing) else self
@@ -83,10 +83,10 @@ class Queue(BuiltinModel):
 
     def step(self, state: Elements, call: Call) -> Iterator[tuple[Elements, Value]]:
         if call.action in self.acknowledgements:
-            yield self._with(state, call.argument), None
+            yield self._add(state, call.argument), None
         elif state:
-            for place in self._next(state):
-                yield state if call.action == "peek" else (*state[:place], *state[place + 1 :]), state[place]
+            for index in self._removable_indices(state):
+                yield state if call.action == "peek" else (*state[:index], *state[index + 1 :]), state[index]
         else:
             yield state, None
 
@@ -95,10 +95,10 @@ class Queue(BuiltinModel):
         if all(call.action == calls[0].action and call.action not in self.acknowledgements for call in calls):
             yield from ((after, [element] * len(calls)) for after, element in self.step(state, calls[0]))
 
-    def _with(self, state: Elements, element: Value) -> Elements:
+    def _add(self, state: Elements, element: Value) -> Elements:
         return (*state, element)
 
-    def _next(self, state: Elements) -> Iterator[int]:  # noqa: ARG002
+    def _removable_indices(self, state: Elements) -> Iterator[int]:  # noqa: ARG002
         """Yield the positions of the elements that may be removed next."""
         yield 0
 
@@ -108,13 +108,13 @@ class Queue(BuiltinModel):
     def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[Elements]:
         """Yield the elements that were removed but never added, in order of removal."""
         added = {identity(call.argument) for call, _ in operations if call.action in self.acknowledgements}
-        taken = [result for call, result in operations if call.action not in {*self.acknowledgements, "peek"}]
+        removed = [result for call, result in operations if call.action not in {*self.acknowledgements, "peek"}]
         yield self._initial_from_removed(
-            tuple(each for each in taken if not isinstance(each, Missing | None) and identity(each) not in added)
+            tuple(each for each in removed if not isinstance(each, Missing | None) and identity(each) not in added)
         )
 
-    def _initial_from_removed(self, taken: Elements) -> Elements:
-        return taken
+    def _initial_from_removed(self, removed: Elements) -> Elements:
+        return removed
 
     def puts(self, call: Call) -> tuple[Value, ...]:
         return (call.argument,) if call.action in self.acknowledgements else ()
@@ -141,14 +141,14 @@ class Stack(Queue):
     acknowledgements: ClassVar[Mapping[str, Value]] = {"push": None}
     ends: ClassVar[Mapping[str, int]] = dict.fromkeys(actions, 1)
     call_mix: ClassVar = _call_mix("push", "pop")
-    scenes: ClassVar[Mapping[str, Scene]] = container_scenes("push", "pop", is_fifo=False)
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = container_anomalies("push", "pop", is_fifo=False)
 
     @property
     def acts_as(self) -> ActsAs | None:
-        return self._kind({"push": "add", "pop": "take", "peek": "look"})
+        return self._declare_as({"push": "add", "pop": "take", "peek": "look"})
 
-    def _next(self, state: Elements) -> Iterator[int]:
+    def _removable_indices(self, state: Elements) -> Iterator[int]:
         yield len(state) - 1
 
-    def _initial_from_removed(self, taken: Elements) -> Elements:
-        return taken[::-1]
+    def _initial_from_removed(self, removed: Elements) -> Elements:
+        return removed[::-1]

@@ -8,9 +8,9 @@ from typing import Any, ClassVar, Final, Self
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value
 from ..model import ActsAs, Call, Touch
-from ..scenes import READ_SCENES, Scene
+from ..scenes import READ_ANOMALIES, AnomalyScript
 from .base import BuiltinModel, CallMix, with_number
-from .cell import held_after, holds, present
+from .cell import describe_value, present, values_after
 
 INITIAL_READ: Final = "read-init"
 """The action by which some clients read a register before the first write."""
@@ -39,8 +39,8 @@ class Register(BuiltinModel):
         ),
         "write": ("w", "store", "save", "set", "update", "hset"),
     }
-    call_mix: ClassVar = CallMix(ask=_random_call, read="read", change=with_number("write"))
-    scenes: ClassVar[Mapping[str, Scene]] = READ_SCENES
+    call_mix: ClassVar = CallMix(random_call=_random_call, read="read", change=with_number("write"))
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = READ_ANOMALIES
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
@@ -91,10 +91,10 @@ class Register(BuiltinModel):
 
     def state_after(self, call: Call, result: Value) -> Iterator[Value]:
         """Yield the value that was written or read."""
-        return held_after(self.touches(call, result))
+        return values_after(self.touches(call, result))
 
     leaves = state_after
 
     def explain(self, state: Value, call: Call) -> str:
         """Describe the register's value."""
-        return holds("register", state, call)
+        return describe_value("register", state, call)

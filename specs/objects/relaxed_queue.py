@@ -45,5 +45,5 @@ class RelaxedQueue(Queue):
     def with_initial(self, value: Value) -> RelaxedQueue:
         return type(self)(value) if isinstance(self._k, Missing) else self
 
-    def _next(self, state: Elements) -> Iterator[int]:
+    def _removable_indices(self, state: Elements) -> Iterator[int]:
         yield from range(min(len(state), 1 if isinstance(self._k, Missing) else self._k))

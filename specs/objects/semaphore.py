@@ -9,7 +9,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
 from ..model import ActsAs, Call, Shift
-from ..scenes import Scene, double_acquire
+from ..scenes import AnomalyScript, double_acquire
 from .base import BuiltinModel, CallMix, without_argument
 
 PERMITS_ENUMERATED_MAX: Final = 256
@@ -32,8 +32,8 @@ class Semaphore(BuiltinModel):
     actions: ClassVar = frozenset({"acquire", "release"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"acquire": True, "release": True}
     is_sized: ClassVar = True
-    call_mix: ClassVar = CallMix(ask=_random_call, change=without_argument("acquire"))
-    scenes: ClassVar[Mapping[str, Scene]] = {"double-acquire": double_acquire}
+    call_mix: ClassVar = CallMix(random_call=_random_call, change=without_argument("acquire"))
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"double-acquire": double_acquire}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         permits = 1 if isinstance(initial, Missing) else initial

@@ -8,15 +8,15 @@ from typing import Any, ClassVar, TypeAlias
 from ...histories.event import Missing
 from ...histories.values import Value, to_json
 from ..model import ActsAs, Call, Model
-from ..scenes import Scene, SceneStage
+from ..scenes import AnomalyScript, ScriptContext
 from .base import BuiltinModel, CallMix, without_argument
 
 Issued: TypeAlias = frozenset[str]
 """The IDs issued so far, as JSON text."""
 
 
-def _same_id(stage: SceneStage) -> None:
-    stage.call(1, "generate", result=stage.call(0, "generate"))
+def _same_id(context: ScriptContext) -> None:
+    context.call(1, "generate", result=context.call(0, "generate"))
 
 
 class UniqueIds(BuiltinModel):
@@ -28,8 +28,8 @@ class UniqueIds(BuiltinModel):
     synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "generate": ("next-id", "new-id", "generate-id", "get-id", "uuid", "new-uuid", "nextval")
     }
-    call_mix: ClassVar = CallMix(ask=without_argument("generate"), change=without_argument("generate"))
-    scenes: ClassVar[Mapping[str, Scene]] = {"duplicate": _same_id}
+    call_mix: ClassVar = CallMix(random_call=without_argument("generate"), change=without_argument("generate"))
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"duplicate": _same_id}
 
     @classmethod
     def for_generation(cls, initial: Value | Missing) -> Model[Any]:
@@ -45,8 +45,8 @@ class UniqueIds(BuiltinModel):
     def accepts(self, state: Issued, call: Call, result: Value | Missing) -> Iterator[Issued]:  # noqa: ARG002
         if isinstance(result, Missing):
             yield state
-        elif (given := to_json(result)) not in state:
-            yield state | {given}
+        elif (new_id := to_json(result)) not in state:
+            yield state | {new_id}
 
 
 class _CountedIds(UniqueIds):

@@ -58,26 +58,26 @@ class AddWinsSet:
     def add(self, state: State, number: int) -> State | None:
         """A client adds the element."""
         tag = 1 + sum(type(each) is Add for each in state.messages)
-        return self.after(state, number, Add(tag)) if tag <= self.adds else None
+        return self.apply_update(state, number, Add(tag)) if tag <= self.adds else None
 
     @action("replicas")
     def remove(self, state: State, number: int) -> State | None:
         """A client removes the element at a replica that has it."""
         present = state.replicas[number].present
-        is_over = sum(type(each) is Remove for each in state.messages) == self.removes
-        return self.after(state, number, Remove(present)) if present and not is_over else None
+        is_at_limit = sum(type(each) is Remove for each in state.messages) == self.removes
+        return self.apply_update(state, number, Remove(present)) if present and not is_at_limit else None
 
     @action("replicas", Update)
     def receive(self, state: State, number: int, update: Update) -> State | None:
         """An update arrives at a replica."""
-        return None if update in state.replicas[number].seen else self.after(state, number, update)
+        return None if update in state.replicas[number].seen else self.apply_update(state, number, update)
 
-    def after(self, state: State, number: int, update: Update) -> State:
+    def apply_update(self, state: State, number: int, update: Update) -> State:
         """Return the state after replica `number` applies `update`."""
-        replica = self.updated(state.replicas[number], update)
+        replica = self.updated_replica(state.replicas[number], update)
         return State(put(state.replicas, number, replica), state.messages | {update})
 
-    def updated(self, replica: Replica, update: Update) -> Replica:
+    def updated_replica(self, replica: Replica, update: Update) -> Replica:
         removed = replica.removed | (update.tags if isinstance(update, Remove) else frozenset())
         added = {update.tag} if isinstance(update, Add) else frozenset[int]()
         return Replica((replica.present | added) - removed, removed, replica.seen | {update})
@@ -104,16 +104,16 @@ class AddWinsSet:
 class ForgetsRemoved(AddWinsSet):
     """A replica keeps no tombstones, so a late add restores a removed element."""
 
-    def updated(self, replica: Replica, update: Update) -> Replica:
-        after = super().updated(Replica(replica.present, frozenset(), replica.seen), update)
+    def updated_replica(self, replica: Replica, update: Update) -> Replica:
+        after = super().updated_replica(Replica(replica.present, frozenset(), replica.seen), update)
         return Replica(after.present, frozenset(), after.seen)
 
 
 class RemovesUnseen(AddWinsSet):
     """A remove deletes all of a replica's tags, including those that it did not observe."""
 
-    def updated(self, replica: Replica, update: Update) -> Replica:
-        after = super().updated(replica, update)
+    def updated_replica(self, replica: Replica, update: Update) -> Replica:
+        after = super().updated_replica(replica, update)
         return replace(after, present=frozenset()) if isinstance(update, Remove) else after
 
 

@@ -26,42 +26,42 @@ class AtomicCommit:
 
     @action("managers")
     def prepare(self, state: State, manager: int) -> State | None:
-        """A manager prepares to commit."""
+        """A resource manager prepares to commit."""
         return put(state, manager, "prepared") if state[manager] == "working" else None
 
     @action("managers")
     def commit(self, state: State, manager: int) -> State | None:
-        """A manager commits once all are prepared or committed."""
+        """A resource manager commits once all are prepared or committed."""
         may_commit = state[manager] == "prepared" and set(state) <= {"prepared", "committed"}
         return put(state, manager, "committed") if may_commit else None
 
     @action("managers")
     def abort(self, state: State, manager: int) -> State | None:
-        """A manager aborts if none has committed."""
+        """A resource manager aborts if none has committed."""
         may_abort = state[manager] in {"working", "prepared"} and "committed" not in state
         return put(state, manager, "aborted") if may_abort else None
 
     @invariant
     def consistent(self, state: State) -> bool:
-        """No manager commits while another aborts."""
+        """No resource manager commits while another aborts."""
         return not {"committed", "aborted"} <= set(state)
 
 
 class CommitsUnprepared(AtomicCommit):
-    """A manager commits while others are still working."""
+    """A resource manager commits while others are still working."""
 
     @action("managers")
     def commit(self, state: State, manager: int) -> State | None:
-        """A manager commits when it is prepared."""
+        """A resource manager commits when it is prepared."""
         return put(state, manager, "committed") if state[manager] == "prepared" else None
 
 
 class AbortsLate(AtomicCommit):
-    """A manager aborts although others have committed."""
+    """A resource manager aborts although others have committed."""
 
     @action("managers")
     def abort(self, state: State, manager: int) -> State | None:
-        """A manager aborts unless it has committed."""
+        """A resource manager aborts unless it has committed."""
         return put(state, manager, "aborted") if state[manager] in {"working", "prepared"} else None
 
 

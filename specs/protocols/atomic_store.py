@@ -39,7 +39,7 @@ def call_of(client: int) -> Call:
     return CALLS[client % len(CALLS)]
 
 
-def executed(value: Value, clients: Iterable[int]) -> tuple[Value, dict[int, Value]]:
+def execute_calls(value: Value, clients: Iterable[int]) -> tuple[Value, dict[int, Value]]:
     """Execute the calls of `clients` in order. Return the final value and each client's result."""
     results = {}
     for client in clients:
@@ -71,7 +71,7 @@ class AtomicStore:
     @action("orders")
     def take_effect(self, state: State, order: tuple[int, ...]) -> State:
         """Some invoked operations take effect consecutively."""
-        value, results = executed(state.value, order)
+        value, results = execute_calls(state.value, order)
         clients = (Asking("done", results[each]) if each in results else state.clients[each] for each in self.clients)
         return State(value, tuple(clients))
 

@@ -38,7 +38,7 @@ class CausalBroadcast:
         return State(delivered=(frozenset(),) * len(self.processes))
 
     def clock(self, state: State, process: int) -> Clock:
-        return counted(state.delivered[process], len(self.processes))
+        return count_by_sender(state.delivered[process], len(self.processes))
 
     def outline(self, state: State) -> Hashable:
         """Classify the processes by how many messages they lack from each sender, capped at two."""
@@ -84,7 +84,7 @@ class CausalBroadcast:
 
 
 @lru_cache(maxsize=1 << 8)
-def counted(messages: frozenset[Message], processes: int) -> Clock:
+def count_by_sender(messages: frozenset[Message], processes: int) -> Clock:
     """Return the number of messages from each process."""
     return tuple(map([message.sender for message in messages].count, range(processes)))
 
@@ -92,8 +92,8 @@ def counted(messages: frozenset[Message], processes: int) -> Clock:
 @lru_cache(maxsize=1 << 8)
 def has_no_gap(messages: frozenset[Message]) -> bool:
     """Return whether the messages include everything that their clocks count."""
-    known = tuple(map(max, zip(*[message.clock for message in messages], strict=True)))
-    return known == counted(messages, len(known))
+    required = tuple(map(max, zip(*[message.clock for message in messages], strict=True)))
+    return required == count_by_sender(messages, len(required))
 
 
 class InOrderOfSenders(CausalBroadcast):

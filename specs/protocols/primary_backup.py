@@ -60,13 +60,13 @@ class PrimaryBackup:
     @action("replicas", Copy)
     def copy(self, state: State, replica: int, message: Copy) -> State | None:
         """A backup adopts the primary's log, unless it already has it."""
-        if replica not in state.up or replica == message.primary or not self.is_heard(state, message):
+        if replica not in state.up or replica == message.primary or not self.is_from_primary(state, message):
             return None
         log = state.logs[replica]
         logs = state.logs if log[: len(message.log)] == message.log else put(state.logs, replica, message.log)
         return replace(state, logs=logs, messages=state.messages | {Copied(replica, message)})
 
-    def is_heard(self, state: State, message: Copy) -> bool:
+    def is_from_primary(self, state: State, message: Copy) -> bool:
         return message.primary == min(state.up)
 
     @action(Copy)
@@ -100,7 +100,7 @@ class AnswersEarly(PrimaryBackup):
 class HearsTheDead(PrimaryBackup):
     """A backup accepts messages from a crashed primary."""
 
-    def is_heard(self, state: State, message: Copy) -> bool:  # noqa: ARG002
+    def is_from_primary(self, state: State, message: Copy) -> bool:  # noqa: ARG002
         return True
 
 

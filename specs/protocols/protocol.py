@@ -18,16 +18,17 @@
         def held_by_a_process(self, state: State) -> bool:
             return state.holder is None or state.holder in self.processes
 
-A state is an immutable, hashable value. An action is a function of a state and its parameters that returns the next state, or
-None if it is not enabled. Actions must be deterministic, so that a run can be replayed from its steps.
+A state is an immutable, hashable value. An action is a function of a state and its parameters that returns the next
+state, or None if it is not enabled. Actions must be deterministic, so that a run can be replayed from its steps.
 
 A protocol may also define these members:
 
-- `within(state) -> bool`: the bounds, like TLC's CONSTRAINT. A state outside them must satisfy the invariants, but is neither
-  counted nor expanded.
-- `unnamed(state)`: a canonical form for symmetry reduction, which omits the identities of interchangeable parts such as
-  acceptors.
-- `outline(state)`: an abstraction without identities and unbounded counters, by which coverage of the states is counted.
+- `within(state) -> bool`: a state constraint, like TLC's CONSTRAINT. A state for which it is false must still satisfy
+  the invariants, but is neither counted nor expanded.
+- `canonical(state)`: a canonical form for symmetry reduction. It must be equal for states that differ only by a
+  permutation of interchangeable parts, such as acceptors. Its former name, `unnamed`, still works.
+- `outline(state)`: a coarse, hashable summary of a state, used to measure specification coverage. States with equal
+  outlines count as one, so it should omit node identities and unbounded counters such as terms.
 - `abstraction` and `view(state)`: a simpler protocol that this one refines, and the refinement mapping to its states.
 """
 
@@ -77,11 +78,9 @@ def action(*choices: str | type, fair: Fairness = "") -> Callable[[F], F]:
 
     Args:
         choices: The domain of each parameter after the state. A string names an attribute of the protocol: a
-            collection, or a
-            method that computes one from the state. A class selects its instances in `state.messages`.
+            collection, or a method that computes one from the state. A class selects its instances in `state.messages`.
         fair: The fairness for each choice of parameters. A `weak` step is eventually taken if it stays enabled, and a
-            `strong`
-            step if it is enabled infinitely often.
+            `strong` step if it is enabled infinitely often.
     """
     return _marked(ActionMark(choices, fair))
 

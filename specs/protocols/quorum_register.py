@@ -51,7 +51,7 @@ class QuorumRegister:
     def is_quorum(self, replicas: Sequence[int] | frozenset[int]) -> bool:
         return 2 * len(replicas) > len(self.replicas)
 
-    def is_kept(self, state: State, value: int) -> bool:
+    def is_on_quorum(self, state: State, value: int) -> bool:
         """Return whether a quorum has this value or a later one."""
         return self.is_quorum([copy for copy in state.copies if copy >= value])
 
@@ -73,7 +73,7 @@ class QuorumRegister:
     @action()
     def end_write(self, state: State) -> State | None:
         """The write completes once a quorum has the value."""
-        if not state.is_writing or not self.is_kept(state, state.writes):
+        if not state.is_writing or not self.is_on_quorum(state, state.writes):
             return None
         return replace(state, is_writing=False, known=max(state.known, state.writes))
 
@@ -107,14 +107,14 @@ class QuorumRegister:
     def end_read(self, state: State, number: int) -> State | None:
         """The read completes once a quorum has its value."""
         reader = state.readers[number]
-        if reader.phase != "storing" or not self.may_answer(state, reader.value):
+        if reader.phase != "storing" or not self.may_return(state, reader.value):
             return None
         readers = put(state.readers, number, replace(reader, phase="done"))
         return replace(state, readers=readers, known=max(state.known, reader.value))
 
-    def may_answer(self, state: State, value: int) -> bool:
+    def may_return(self, state: State, value: int) -> bool:
         """Return whether every later read will see the value."""
-        return self.is_kept(state, value)
+        return self.is_on_quorum(state, value)
 
     @invariant
     def reads_are_fresh(self, state: State) -> bool:
@@ -125,7 +125,7 @@ class QuorumRegister:
 class AnswersEarly(QuorumRegister):
     """A reader returns without waiting for its write-back."""
 
-    def may_answer(self, state: State, value: int) -> bool:  # noqa: ARG002
+    def may_return(self, state: State, value: int) -> bool:  # noqa: ARG002
         return True
 
 

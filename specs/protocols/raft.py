@@ -47,9 +47,9 @@ class Raft(ElectionSafety):
             voter, reply = replace(voter, voted_for=request.candidate), {Vote(request.term, number, request.candidate)}
         return State(put(state.nodes, number, voter), state.messages | reply)
 
-    def may_lead(self, log: Log, of_voter: Log) -> bool:
+    def may_lead(self, log: Log, voter_log: Log) -> bool:
         """Return whether `log` is at least as up-to-date as the voter's (section 5.4.1)."""
-        return (log[-1:], len(log)) >= (of_voter[-1:], len(of_voter))
+        return (log[-1:], len(log)) >= (voter_log[-1:], len(voter_log))
 
     @action("nodes")
     def lead(self, state: State, number: int) -> State | None:
@@ -87,7 +87,7 @@ class Raft(ElectionSafety):
 
     @invariant
     def leaders_are_complete(self, state: State) -> bool:
-        """A leader has every entry that was committed in an earlier term (figure 3)."""
+        """A leader has every entry that was committed in an earlier term (Raft paper, figure 3)."""
         acks = [each.message for each in state.messages if type(each) is Appended]
         committed = [each for each in acks if 2 * acks.count(each) > len(self.nodes)]
         leaders = [node for node in state.nodes if node.role == "leader"]
@@ -107,7 +107,7 @@ def in_term(node: Node, term: int) -> Node:
 class IgnoresLogs(Raft):
     """A node votes for a candidate that lacks entries."""
 
-    def may_lead(self, log: Log, of_voter: Log) -> bool:  # noqa: ARG002
+    def may_lead(self, log: Log, voter_log: Log) -> bool:  # noqa: ARG002
         return True
 
 

@@ -49,7 +49,7 @@ class ElectionSafety:
 
     @invariant
     def one_leader_in_a_term(self, state: Any) -> bool:
-        """Each term has at most one leader (election safety, figure 3)."""
+        """Each term has at most one leader (election safety; Raft paper, figure 3)."""
         terms = [node.term for node in state.nodes if node.role == "leader"]
         return len(terms) == len(set(terms))
 

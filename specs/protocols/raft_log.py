@@ -12,7 +12,7 @@ from collections.abc import Hashable, Sequence
 from typing import Final
 
 from .protocol import action, replace
-from .raft_log_replication import Replication, proposed
+from .raft_log_replication import Replication, append_as_leader
 from .raft_log_state import Entries, Node, State
 from .specification import Specification
 
@@ -59,19 +59,19 @@ class RaftLog(Replication):
             return None
         if last_change > node.commit or node.log.term_at(node.commit) != node.term:
             return None
-        return proposed(state, number, None, members ^ {other})
+        return append_as_leader(state, number, None, members ^ {other})
 
     @action("nodes", "indices")
     def install(self, state: State, number: int, index: int) -> State | None:
         """A follower installs its leader's snapshot, and keeps any entries that extend it (section 5.1)."""
         node = state.nodes[number]
-        of_leader = state.terms[node.term].log
+        leader_log = state.terms[node.term].log
         if node.role == "leader" or index <= node.commit:
             return None
-        if of_leader is None or not of_leader.agrees(state.committed, index):
+        if leader_log is None or not leader_log.agrees(state.committed, index):
             return None
-        log = node.log if node.log.agrees(of_leader, index) else of_leader.up_to(index)
-        return state.having(number, replace(node, role="follower", log=log, commit=index, applied=index))
+        log = node.log if node.log.agrees(leader_log, index) else leader_log.up_to(index)
+        return state.with_node(number, replace(node, role="follower", log=log, commit=index, applied=index))
 
     @action("nodes", "indices")
     def restart(self, state: State, number: int, snapshot: int) -> State | None:
@@ -79,7 +79,7 @@ class RaftLog(Replication):
         node = state.nodes[number]
         if snapshot > node.commit:
             return None
-        return state.having(number, replace(node, role="follower", commit=snapshot, applied=snapshot))
+        return state.with_node(number, replace(node, role="follower", commit=snapshot, applied=snapshot))
 
 
 class VotesForAll(RaftLog):
@@ -92,7 +92,7 @@ class VotesForAll(RaftLog):
 class DeletesWhatAgrees(RaftLog):
     """A follower deletes entries that match its leader's."""
 
-    def conflicts(self, node: Node, of_leader: Entries, index: int) -> bool:  # noqa: ARG002
+    def conflicts(self, node: Node, leader_log: Entries, index: int) -> bool:  # noqa: ARG002
         return node.role == "follower"
 
 

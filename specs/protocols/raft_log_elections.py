@@ -19,10 +19,10 @@ class Elections(ElectionSafety):
         if not any(number in members for _, members in node.log.changes):
             return None
         term = node.term + 1
-        begun = state.terms[term] if term < len(state.terms) else Term()
-        terms = put(state.terms, term, Term(begun.candidates | {(number, node.log.last)}, begun.log))
+        existing = state.terms[term] if term < len(state.terms) else Term()
+        terms = put(state.terms, term, Term(existing.candidates | {(number, node.log.last)}, existing.log))
         candidate = replace(node, term=term, voted_for=number, role="candidate")
-        return replace(state, terms=terms).having(number, candidate, Vote(term, number, number))
+        return replace(state, terms=terms).with_node(number, candidate, Vote(term, number, number))
 
     @action("nodes", "terms")
     def hear(self, state: State, number: int, term: int) -> State | None:
@@ -30,7 +30,7 @@ class Elections(ElectionSafety):
         node = state.nodes[number]
         if not node.term < term < len(state.terms):
             return None
-        return state.having(number, replace(node, term=term, voted_for=None, role="follower"))
+        return state.with_node(number, replace(node, term=term, voted_for=None, role="follower"))
 
     @action("nodes", "nodes")
     def vote(self, state: State, number: int, candidate: int) -> State | None:
@@ -41,7 +41,7 @@ class Elections(ElectionSafety):
             return None
         if last is None or last < node.log.last:
             return None
-        return state.having(number, replace(node, voted_for=candidate), Vote(node.term, number, candidate))
+        return state.with_node(number, replace(node, voted_for=candidate), Vote(node.term, number, candidate))
 
     def is_free_for(self, node: Node, candidate: int) -> bool:
         return node.voted_for in {None, candidate}
@@ -51,12 +51,12 @@ class Elections(ElectionSafety):
         """A candidate with votes from a majority of its members becomes leader."""
         node = state.nodes[number]
         votes = (Vote(node.term, member, number) for member in node.log.members)
-        if node.role != "candidate" or not are_most_sent(votes, state):
+        if node.role != "candidate" or not is_majority_sent(votes, state):
             return None
-        return state.having(number, replace(node, role="leader")).led(node.term, node.log)
+        return state.with_node(number, replace(node, role="leader")).with_leader_log(node.term, node.log)
 
 
-def are_most_sent(messages: Iterable[Hashable], state: State) -> bool:
+def is_majority_sent(messages: Iterable[Hashable], state: State) -> bool:
     """Return whether a majority of `messages` was sent."""
     sent = [message in state.messages for message in messages]
     return 2 * sum(sent) > len(sent)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 
 from .protocol import action, invariant, replace
-from .raft_log_elections import Elections, are_most_sent
+from .raft_log_elections import Elections, is_majority_sent
 from .raft_log_state import Entries, HasStored, LogEntry, Node, State
 
 
@@ -18,7 +18,7 @@ class Replication(Elections):
         node = state.nodes[number]
         if node.role != "leader":
             return None
-        return proposed(state, number, command, node.log.members)
+        return append_as_leader(state, number, command, node.log.members)
 
     @action("nodes", "indices")
     def commit(self, state: State, number: int, index: int) -> State | None:
@@ -29,34 +29,34 @@ class Replication(Elections):
         if node.log.term_at(index) != node.term:
             return None
         stored = [HasStored(member, index, node.term) for member in node.log.members]
-        if not are_most_sent(stored, state):
+        if not is_majority_sent(stored, state):
             return None
         committed = node.log.up_to(index) if index > state.committed.length else state.committed
-        return replace(state, committed=committed).having(number, replace(node, commit=index))
+        return replace(state, committed=committed).with_node(number, replace(node, commit=index))
 
     @action("nodes", LogEntry)
     def append(self, state: State, number: int, entry: LogEntry) -> State | None:
         """A node appends its leader's next entry, if their logs match up to it (section 3.5)."""
         node = state.nodes[number]
-        of_leader = state.terms[node.term].log
-        if of_leader is None or of_leader.term_at(entry.index) != entry.term or entry not in state.messages:
+        leader_log = state.terms[node.term].log
+        if leader_log is None or leader_log.term_at(entry.index) != entry.term or entry not in state.messages:
             return None
-        if entry.index != node.log.length + 1 or not node.log.agrees(of_leader, node.log.length):
+        if entry.index != node.log.length + 1 or not node.log.agrees(leader_log, node.log.length):
             return None
         reply = [HasStored(number, entry.index, entry.term)] if entry.term == node.term else []
-        return state.having(number, replace(node, role="follower", log=of_leader.up_to(entry.index)), *reply)
+        return state.with_node(number, replace(node, role="follower", log=leader_log.up_to(entry.index)), *reply)
 
     @action("nodes", "indices")
     def truncate(self, state: State, number: int, index: int) -> State | None:
         """A node deletes an entry that its leader does not have, and all later entries."""
         node = state.nodes[number]
-        of_leader = state.terms[node.term].log
-        if of_leader is None or not 0 < index <= node.log.length or not self.conflicts(node, of_leader, index):
+        leader_log = state.terms[node.term].log
+        if leader_log is None or not 0 < index <= node.log.length or not self.conflicts(node, leader_log, index):
             return None
-        return state.having(number, replace(node, role="follower", log=node.log.up_to(index - 1)))
+        return state.with_node(number, replace(node, role="follower", log=node.log.up_to(index - 1)))
 
-    def conflicts(self, node: Node, of_leader: Entries, index: int) -> bool:
-        return not node.log.agrees(of_leader, index)
+    def conflicts(self, node: Node, leader_log: Entries, index: int) -> bool:
+        return not node.log.agrees(leader_log, index)
 
     @action("nodes", "indices")
     def learn(self, state: State, number: int, index: int) -> State | None:
@@ -64,7 +64,7 @@ class Replication(Elections):
         node = state.nodes[number]
         if node.role == "leader" or index <= node.commit or not node.log.agrees(state.committed, index):
             return None
-        return state.having(number, replace(node, commit=index))
+        return state.with_node(number, replace(node, commit=index))
 
     @action("nodes")
     def apply(self, state: State, number: int) -> State | None:
@@ -72,7 +72,7 @@ class Replication(Elections):
         node = state.nodes[number]
         if node.applied >= node.commit:
             return None
-        return state.having(number, replace(node, applied=node.applied + 1))
+        return state.with_node(number, replace(node, applied=node.applied + 1))
 
     @invariant
     def leaders_are_complete(self, state: State) -> bool:
@@ -88,9 +88,9 @@ class Replication(Elections):
         return all(node.log.agrees(state.committed, node.commit) for node in state.nodes)
 
 
-def proposed(state: State, number: int, command: Hashable, members: frozenset[int]) -> State:
+def append_as_leader(state: State, number: int, command: Hashable, members: frozenset[int]) -> State:
     """Return the state after a leader appends an entry, stores it and sends it to all nodes."""
     node = state.nodes[number]
-    log = node.log.longer(node.term, members)
+    log = node.log.with_entry(node.term, members)
     sent = LogEntry(log.length, node.term, command), HasStored(number, log.length, node.term)
-    return state.having(number, replace(node, log=log), *sent).led(node.term, log)
+    return state.with_node(number, replace(node, log=log), *sent).with_leader_log(node.term, log)

@@ -48,7 +48,7 @@ class Entries(Immutable):
         end = (index + 1,)
         return Entries(index, self.begins[: bisect(self.begins, end)], self.changes[: bisect(self.changes, end)])
 
-    def longer(self, term: int, members: frozenset[int]) -> Entries:
+    def with_entry(self, term: int, members: frozenset[int]) -> Entries:
         """Return the log with one more entry, after which the cluster has these `members`."""
         index = self.length + 1
         begins = self.begins if term == self.begins[-1][1] else (*self.begins, (index, term))
@@ -97,11 +97,11 @@ class State(Immutable):
     terms: tuple[Term, ...] = (Term(),)
     messages: frozenset[Vote | LogEntry | HasStored] = frozenset()
 
-    def having(self, number: int, node: Node, *sent: Vote | LogEntry | HasStored) -> Self:
+    def with_node(self, number: int, node: Node, *sent: Vote | LogEntry | HasStored) -> Self:
         """Return the state with node `number` replaced and the messages `sent` added."""
         messages = self.messages | {*sent} if sent else self.messages
         return replace(self, nodes=put(self.nodes, number, node), messages=messages)
 
-    def led(self, term: int, log: Entries) -> Self:
+    def with_leader_log(self, term: int, log: Entries) -> Self:
         """Return the state with `log` as the log of the leader of `term`."""
         return replace(self, terms=put(self.terms, term, Term(self.terms[term].candidates, log)))

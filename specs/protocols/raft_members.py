@@ -33,8 +33,8 @@ class RaftMembers:
         """Bound the terms, the log lengths and the number of messages."""
         if len(state.messages) > self.messages:
             return False
-        most = len(self.founders) + self.entries
-        return all(node.term in self.terms and len(node.log) + len(node.taken) <= most for node in state.nodes)
+        length_max = len(self.founders) + self.entries
+        return all(node.term in self.terms and len(node.log) + len(node.taken) <= length_max for node in state.nodes)
 
     @action("nodes", "first_logs")
     def found(self, state: State, name: int, founders: tuple[int, ...]) -> State | None:
@@ -45,7 +45,7 @@ class RaftMembers:
         if name not in founders or len(node.members) == len(founders):
             return None
         members = tuple(sorted(founders[: len(node.members) + 1]))
-        return state.having(replace(node, log=log, commit=len(log), members=members))
+        return state.with_node(replace(node, log=log, commit=len(log), members=members))
 
     @action("nodes", "terms")
     def follow(self, state: State, name: int, term: int) -> State | None:
@@ -54,11 +54,11 @@ class RaftMembers:
         if term < node.term:
             return None
         if term == node.term:
-            return state.having(replace(node, role="follower"))
+            return state.with_node(replace(node, role="follower"))
         has_heard = node.message is not None and node.message.term == term
         if not has_heard and (term != 1 or node.log):
             return None
-        return state.having(replace(node, term=term, vote=0, role="follower"))
+        return state.with_node(replace(node, term=term, vote=0, role="follower"))
 
     @action("nodes")
     def time_out(self, state: State, name: int) -> State | None:
@@ -68,7 +68,7 @@ class RaftMembers:
             return None
         if any(each.joins or each.leaves for each in node.log[node.applied : node.commit]):
             return None
-        return state.having(replace(node, term=node.term + 1, vote=name, role="candidate", votes=frozenset()))
+        return state.with_node(replace(node, term=node.term + 1, vote=name, role="candidate", votes=frozenset()))
 
     @action("nodes", "nodes")
     def ask(self, state: State, name: int, voter: int) -> State | None:
@@ -77,9 +77,9 @@ class RaftMembers:
         if node.role != "candidate" or voter not in node.members:
             return None
         if voter == name:
-            return state.saying(node, Message("vote", node.term, name, name))
+            return state.with_sent(node, Message("vote", node.term, name, name))
         last = len(node.log)
-        return state.saying(node, Message("ask", node.term, name, voter, last, term_at(node.log, last)))
+        return state.with_sent(node, Message("ask", node.term, name, voter, last, term_at(node.log, last)))
 
     @action("nodes", "answers")
     def vote(self, state: State, name: int, grants: bool) -> State | None:  # noqa: FBT001  # chosen like any other value
@@ -93,7 +93,7 @@ class RaftMembers:
         if grants and (request.index_term, request.index) < (term_at(node.log, len(node.log)), len(node.log)):
             return None
         voter = replace(node, vote=request.sender) if grants else node
-        return state.saying(voter, Message("vote", node.term, name, request.sender, refuses=not grants))
+        return state.with_sent(voter, Message("vote", node.term, name, request.sender, refuses=not grants))
 
     @action("nodes", Message)
     def hear(self, state: State, name: int, message: Message) -> State | None:
@@ -107,7 +107,7 @@ class RaftMembers:
                 node = replace(node, votes=node.votes | {message.sender})
             if message.kind == "appended" and node.role == "leader":
                 node = with_match(node, message.sender, message.index)
-        return state.having(node)
+        return state.with_node(node)
 
     @action("nodes")
     def lead(self, state: State, name: int) -> State | None:
@@ -116,7 +116,7 @@ class RaftMembers:
         if node.role != "candidate" or not self.is_elected(node):
             return None
         leader = replace(node, role="leader", stored=((name, len(node.log)),), taken=())
-        return replace(state.having(leader), reigns=(*state.reigns, Reign(node.term, node.log)))
+        return replace(state.with_node(leader), reigns=(*state.reigns, Reign(node.term, node.log)))
 
     def is_elected(self, node: Node) -> bool:
         return 2 * len(node.votes) > len(node.members)
@@ -129,7 +129,7 @@ class RaftMembers:
             return None
         if (joins or leaves) and any(each.joins or each.leaves for each in (*node.log[node.applied :], *node.taken)):
             return None
-        return state.having(replace(node, taken=(*node.taken, Entry(node.term, joins, leaves))))
+        return state.with_node(replace(node, taken=(*node.taken, Entry(node.term, joins, leaves))))
 
     @action("nodes")
     def store(self, state: State, name: int) -> State | None:
@@ -140,7 +140,7 @@ class RaftMembers:
         log = node.log + node.taken
         reigns = tuple(Reign(node.term, log) if each.term == node.term else each for each in state.reigns)
         acknowledgement = Message("appended", node.term, name, name, len(log))
-        return replace(state.saying(replace(node, log=log, taken=()), acknowledgement), reigns=reigns)
+        return replace(state.with_sent(replace(node, log=log, taken=()), acknowledgement), reigns=reigns)
 
     @action("nodes", "nodes", "counts", "counts")
     def send(self, state: State, name: int, to: int, index: int, entries: int) -> State | None:
@@ -151,7 +151,7 @@ class RaftMembers:
         if index < stored_by(node, to) or index + entries > len(node.log):
             return None
         before = term_at(node.log, index)
-        return state.saying(node, Message("append", node.term, name, to, index, before, entries, node.commit))
+        return state.with_sent(node, Message("append", node.term, name, to, index, before, entries, node.commit))
 
     @action("nodes", "nodes")
     def beat(self, state: State, name: int, to: int) -> State | None:
@@ -159,51 +159,51 @@ class RaftMembers:
         node = state.node(name)
         if node.role != "leader" or to == name or to not in node.members:
             return None
-        return state.saying(node, Message("beat", node.term, name, to, commit=min(node.commit, stored_by(node, to))))
+        return state.with_sent(node, Message("beat", node.term, name, to, commit=min(node.commit, stored_by(node, to))))
 
     @action("nodes")
     def answer(self, state: State, name: int) -> State | None:
         """A follower handles its leader's message and replies with its progress."""
         node = state.node(name)
-        heard = node.message
-        if heard is None or heard.kind not in {"append", "beat"}:
+        request = node.message
+        if request is None or request.kind not in {"append", "beat"}:
             return None
-        if heard.term < node.term:
-            return state.saying(node, Message("appended", node.term, name, heard.sender))
-        if heard.term > node.term or node.role != "follower":
+        if request.term < node.term:
+            return state.with_sent(node, Message("appended", node.term, name, request.sender))
+        if request.term > node.term or node.role != "follower":
             return None
-        if heard.kind == "append":
-            return self.append(state, node, heard)
-        if heard.commit > len(node.log):
+        if request.kind == "append":
+            return self.append(state, node, request)
+        if request.commit > len(node.log):
             return None
-        node = replace(node, commit=max(node.commit, heard.commit))
-        return state.saying(node, Message("alive", node.term, name, heard.sender))
+        node = replace(node, commit=max(node.commit, request.commit))
+        return state.with_sent(node, Message("alive", node.term, name, request.sender))
 
-    def append(self, state: State, node: Node, heard: Message) -> State | None:
+    def append(self, state: State, node: Node, request: Message) -> State | None:
         """Append the entries if the preceding entry matches. Committed entries are never replaced."""
-        if heard.index < node.commit:
-            return state.saying(node, Message("appended", node.term, node.name, heard.sender, node.commit))
-        if heard.index > len(node.log) or term_at(node.log, heard.index) != heard.index_term:
-            hint = min(heard.index, len(node.log))
-            while term_at(node.log, hint) > heard.index_term:
+        if request.index < node.commit:
+            return state.with_sent(node, Message("appended", node.term, node.name, request.sender, node.commit))
+        if request.index > len(node.log) or term_at(node.log, request.index) != request.index_term:
+            hint = min(request.index, len(node.log))
+            while term_at(node.log, hint) > request.index_term:
                 hint -= 1
             rejection = Message(
                 "appended",
                 node.term,
                 node.name,
-                heard.sender,
-                heard.index,
+                request.sender,
+                request.index,
                 term_at(node.log, hint),
                 refuses=True,
                 hint=hint,
             )
-            return state.saying(node, rejection)
-        last = heard.index + heard.entries
-        new = state.log_of(heard.term)[heard.index : last]
-        if node.log[heard.index : last] != new:
-            node = replace(node, log=node.log[: heard.index] + new)
-        node = replace(node, commit=max(node.commit, min(heard.commit, last)))
-        return state.saying(node, Message("appended", node.term, node.name, heard.sender, last))
+            return state.with_sent(node, rejection)
+        last = request.index + request.entries
+        new = state.log_of(request.term)[request.index : last]
+        if node.log[request.index : last] != new:
+            node = replace(node, log=node.log[: request.index] + new)
+        node = replace(node, commit=max(node.commit, min(request.commit, last)))
+        return state.with_sent(node, Message("appended", node.term, node.name, request.sender, last))
 
     @action("nodes")
     def commit(self, state: State, name: int) -> State | None:
@@ -212,9 +212,9 @@ class RaftMembers:
         if node.role != "leader":
             return None
         stored = sorted((stored_by(node, member) for member in node.members), reverse=True)
-        most = stored[len(stored) // 2] if stored else 0
-        is_committed = most > node.commit and term_at(node.log, most) == node.term
-        return state.having(replace(node, commit=most)) if is_committed else state
+        quorum_index = stored[len(stored) // 2] if stored else 0
+        is_committed = quorum_index > node.commit and term_at(node.log, quorum_index) == node.term
+        return state.with_node(replace(node, commit=quorum_index)) if is_committed else state
 
     @action("nodes")
     def apply(self, state: State, name: int) -> State | None:
@@ -227,7 +227,7 @@ class RaftMembers:
         change = node.log[index]
         members = tuple(sorted({*node.members, change.joins} - {0, change.leaves}))
         stored = tuple(each for each in node.stored if each[0] != change.leaves)
-        return state.having(replace(node, applied=index + 1, members=members, stored=stored))
+        return state.with_node(replace(node, applied=index + 1, members=members, stored=stored))
 
     @invariant
     def one_leader_in_a_term(self, state: State) -> bool:
@@ -257,8 +257,8 @@ class LeadsUnelected(RaftMembers):
 class CommitsWhatItLacks(RaftMembers):
     """A follower adopts its leader's commit index even if it lacks those entries."""
 
-    def append(self, state: State, node: Node, heard: Message) -> State | None:
-        return super().append(state, replace(node, commit=max(node.commit, heard.commit)), heard)
+    def append(self, state: State, node: Node, request: Message) -> State | None:
+        return super().append(state, replace(node, commit=max(node.commit, request.commit)), request)
 
 
 SPEC: Final = Specification(

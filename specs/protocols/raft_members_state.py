@@ -89,7 +89,7 @@ class State(Immutable):
         """Return the node `name`, in its initial state if it has not taken a step."""
         return next((node for node in self.nodes if node.name == name), Node(name))
 
-    def having(self, node: Node) -> State:
+    def with_node(self, node: Node) -> State:
         """Return the state with `node` replacing the node of the same name."""
         before = self.node(node.name)
         if node == before:
@@ -98,9 +98,9 @@ class State(Immutable):
             return replace(self, nodes=tuple(sorted((*self.nodes, node), key=lambda each: each.name)))
         return replace(self, nodes=tuple(node if each.name == node.name else each for each in self.nodes))
 
-    def saying(self, node: Node, message: Message) -> State:
+    def with_sent(self, node: Node, message: Message) -> State:
         """Return the state after `node` sends `message`."""
-        return replace(self.having(replace(node, message=message)), messages=self.messages | {message})
+        return replace(self.with_node(replace(node, message=message)), messages=self.messages | {message})
 
     def log_of(self, term: int) -> Log:
         return next((reign.log for reign in self.reigns if reign.term == term), ())

@@ -11,7 +11,7 @@ from typing import Final
 
 from ...histories.values import Value
 from . import atomic_store, raft_log_state
-from .atomic_store import MODEL, Asking, AtomicStore, call_of, executed
+from .atomic_store import MODEL, Asking, AtomicStore, call_of, execute_calls
 from .protocol import action, put, replace
 from .raft_log import RaftLog
 from .raft_log_state import Entries, LogEntry, Node
@@ -39,27 +39,27 @@ class RaftStore(RaftLog):
 
     def view(self, state: State) -> atomic_store.State:
         """Map to the atomic store: the committed log determines the value and which writes have taken effect."""
-        value, results = self.machine(state, state.committed, state.committed.length)
+        value, results = self.replay_log(state, state.committed, state.committed.length)
         clients = (
             Asking("done", results[client]) if each.phase == "invoked" and client in results else each
             for client, each in enumerate(state.clients)
         )
         return atomic_store.State(value, tuple(clients))
 
-    def machine(self, state: State, log: Entries, applied: int) -> tuple[Value, dict[int, Value]]:
+    def replay_log(self, state: State, log: Entries, applied: int) -> tuple[Value, dict[int, Value]]:
         """Return the value after the first `applied` entries of `log`, and the results of those writes."""
         entries = [(index, log.term_at(index) or 0) for index in range(1, applied + 1)]
         writers = [client for each in entries for client in self.writers if LogEntry(*each, client) in state.messages]
-        return executed(MODEL.initial(), self.without_repeats(writers))
+        return execute_calls(MODEL.initial(), self.deduplicate(writers))
 
-    def without_repeats(self, writers: Iterable[int]) -> Iterable[int]:
+    def deduplicate(self, writers: Iterable[int]) -> Iterable[int]:
         """Drop duplicate commands (section 6.3)."""
         return dict.fromkeys(writers)
 
     @action("clients")
     def invoke(self, state: State, client: int) -> State | None:
         """A client sends its request to all nodes."""
-        return asking(state, client, Asking("invoked")) if state.clients[client].phase == "idle" else None
+        return with_operation(state, client, Asking("invoked")) if state.clients[client].phase == "idle" else None
 
     @action("nodes", "writers")
     def write(self, state: State, number: int, client: int) -> Hashable:
@@ -72,8 +72,8 @@ class RaftStore(RaftLog):
         node = state.nodes[number]
         if state.clients[client].phase != "invoked":
             return None
-        _, results = self.machine(state, node.log, node.applied)
-        return asking(state, client, Asking("completed", results[client])) if client in results else None
+        _, results = self.replay_log(state, node.log, node.applied)
+        return with_operation(state, client, Asking("completed", results[client])) if client in results else None
 
     @action("nodes", "readers")
     def read(self, state: State, number: int, client: int) -> State | None:
@@ -83,8 +83,8 @@ class RaftStore(RaftLog):
             return None
         if not self.has_committed(node) or not self.is_confirmed(state, node):
             return None
-        value, _ = self.machine(state, node.log, node.commit)
-        return asking(state, client, Asking("done", value))
+        value, _ = self.replay_log(state, node.log, node.commit)
+        return with_operation(state, client, Asking("done", value))
 
     def has_committed(self, leader: Node) -> bool:
         """Return whether the leader has committed an entry of its term, and therefore knows all earlier commits."""
@@ -99,12 +99,12 @@ class RaftStore(RaftLog):
     def answer(self, state: State, client: int) -> State | None:
         """The result of a read reaches the client."""
         read = state.clients[client]
-        return asking(state, client, Asking("completed", read.result)) if read.phase == "done" else None
+        return with_operation(state, client, Asking("completed", read.result)) if read.phase == "done" else None
 
 
-def asking(state: State, client: int, now: Asking) -> State:
+def with_operation(state: State, client: int, operation: Asking) -> State:
     """Return the state with the operation of `client` replaced."""
-    return replace(state, clients=put(state.clients, client, now))
+    return replace(state, clients=put(state.clients, client, operation))
 
 
 class ReadsTooSoon(RaftStore):
@@ -117,7 +117,7 @@ class ReadsTooSoon(RaftStore):
 class ExecutesRepeats(RaftStore):
     """A duplicate command is executed twice; --refinement detects this with three entries and three clients."""
 
-    def without_repeats(self, writers: Iterable[int]) -> Iterable[int]:
+    def deduplicate(self, writers: Iterable[int]) -> Iterable[int]:
         return writers
 
 

@@ -31,5 +31,5 @@ def specification(name: str) -> Specification:
     """Return the built-in specification `name`, or raise `UsageError`."""
     if name not in PROTOCOL_MODULES:
         raise no_such("protocol", name, PROTOCOL_MODULES)
-    found: Specification = import_module(f".{PROTOCOL_MODULES[name]}", __package__).SPEC
-    return found
+    spec: Specification = import_module(f".{PROTOCOL_MODULES[name]}", __package__).SPEC
+    return spec

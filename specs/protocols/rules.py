@@ -11,6 +11,7 @@ from types import MethodType
 from typing import Any, NamedTuple, TypeVar
 
 from ...histories.errors import UsageError, no_such
+from ..renamed import member_name
 from .protocol import MARK, ActionMark, EventuallyMark, Fairness, InvariantMark
 from .values import format_value, in_order
 
@@ -55,8 +56,8 @@ class Action:
 
     def choices(self, state: Any) -> Sequence[Any]:
         """Return the choices of parameters in `state`, in an order that is the same in every process."""
-        found = [in_order(domain(state)) if callable(domain) else domain for domain in self.domains]
-        return tuple(found[0] if len(found) == 1 else product(*found))
+        domains = [in_order(domain(state)) if callable(domain) else domain for domain in self.domains]
+        return tuple(domains[0] if len(domains) == 1 else product(*domains))
 
     def with_choice(self, chosen: Any) -> SpecStep:
         return SpecStep(self.name, (chosen,) if len(self.domains) == 1 else chosen)
@@ -80,8 +81,8 @@ class Rules:
         actions: The actions, in definition order.
         invariants: The state predicates that must always hold, by name.
         goals: The liveness properties.
-        within: The predicate that bounds the states, or None.
-        unnamed: The canonical form of a state for symmetry reduction, or None.
+        within: The state constraint, or None. States for which it is false are not expanded.
+        unnamed: The protocol's `canonical` method, for symmetry reduction, or None.
         abstraction: The protocol that this one refines, or None.
         view: The refinement mapping to states of the abstraction, or None.
     """
@@ -97,87 +98,94 @@ class Rules:
 
     def successors(self, state: Any) -> Iterator[tuple[int, Any, Any]]:
         """Yield the action index, the parameters and the next state of every step that is enabled in `state`."""
-        for number, (rule, size, fixed, choices) in enumerate(self._moves):
+        for index, (rule, arity, fixed, choices) in enumerate(self._dispatch_table):
             for chosen in choices(state) if fixed is None else fixed:
-                if size == 1:  # calls are fastest without argument unpacking
-                    after = rule(state, chosen)
-                elif size == 0:
-                    after = rule(state)
-                elif size == 2:
-                    after = rule(state, chosen[0], chosen[1])
+                if arity == 1:  # calls are fastest without argument unpacking
+                    successor = rule(state, chosen)
+                elif arity == 0:
+                    successor = rule(state)
+                elif arity == 2:
+                    successor = rule(state, chosen[0], chosen[1])
                 else:
-                    after = rule(state, *chosen)
-                if after is not None:
-                    yield number, chosen, after
+                    successor = rule(state, *chosen)
+                if successor is not None:
+                    yield index, chosen, successor
 
     @cached_property
-    def _moves(self) -> list[tuple[Callable[..., Any], int, Sequence[Any] | None, Callable[[Any], Sequence[Any]]]]:
+    def _dispatch_table(
+        self,
+    ) -> list[tuple[Callable[..., Any], int, Sequence[Any] | None, Callable[[Any], Sequence[Any]]]]:
         return [(action.rule, len(action.domains), action.fixed, action.choices) for action in self.actions]
 
     def steps(self, state: Any) -> Iterator[tuple[SpecStep, Any]]:
         """Yield every step that is enabled in `state`, with the next state."""
-        for number, chosen, after in self.successors(state):
-            yield self.actions[number].with_choice(chosen), after
+        for index, chosen, successor in self.successors(state):
+            yield self.actions[index].with_choice(chosen), successor
 
 
 def rules_of(protocol: Any) -> Rules:
     """Compile a protocol instance to `Rules`.
 
     Raises:
-        UsageError: The object is not a protocol, an action names an unknown domain, or the initial state is out of
-            bounds.
+        UsageError: The object is not a protocol, an action names an unknown domain, or the initial state violates the
+            state constraint.
     """
     name = type(protocol).__name__
     if not callable(getattr(protocol, "initial", None)):
         raise UsageError(f"{name} is not a protocol: it needs a method 'initial' that returns the initial state")
-    actions = _marked(protocol, ActionMark)
+    actions = _marks_of(protocol, ActionMark)
     if not actions:
         raise UsageError(f"{name} has no action; mark at least one method with @action")
     initial, within = protocol.initial(), getattr(protocol, "within", None)
     if within is not None and not within(initial):
-        raise UsageError(f"the initial state of {name} is outside its bounds: 'within' returns false")
+        raise UsageError(f"the initial state of {name} violates its state constraint: 'within' returns false")
     return Rules(
         initial=initial,
         actions=tuple(_action(protocol, each, mark) for each, mark in actions.items()),
-        invariants={each: getattr(protocol, each) for each in _marked(protocol, InvariantMark)},
-        goals=tuple(_goal(protocol, each, mark) for each, mark in _marked(protocol, EventuallyMark).items()),
+        invariants={each: getattr(protocol, each) for each in _marks_of(protocol, InvariantMark)},
+        goals=tuple(_goal(protocol, each, mark) for each, mark in _marks_of(protocol, EventuallyMark).items()),
         within=within,
-        unnamed=getattr(protocol, "unnamed", None),
+        unnamed=canonical_of(protocol),
         abstraction=rules_of(protocol.abstraction) if hasattr(protocol, "abstraction") else None,
         view=getattr(protocol, "view", None),
     )
 
 
-def _marked(protocol: Any, kind: type[M]) -> dict[str, M]:
+def canonical_of(protocol: Any) -> Callable[[Any], Any] | None:
+    """Return the protocol's `canonical` method, which it may define under the former name `unnamed`, or None."""
+    return getattr(protocol, member_name(protocol, "canonical", "unnamed"), None)
+
+
+def _marks_of(protocol: Any, kind: type[M]) -> dict[str, M]:
     """Return the marks of this kind by method name. An overriding method inherits the mark."""
-    return _marked_in(type(protocol), kind)  # type: ignore[arg-type]  # classes can be hashed
+    return _marks_of_class(type(protocol), kind)  # type: ignore[arg-type]  # classes can be hashed
 
 
 @lru_cache(maxsize=1 << 8)
-def _marked_in(protocol: type, kind: type[M]) -> dict[str, M]:
+def _marks_of_class(protocol: type, kind: type[M]) -> dict[str, M]:
     """Cache the marks per class, because a log may have thousands of runs, each with its own protocol instance."""
-    found: dict[str, M] = {}
-    for part in reversed(protocol.__mro__):
-        for name, member in vars(part).items():
+    marks: dict[str, M] = {}
+    for base in reversed(protocol.__mro__):
+        for name, member in vars(base).items():
             mark = getattr(member, "__dict__", {}).get(MARK)
             if isinstance(mark, kind):
-                found[name] = mark
-    return found
+                marks[name] = mark
+    return marks
 
 
 def _action(protocol: Any, name: str, mark: ActionMark) -> Action:
     rule = getattr(protocol, name)
     where = f"{type(protocol).__name__}.{name}"
-    own = 2 if isinstance(rule, MethodType) else 1  # `self`, if it is a method, and the state
-    wanted = _parameters_of(getattr(rule, "__func__", rule)) - own
-    if wanted != len(mark.choices):
-        raise UsageError(f"{where} takes {wanted} parameters after the state, and @action names {len(mark.choices)}")
+    implicit = 2 if isinstance(rule, MethodType) else 1  # `self`, if it is a method, and the state
+    count = _parameter_count(getattr(rule, "__func__", rule)) - implicit
+    if count != len(mark.choices):
+        raise UsageError(f"{where} takes {count} parameters after the state, and @action names {len(mark.choices)}")
     domains = tuple(_domain(protocol, each, where) for each in mark.choices)
     return Action(name=name, rule=rule, domains=domains, fairness=mark.fairness)
 
 
 @lru_cache(maxsize=1 << 10)
-def _parameters_of(rule: Callable[..., Any]) -> int:
+def _parameter_count(rule: Callable[..., Any]) -> int:
     return len(inspect.signature(rule).parameters)
 
 
@@ -185,10 +193,10 @@ def _domain(protocol: Any, name: str | type, where: str) -> Any:
     if isinstance(name, type):
         return partial(_messages, name)
     if not hasattr(protocol, name):
-        known = [each for each in dir(protocol) if not each.startswith("_")]
-        raise no_such("choice", name, known, of=where)
-    found = getattr(protocol, name)
-    return found if callable(found) else tuple(found)
+        attributes = [each for each in dir(protocol) if not each.startswith("_")]
+        raise no_such("choice", name, attributes, of=where)
+    domain = getattr(protocol, name)
+    return domain if callable(domain) else tuple(domain)
 
 
 def _messages(kind: type, state: Any) -> list[Any]:

@@ -38,7 +38,7 @@ class Specification:
         """The default value of each bound."""
         return {each.name: each.default for each in inspect.signature(self.protocol).parameters.values()}
 
-    def built(self, variant: str = "", bounds: Mapping[str, int] | None = None) -> Any:
+    def build(self, variant: str = "", bounds: Mapping[str, int] | None = None) -> Any:
         """Instantiate the protocol, or its mutant `variant`, with `bounds` overriding the defaults.
 
         Raises:
@@ -52,3 +52,7 @@ class Specification:
             if bound < 1:
                 raise UsageError(f"{self.name} with {name}={bound}: a bound must be at least 1")
         return (self.broken[variant] if variant else self.protocol)(**(bounds or {}))
+
+    def built(self, variant: str = "", bounds: Mapping[str, int] | None = None) -> Any:
+        """Return `build(variant, bounds)`; this is its former name."""
+        return self.build(variant, bounds)

@@ -48,20 +48,20 @@ class TwoPhase:
         self.abstraction = AtomicCommit(managers)
 
     def view(self, state: State) -> tuple[Phase, ...]:
-        """Map to atomic commitment, whose state is only the managers' phases."""
+        """Map to atomic commitment, whose state is only the resource managers' phases."""
         return state.managers
 
-    def unnamed(self, state: State) -> Hashable:
+    def canonical(self, state: State) -> Hashable:
         """Return the decision and the sorted per-manager states, for symmetry reduction."""
-        known = zip(state.managers, map(state.prepared.__contains__, self.managers), strict=True)
-        return state.decision, tuple(sorted((*each, Prepared(m) in state.messages) for m, each in enumerate(known)))
+        managers = zip(state.managers, map(state.prepared.__contains__, self.managers), strict=True)
+        return state.decision, tuple(sorted((*each, Prepared(m) in state.messages) for m, each in enumerate(managers)))
 
     def initial(self) -> State:
         return State(managers=(WORKING,) * len(self.managers))
 
     @action("managers", fair="weak")
     def prepare(self, state: State, manager: int) -> State | None:
-        """A manager prepares and votes to commit."""
+        """A resource manager prepares and votes to commit."""
         if state.managers[manager] != "working":
             return None
         after = put(state.managers, manager, "prepared")
@@ -69,21 +69,21 @@ class TwoPhase:
 
     @action("managers")
     def choose_to_abort(self, state: State, manager: int) -> State | None:
-        """A manager that has not prepared aborts on its own."""
+        """A resource manager that has not prepared aborts on its own."""
         if state.managers[manager] != "working":
             return None
         return replace(state, managers=put(state.managers, manager, "aborted"))
 
     @action("managers", fair="weak")
     def hear_prepared(self, state: State, manager: int) -> State | None:
-        """The transaction manager learns that a manager is prepared."""
+        """The transaction manager learns that a resource manager is prepared."""
         if state.decision != "none" or Prepared(manager) not in state.messages:
             return None
         return replace(state, prepared=state.prepared | {manager})
 
     @action(fair="weak")
     def decide_to_commit(self, state: State) -> State | None:
-        """The transaction manager commits once all managers are prepared."""
+        """The transaction manager commits once all resource managers are prepared."""
         if state.decision != "none" or not self.may_commit(state):
             return None
         return replace(state, decision="commit", messages=state.messages | {COMMIT})
@@ -100,26 +100,26 @@ class TwoPhase:
 
     @action("managers", fair="weak")
     def commit(self, state: State, manager: int) -> State | None:
-        """A manager receives the decision to commit."""
+        """A resource manager receives the decision to commit."""
         if COMMIT not in state.messages or state.managers[manager] == "committed":
             return None
         return replace(state, managers=put(state.managers, manager, "committed"))
 
     @action("managers", fair="weak")
     def abort(self, state: State, manager: int) -> State | None:
-        """A manager receives the decision to abort."""
+        """A resource manager receives the decision to abort."""
         if ABORT not in state.messages or state.managers[manager] == "aborted":
             return None
         return replace(state, managers=put(state.managers, manager, "aborted"))
 
     @invariant
     def consistent(self, state: State) -> bool:
-        """No manager commits while another aborts."""
+        """No resource manager commits while another aborts."""
         return not ("committed" in state.managers and "aborted" in state.managers)
 
     @eventually()
     def decided(self, state: State) -> bool:
-        """Every manager eventually commits or aborts."""
+        """Every resource manager eventually commits or aborts."""
         return "working" not in state.managers and "prepared" not in state.managers
 
 
@@ -131,11 +131,11 @@ class CommitsEarly(TwoPhase):
 
 
 class AbortsAlone(TwoPhase):
-    """A manager aborts on its own after it has prepared."""
+    """A resource manager aborts on its own after it has prepared."""
 
     @action("managers")
     def choose_to_abort(self, state: State, manager: int) -> State | None:
-        """A manager that has not committed aborts."""
+        """A resource manager that has not committed aborts."""
         if state.managers[manager] not in {"working", "prepared"}:
             return None
         return replace(state, managers=put(state.managers, manager, "aborted"))

@@ -23,7 +23,7 @@ def format_value(value: Any) -> str:
     """Format a value for the user, with the elements of sets sorted."""
     record = fields_of(value)
     if record is not None:
-        return type(value).__name__ + _in_brackets({name: format_value(each) for name, each in record.items()})
+        return type(value).__name__ + _format_fields({name: format_value(each) for name, each in record.items()})
     if isinstance(value, frozenset):
         return "{" + ", ".join(map(format_value, in_order(value))) + "}"
     if isinstance(value, tuple):
@@ -31,7 +31,7 @@ def format_value(value: Any) -> str:
     return value if isinstance(value, str) else repr(value)
 
 
-def _in_brackets(record: dict[str, str]) -> str:
+def _format_fields(record: dict[str, str]) -> str:
     """Format a record's fields. A single field has no name, and an empty record has no parentheses."""
     if not record:
         return ""
@@ -40,9 +40,9 @@ def _in_brackets(record: dict[str, str]) -> str:
 
 def in_order(values: Iterable[Any]) -> list[Any]:
     """Sort values independently of their hashes, which differ between processes."""
-    return sorted(values, key=_rank)
+    return sorted(values, key=_sort_key)
 
 
 @lru_cache(maxsize=1 << 16)
-def _rank(value: Any) -> tuple[int, str]:
+def _sort_key(value: Any) -> tuple[int, str]:
     return (value, "") if isinstance(value, int) else (0, format_value(value))

@@ -69,16 +69,16 @@ def _violations(
         ("processes", _rename_processes(history)),
         ("values", _rename_values(history, renaming)),
     ):
-        if (found := _outcome(checker.check(other))) != expected:
-            yield f"the verdict changes from {expected} to {found} when {what} are renamed"
+        if (actual := _outcome(checker.check(other))) != expected:
+            yield f"the verdict changes from {expected} to {actual} when {what} are renamed"
     counterexample = verdict.anomaly.history if isinstance(verdict, Refuted) else None
-    if counterexample is not None and (found := word(checker.check(counterexample))) != "refuted":
-        yield f"the checker's own counterexample is {found}, not refuted"
+    if counterexample is not None and (actual := word(checker.check(counterexample))) != "refuted":
+        yield f"the checker's own counterexample is {actual}, not refuted"
     read_only = [operation for operation in history.operations if _is_read_only(model, operation)]
     if isinstance(verdict, Upheld) and read_only:
         removed = read_only[choice % len(read_only)]
-        if (found := _outcome(checker.check(history.without([removed])))) != "upheld":
-            yield f"the verdict changes from upheld to {found} without the read-only operation {removed}"
+        if (actual := _outcome(checker.check(history.without([removed])))) != "upheld":
+            yield f"the verdict changes from upheld to {actual} without the read-only operation {removed}"
 
 
 def _outcome(verdict: Verdict) -> str:
@@ -156,5 +156,5 @@ def _disagreements(checker: Checker, reference: Checker, model: Model[Any], hist
     if isinstance(witness, Witness) and (error := find_witness_error(witness, history, model)) is not None:
         yield f"invalid witness: {error}"
     counterexample = verdict.anomaly.history if isinstance(verdict, Refuted) else None
-    if counterexample is not None and (found := word(reference.check(counterexample))) != "refuted":
-        yield f"the reference finds the counterexample {found}, not refuted"
+    if counterexample is not None and (actual := word(reference.check(counterexample))) != "refuted":
+        yield f"the reference finds the counterexample {actual}, not refuted"

@@ -59,14 +59,14 @@ def check_crdt(
     def converges(steps: Sequence[tuple[int, int, U]]) -> None:
         current: list[S] = [initial] * len(REPLICAS)
         states, changes = [initial], []
-        for number, (at, source, operation) in enumerate(steps, 1):
-            before = current[at]
-            if source == at:
-                current[at] = update(deepcopy(before), operation, (number, REPLICAS[at]))
-                changes.append((before, current[at]))
+        for number, (target, source, operation) in enumerate(steps, 1):
+            before = current[target]
+            if source == target:
+                current[target] = update(deepcopy(before), operation, (number, REPLICAS[target]))
+                changes.append((before, current[target]))
             else:
-                current[at] = merge(deepcopy(before), deepcopy(current[source]))
-            states.append(current[at])
+                current[target] = merge(deepcopy(before), deepcopy(current[source]))
+            states.append(current[target])
         _require(merge_is_a_join(states, merge, equal=equal, tries_max=TRIES_MAX))
         _require(updates_inflate(changes, merge, equal=equal, tries_max=TRIES_MAX))
 

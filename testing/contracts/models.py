@@ -46,24 +46,24 @@ def check_model(model: Model[Any], calls: st.SearchStrategy[Call] | None = None)
         assert state == model.initial(), "initial() returned two different states"
         for call, choice in walk:
             assert call.action in model.actions, f"{call.action} is not in the model's actions"
-            possible = _possible(model, state, call)
-            _check_results(model, state, call, possible)
-            state = possible[choice % len(possible)][0] if possible else state
+            outcomes = _outcomes(model, state, call)
+            _check_results(model, state, call, outcomes)
+            state = outcomes[choice % len(outcomes)][0] if outcomes else state
 
     run_property(satisfies_contract)
 
 
-def _possible(model: Model[Any], state: Any, call: Call) -> list[tuple[Any, Value]]:
+def _outcomes(model: Model[Any], state: Any, call: Call) -> list[tuple[Any, Value]]:
     before = hash(state)
-    possible = list(model.step(state, call))
+    outcomes = list(model.step(state, call))
     again = list(model.step(state, call))
-    assert possible == again, f"step({state!r}, {call}) is not deterministic: {possible}, then {again}"
+    assert outcomes == again, f"step({state!r}, {call}) is not deterministic: {outcomes}, then {again}"
     assert hash(state) == before, f"{call} changed the state {state!r} in place"
-    return possible
+    return outcomes
 
 
-def _check_results(model: Model[Any], state: Any, call: Call, possible: Sequence[tuple[Any, Value]]) -> None:
-    for after, result in possible:
+def _check_results(model: Model[Any], state: Any, call: Call, outcomes: Sequence[tuple[Any, Value]]) -> None:
+    for after, result in outcomes:
         hash(after)
         assert _is_value(result), f"{call} in {state!r} returns {result!r}, which is not an immutable JSON value"
         if is_pure(model, call, result):
@@ -71,10 +71,10 @@ def _check_results(model: Model[Any], state: Any, call: Call, possible: Sequence
                 f"is_pure({call}, {to_json(result)}) is true, but the state changes from {state!r} to {after!r}"
             )
         if (accepts := get_accepts(model)) is not None:
-            expected = {after for after, other in possible if same(other, result)}
-            found = set(accepts(state, call, result))
-            assert found == expected, (
-                f"accepts({state!r}, {call}, {to_json(result)}) gives {found}, but step gives {expected}"
+            expected = {after for after, other in outcomes if same(other, result)}
+            actual = set(accepts(state, call, result))
+            assert actual == expected, (
+                f"accepts({state!r}, {call}, {to_json(result)}) gives {actual}, but step gives {expected}"
             )
     if (explain := get_explain(model)) is not None:
         assert isinstance(explain(state, call), str), f"explain({state!r}, {call}) must return a string"

@@ -84,17 +84,17 @@ def _check_same(first: Sequence[Step], second: Sequence[Step]) -> None:
 
 
 def _difference(one: Sequence[Effect], other: Sequence[Effect]) -> str:
-    for at, (left, right) in enumerate(zip(one, other, strict=False)):
+    for index, (left, right) in enumerate(zip(one, other, strict=False)):
         if left != right:
-            return f"effect {at} is {left}, then {right}"
+            return f"effect {index} is {left}, then {right}"
     return f"{len(one)} effects, then {len(other)}"
 
 
 def _check_cut(whole: Sequence[Step], cut: Sequence[Step], effects_max: int | None) -> None:
     if effects_max is not None:
-        expected, found = tuple(whole[-1].effects)[:effects_max], tuple(cut[-1].effects)
-        assert expected == found, (
-            f"a crash after {effects_max} effects of '{whole[-1].name}' changes those effects: {_difference(expected, found)}"
+        expected, actual = tuple(whole[-1].effects)[:effects_max], tuple(cut[-1].effects)
+        assert expected == actual, (
+            f"a crash after {effects_max} effects of '{whole[-1].name}' changes those effects: {_difference(expected, actual)}"
         )
 
 

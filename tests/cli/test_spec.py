@@ -62,7 +62,7 @@ def test_what_holds_in_all_states_is_upheld(upheld: Callable[..., Any]) -> None:
     result = upheld("spec", "explore", "two-phase", "--bounds", "managers=4", "--liveness", "--refinement")
     assert result.status == 0
     assert [line.split()[:2] for line in result.out.splitlines()] == [["✓", "upheld"]] * 3
-    assert "managers=4  exploration, by visiting all 1,568 states" in result.out
+    assert "managers=4  model checking, by visiting all 1,568 states" in result.out
 
 
 def test_a_broken_variant_is_refuted_by_a_run_that_fits_a_terminal(
@@ -147,7 +147,7 @@ def test_a_specification_that_is_broken_is_told_in_a_sentence(content: str, uphe
         (("paxos", "--bounds", "ballot=2"), "did you mean ballots?"),
         (("paxos", "--variant", "slow"), "paxos has no mutant 'slow'"),
         (("paxos", "--refinement"), "needs an 'abstraction'"),
-        (("paxos", "--symmetry"), "needs a method 'unnamed'"),
+        (("paxos", "--symmetry"), "needs a method 'canonical'"),
     ],
 )
 def test_what_makes_no_sense_is_refused(arguments: tuple[str, ...], problem: str, upheld: Callable[..., Any]) -> None:
@@ -161,14 +161,14 @@ def test_protocols_are_listed_and_shown(upheld: Callable[..., Any]) -> None:
     names = [row["protocol"] for row in json.loads(upheld("spec", "list", "--json").out)["protocols"]]
     assert "raft" in names
     shown = upheld("spec", "show", "atomic-commit", "--bounds", "managers=1").out
-    assert "commits-unprepared: A manager commits while others are still working." in shown
+    assert "commits-unprepared: A resource manager commits while others are still working." in shown
     assert "├─╼ 3 commit(0)" in shown
     assert "too many to draw" in upheld("spec", "show", "paxos").out
     told = json.loads(upheld("spec", "show", "two-phase", "--json").out)
     assert told["actions"][0] == {
         "action": "prepare",
         "fair": "weak",
-        "what": "A manager prepares and votes to commit.",
+        "what": "A resource manager prepares and votes to commit.",
     }
 
 

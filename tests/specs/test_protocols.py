@@ -25,7 +25,7 @@ def entry(told: dict[str, Any]) -> Any:
 @pytest.mark.parametrize("told", [entry(told) for told in COUNTS["counts"]])
 def test_a_protocol_has_as_many_states_as_were_counted(told: dict[str, Any]) -> None:
     found = specification(told["protocol"])
-    rules = rules_of(found.built(bounds=told["bounds"]))
+    rules = rules_of(found.build(bounds=told["bounds"]))
     explored = explore(rules)
     assert (explored.states, explored.depth) == (told["states"], told["depth"])
     assert isinstance(invariant_verdict(rules, explored), Upheld)
@@ -35,7 +35,7 @@ def test_a_protocol_has_as_many_states_as_were_counted(told: dict[str, Any]) -> 
 
 @pytest.mark.parametrize("told", [entry(told) for told in COUNTS["broken"]])
 def test_a_broken_variant_fails_after_the_fewest_steps(told: dict[str, Any]) -> None:
-    rules = rules_of(specification(told["protocol"]).built(told["variant"], told.get("bounds")))
+    rules = rules_of(specification(told["protocol"]).build(told["variant"], told.get("bounds")))
     rules = with_refinement_check(rules) if told["invariant"] == "refines" else rules
     explored = explore(rules)
     assert explored.run is not None
@@ -52,21 +52,21 @@ def test_every_protocol_is_counted_and_has_two_broken_variants(name: str) -> Non
     assert set(found.broken) == {told["variant"] for told in COUNTS["broken"] if told["protocol"] == name}
 
 
-REFINING = [name for name in PROTOCOL_MODULES if hasattr(specification(name).built(), "abstraction")]
+REFINING = [name for name in PROTOCOL_MODULES if hasattr(specification(name).build(), "abstraction")]
 
 
 @pytest.mark.parametrize("name", REFINING)
 def test_a_protocol_refines_what_it_says_it_does(name: str) -> None:
-    explored = explore(with_refinement_check(rules_of(specification(name).built())))
+    explored = explore(with_refinement_check(rules_of(specification(name).build())))
     assert explored.broken == ""
 
 
-PROMISING = [name for name in PROTOCOL_MODULES if rules_of(specification(name).built()).goals]
+PROMISING = [name for name in PROTOCOL_MODULES if rules_of(specification(name).build()).goals]
 
 
 @pytest.mark.parametrize("name", PROMISING)
 def test_what_must_come_true_does_when_actions_are_fair(name: str) -> None:
-    rules = rules_of(specification(name).built())
+    rules = rules_of(specification(name).build())
     graph = build_graph(rules)
     for goal in rules.goals:
         assert find_lasso(rules, graph, goal) is None
@@ -75,11 +75,11 @@ def test_what_must_come_true_does_when_actions_are_fair(name: str) -> None:
 def test_a_bound_or_variant_that_is_unknown_is_refused_with_those_that_there_are() -> None:
     found = specification("two-phase")
     with pytest.raises(UsageError, match=r"two-phase has no bound 'mangers'; did you mean managers\?"):
-        found.built(bounds={"mangers": 3})
+        found.build(bounds={"mangers": 3})
     with pytest.raises(UsageError, match="has no mutant 'slow'; it has commits-early, aborts-alone"):
-        found.built("slow")
+        found.build("slow")
     with pytest.raises(UsageError, match="managers=0: a bound must be at least 1"):
-        found.built(bounds={"managers": 0})
+        found.build(bounds={"managers": 0})
     with pytest.raises(UsageError, match=r"there is no protocol 'paxso'; did you mean paxos\?"):
         specification("paxso")
 

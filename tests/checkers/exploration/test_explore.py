@@ -138,7 +138,7 @@ def test_symmetry_keeps_one_of_all_states_that_differ_in_names() -> None:
 
 
 def test_symmetry_is_for_protocols_that_say_what_it_is() -> None:
-    with pytest.raises(UsageError, match="needs a method 'unnamed'"):
+    with pytest.raises(UsageError, match="needs a method 'canonical'"):
         explore(rules_of(Balance()), symmetric=True)
 
 
@@ -277,7 +277,7 @@ def test_the_run_is_the_same_in_every_process() -> None:
     [
         (object(), "object is not a protocol: it needs a method 'initial'"),
         (type("Empty", (), {"initial": lambda _: 0})(), "Empty has no action"),
-        (Machine({0: {}}, outside=[0]), "the initial state of Machine is outside its bounds"),
+        (Machine({0: {}}, outside=[0]), "the initial state of Machine is violates its state constraint"),
     ],
 )
 def test_what_is_no_protocol_is_refused(protocol: Any, problem: str) -> None:
@@ -303,3 +303,14 @@ def test_an_action_that_chooses_from_nothing_is_refused() -> None:
 
     with pytest.raises(UsageError, match="takes 0 parameters after the state, and @action names 1"):
         rules_of(Short())
+
+
+def test_symmetry_reduction_accepts_the_former_name_of_canonical() -> None:
+    two_phase = specification("two-phase").protocol
+
+    class WithFormerName(two_phase):  # type: ignore[misc, valid-type]
+        def unnamed(self, state: object) -> object:
+            return state
+
+    assert explore(rules_of(two_phase()), symmetric=True).states < 288
+    assert explore(rules_of(WithFormerName()), symmetric=True).states == 288

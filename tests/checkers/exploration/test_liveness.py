@@ -103,5 +103,5 @@ def test_two_phase_commit_decides_as_long_as_managers_listen() -> None:
         assert isinstance(verdict, expected)
         if isinstance(verdict, Refuted):
             assert verdict.anomaly.explanation[0] == (
-                "A fair run violates the liveness property: Every manager eventually commits or aborts. After 4 steps the run stutters forever."
+                "A fair run violates the liveness property: Every resource manager eventually commits or aborts. After 4 steps the run stutters forever."
             )

@@ -28,7 +28,7 @@ def small_shares(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 
 def asking(holds: Callable[[Any], bool]) -> Rules:
-    return replace(rules_of(specification("two-phase").built()), invariants={"asked": holds})
+    return replace(rules_of(specification("two-phase").build()), invariants={"asked": holds})
 
 
 @pytest.mark.parametrize(
@@ -41,7 +41,7 @@ def asking(holds: Callable[[Any], bool]) -> Rules:
     ],
 )
 def test_counts_and_counter_example_are_the_same(name: str, variant: str, how: dict[str, Any]) -> None:
-    rules = rules_of(specification(name).built(variant))
+    rules = rules_of(specification(name).build(variant))
     assert explore(rules, jobs=3, **how) == explore(rules, **how)
 
 

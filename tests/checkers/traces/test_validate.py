@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.checkers.traces import trace_verdict, validate, verify_witness
-from upheld.checkers.traces.growing_set import grown_from
+from upheld.checkers.traces.growing_set import growing_set_of
 from upheld.checkers.traces.interleaving import find_interleaving
 from upheld.checkers.traces.mutations import run_mutations
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
@@ -197,7 +197,7 @@ def test_a_change_in_a_log_is_noticed_where_it_makes_a_difference() -> None:
 @given(st.lists(st.tuples(st.integers(0, 5), st.sets(st.integers(0, 9), max_size=3))))
 def test_a_set_that_grows_does_what_a_frozen_set_does(growth: list[tuple[int, set[int]]]) -> None:
     """Each set may grow in several ways."""
-    sets, expected = [grown_from([7])], [frozenset([7])]
+    sets, expected = [growing_set_of([7])], [frozenset([7])]
     for index, more in growth:
         sets.append(sets[index % len(sets)] | more)
         expected.append(expected[index % len(expected)] | more)
