@@ -9,7 +9,7 @@ from .epilogs import epilog
 from .options import parse_nanoseconds, parse_seconds
 from .output import Commands, Output, command
 from .parameters import Argument, Option
-from .specifications import load_mapping, load_specification, bounds_of, report_user_errors
+from .specifications import bounds_of, load_mapping, load_specification, report_user_errors
 from .status import Status, most_severe, status_of
 
 if TYPE_CHECKING:

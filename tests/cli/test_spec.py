@@ -63,6 +63,7 @@ def test_what_holds_in_all_states_is_upheld(upheld: Callable[..., Any]) -> None:
     assert result.status == 0
     assert [line.split()[:2] for line in result.out.splitlines()] == [["✓", "upheld"]] * 3
     assert "managers=4  model checking, by visiting all 1,568 states" in result.out
+    assert "managers=4, liveness property 'decided'  model checking, by searching" in result.out
 
 
 def test_a_broken_variant_is_refuted_by_a_run_that_fits_a_terminal(

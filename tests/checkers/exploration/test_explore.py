@@ -277,7 +277,7 @@ def test_the_run_is_the_same_in_every_process() -> None:
     [
         (object(), "object is not a protocol: it needs a method 'initial'"),
         (type("Empty", (), {"initial": lambda _: 0})(), "Empty has no action"),
-        (Machine({0: {}}, outside=[0]), "the initial state of Machine is violates its state constraint"),
+        (Machine({0: {}}, outside=[0]), "the initial state of Machine violates its state constraint"),
     ],
 )
 def test_what_is_no_protocol_is_refused(protocol: Any, problem: str) -> None:
@@ -306,11 +306,9 @@ def test_an_action_that_chooses_from_nothing_is_refused() -> None:
 
 
 def test_symmetry_reduction_accepts_the_former_name_of_canonical() -> None:
-    two_phase = specification("two-phase").protocol
-
-    class WithFormerName(two_phase):  # type: ignore[misc, valid-type]
-        def unnamed(self, state: object) -> object:
+    class WithFormerName(TwoPhase):
+        def unnamed(self, state: State) -> State:
             return state
 
-    assert explore(rules_of(two_phase()), symmetric=True).states < 288
+    assert explore(rules_of(TwoPhase()), symmetric=True).states < 288
     assert explore(rules_of(WithFormerName()), symmetric=True).states == 288

@@ -105,7 +105,7 @@ def test_two_logs_are_one_run_when_some_order_of_them_is(
     walk = Walk(edges, set())
     found = find_interleaving(Walks(walk), [one, other])
     is_a_run = any(behaves(walk, log) for log in merged(one, other))
-    assert (found.places == (len(one), len(other))) == is_a_run
+    assert (found.positions == (len(one), len(other))) == is_a_run
     assert found.events in merged(one, other) or not is_a_run
     assert behaves(walk, found.events)
 
@@ -117,8 +117,8 @@ def test_clocks_that_are_close_leave_fewer_orders() -> None:
 
     walk = Timed(Walk({0: {"a": 1}, 1: {"b": 2}}, set()))
     late, early = [{"did": "a", "at": 1, "time": 5.0}], [{"did": "b", "at": 2, "time": 4.0}]
-    assert find_interleaving(walk, [late, early], window_s=2).places == (1, 1)
-    assert find_interleaving(walk, [late, early], window_s=0.5).places == (0, 0)
+    assert find_interleaving(walk, [late, early], window_s=2).positions == (1, 1)
+    assert find_interleaving(walk, [late, early], window_s=0.5).positions == (0, 0)
     with pytest.raises(UsageError, match="give the mapping a method time"):
         find_interleaving(Walks(walk.protocol), [late, early], window_s=2)
 
