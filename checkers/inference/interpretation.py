@@ -52,7 +52,7 @@ class InferenceResult:
         name: The name of the model or workload, for output.
         notes: The interpretations that were made. Show them with every verdict that depends on them.
         problem: Why the history cannot be checked and what to do, or "". A problem makes the verdict undecided.
-        is_of_cells: Whether the history only reads and writes registers, as the weaker consistency models require.
+        is_register_history: Whether it only reads and writes registers, as the weaker consistency models require.
     """
 
     history: History

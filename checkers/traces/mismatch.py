@@ -42,7 +42,7 @@ def _mismatches(validator: Validator, event: Event, state: Any) -> Iterator[Mism
     for interpretation in validator.mapping.steps(event, state):
         steps, after = steps_of(interpretation), state
         for each in steps:
-            before, after = after, validator.taken(after, (each,))
+            before, after = after, validator.apply_steps(after, (each,))
             if after is None:
                 rule = next(action.rule for action in validator.rules.actions if action.name == each.action)
                 yield Mismatch(-1, f"{each} is not enabled: {find_guard(rule, before, *each.chosen)}")

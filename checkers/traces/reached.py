@@ -87,7 +87,7 @@ def _arrivals(mapping: TraceMapping, events: Iterable[Event]) -> Iterator[tuple[
     yield outline(state), "", None
     for event, steps in zip(preprocessed, witness(next(iter(validator.states.values()))), strict=False):
         for step in steps:
-            state = validator.taken(state, (step,))
+            state = validator.apply_steps(state, (step,))
             yield outline(state), step.action, event.get(PLACE)
 
 

@@ -51,7 +51,7 @@ class StopReason:
     Attributes:
         event: The event at which it stopped.
         broken: The invariant that is violated after every interpretation of the event, or "".
-        doubt: The reason why the result is undecided, or "" if the log is rejected.
+        undecided_reason: The reason why the result is undecided, or "" if the log is rejected.
     """
 
     event: Event
@@ -70,7 +70,7 @@ class Validator:
         events: The number of events accepted.
         peak_states: The largest number of states that were possible at once.
         compared: How often each field was compared and matched.
-        end: The reason why validation stopped, or None.
+        stop_reason: The reason why validation stopped, or None.
     """
 
     mapping: TraceMapping
@@ -101,9 +101,11 @@ class Validator:
             seen.update(layer)
             if not layer:
                 return self._stop(event)
-        return self._stop(event, doubt=f"more than {UNLOGGED_STEPS_MAX} consecutive unlogged steps may have been taken")
+        return self._stop(
+            event, undecided_reason=f"more than {UNLOGGED_STEPS_MAX} consecutive unlogged steps may have been taken"
+        )
 
-    def taken(self, state: Any, steps: Iterable[SpecStep]) -> Any:
+    def apply_steps(self, state: Any, steps: Iterable[SpecStep]) -> Any:
         """Return the state after `steps`, or None if one of them is not enabled."""
         for each in steps:
             state = self._rules[each.action](state, *each.chosen)
@@ -116,7 +118,7 @@ class Validator:
         for state, (trail, unlogged) in layer.items():
             for interpretation in self.mapping.steps(event, state):
                 steps = steps_of(interpretation)
-                after = self.taken(state, steps)
+                after = self.apply_steps(state, steps)
                 if after is not None and (fields := self._matching_fields(event, after)) is not None:
                     matches[after] = (trail, unlogged + steps), fields
         return matches
@@ -134,7 +136,7 @@ class Validator:
     def _after_unlogged(self, event: Event, layer: _Layer) -> Iterator[tuple[Any, tuple[Trail, tuple[SpecStep, ...]]]]:
         for state, (trail, unlogged) in layer.items():
             for each in self.unlogged_steps(event, state):
-                after = self.taken(state, (each,))
+                after = self.apply_steps(state, (each,))
                 if after is not None:
                     yield after, (trail, (*unlogged, each))
 
@@ -144,7 +146,9 @@ class Validator:
         if not valid:
             return self._stop(event, broken=self._violated_invariant(next(iter(matches))))
         if len(valid) > STATES_MAX:
-            return self._stop(event, doubt=f"the protocol may be in more than {STATES_MAX:,} states; log more")
+            return self._stop(
+                event, undecided_reason=f"the protocol may be in more than {STATES_MAX:,} states; log more"
+            )
         self.events += 1
         self.states, self.peak_states = valid, max(self.peak_states, len(valid))
         for name in matches[next(iter(valid))][1]:
@@ -159,8 +163,8 @@ class Validator:
                 return name
         return ""
 
-    def _stop(self, event: Event, **reason: str) -> bool:
-        self.end = StopReason(event=event, **reason)
+    def _stop(self, event: Event, *, broken: str = "", undecided_reason: str = "") -> bool:
+        self.end = StopReason(event=event, broken=broken, doubt=undecided_reason)
         return False
 
 
