@@ -39,7 +39,7 @@ import numpy.typing as npt
 from rich.console import Console
 from rich.table import Table
 
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.histories.columnar.columns import ABSENT, Columns
 from upheld.histories.event import MISSING, Kind, Missing
 from upheld.histories.files import read_history, write_history
@@ -162,7 +162,8 @@ def measure(checker: str, path: Path, rounds: int) -> Figure:
     for repeated in (1, *[rounds] * AGAIN):
         for _ in range(repeated if ids else 0):
             words = {
-                word(verdict) for verdict in import_module(f"upheld.checkers.{checker}").decide(history, ids).values()
+                verdict_name(verdict)
+                for verdict in import_module(f"upheld.checkers.{checker}").decide(history, ids).values()
             }
         times.append(process_time())
     memory = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024

@@ -20,7 +20,7 @@ from tempfile import TemporaryDirectory
 from time import perf_counter
 from typing import Any
 
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.harness.maelstrom.plans import Setup
 from upheld.harness.maelstrom.runs import run_program
 from upheld.harness.plan import Program
@@ -54,7 +54,11 @@ def measure(workload: str, program: Program, seconds: int) -> tuple[float, float
         made = run_program(plan, history=history)
         used.append(sum(os.times()[:4]) - before)
     first, *_, last = (pair for pair in history.times if pair[0] < seconds)
-    return (last[0] - first[0]) / (last[1] - first[1]), seconds / max(0.01, used[1] - used[0]), word(made.verdict)
+    return (
+        (last[0] - first[0]) / (last[1] - first[1]),
+        seconds / max(0.01, used[1] - used[0]),
+        verdict_name(made.verdict),
+    )
 
 
 def main() -> None:

@@ -17,7 +17,7 @@ from upheld.checkers.traces import trace_verdict, validate
 from upheld.checkers.traces.logs import notes
 from upheld.checkers.traces.mapping import open_log
 from upheld.checkers.traces.mutations import run_mutations
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.claims.consensus.raft import SETTINGS, SYSTEM
 from upheld.harness.plan import Fault, Phases, PlannedOperation
 from upheld.harness.simulator.run import run_plan
@@ -39,8 +39,10 @@ def main() -> int:
         begun = time.process_time()
         verdict = trace_verdict(validate(*open_log(MAP, notes(trace))))
         took, events = time.process_time() - begun, verdict.evidence["events"]
-        print(f"{events:>9,}{len(trace.of_kind('leads')):>7}{took:>8.2f}{1000 * took / events:>11.3f}  {word(verdict)}")
-        if word(verdict) != "upheld":
+        print(
+            f"{events:>9,}{len(trace.of_kind('leads')):>7}{took:>8.2f}{1000 * took / events:>11.3f}  {verdict_name(verdict)}"
+        )
+        if verdict_name(verdict) != "upheld":
             return 1
     mapping, read = open_log(MAP, notes(trace_of(1)))
     log = list(read)

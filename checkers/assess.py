@@ -32,7 +32,7 @@ from .linearizability import Linearizable
 from .linearizability.conditions import check_condition
 from .linearizability.portfolio import implied_invariant, invariant_may_be_shorter, quick_step_limit
 from .time_limit import TimeUp, time_limit
-from .verdict import Refuted, Undecided, Upheld, Verdict, undecided_on, word
+from .verdict import Refuted, Undecided, Upheld, Verdict, undecided_on, verdict_name
 
 INITIAL_VALUES_MAX: Final = 3
 """Maximum number of alternative initial values to try for a refuted history."""
@@ -119,7 +119,7 @@ class _Assessor:
         model = self.inferred.model
         if model is not None and type(model) not in REGISTERS and [*self.question.ids] == [LINEARIZABLE]:
             return f"not applicable: a {self.inferred.name} is not a register"
-        return "" if self.inferred.is_of_cells else self.inferred.problem
+        return "" if self.inferred.is_register_history else self.inferred.problem
 
     def run(self) -> Assessment:
         """Run the requested checks within the time limit."""
@@ -275,7 +275,7 @@ class _Assessor:
         steps = quick_step_limit(self.history, self.question.steps_max)
         try:
             return all(
-                word(self._run_linearizable(with_initial_value(part, initial), steps_max=steps, explains=False))
+                verdict_name(self._run_linearizable(with_initial_value(part, initial), steps_max=steps, explains=False))
                 == _opposite(verdict)
                 for part in parts
             )

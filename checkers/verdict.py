@@ -271,7 +271,7 @@ def all_of(*checkers: RunChecker) -> RunChecker:
 VERDICT_NAMES: Mapping[type[Finding], str] = {Upheld: "upheld", Refuted: "refuted", Undecided: "undecided"}
 
 
-def word(verdict: Verdict) -> str:
+def verdict_name(verdict: Verdict) -> str:
     """Return `upheld`, `refuted` or `undecided`."""
     return VERDICT_NAMES[type(verdict)]
 
@@ -315,7 +315,7 @@ def most_severe(verdicts: Iterable[Verdict], upheld: Upheld) -> Verdict:
     return next((verdict for verdict in failures if isinstance(verdict, Refuted)), failures[0] if failures else upheld)
 
 
-def worst(names: Iterable[str]) -> str:
+def most_severe_name(names: Iterable[str]) -> str:
     """Return the most severe of the verdict names `refuted`, `undecided` and `upheld`, or `undecided` if empty."""
     present = set(names)
     for candidate in ("refuted", "undecided", "upheld"):
@@ -326,7 +326,7 @@ def worst(names: Iterable[str]) -> str:
 
 def describe(verdict: Verdict) -> dict[str, Value]:
     """Return the verdict as the JSON object that `--json` prints and that saved runs contain."""
-    data: dict[str, Any] = {"verdict": word(verdict), "checker": verdict.checker}
+    data: dict[str, Any] = {"verdict": verdict_name(verdict), "checker": verdict.checker}
     if verdict.model:
         data["model"] = verdict.model
     if verdict.consistency:

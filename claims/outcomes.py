@@ -15,7 +15,7 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, word
+from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, verdict_name
 from ..harness.campaigns.campaign import Campaign, ClaimTally
 from ..harness.plan import Plan
 from ..harness.system import AS_STATED
@@ -161,7 +161,7 @@ def result_of_verdict(claim: Claim, system: str, variant: str, verdict: Verdict)
         claim,
         system,
         variant,
-        verdict=word(verdict),
+        verdict=verdict_name(verdict),
         reason=reason,
         operations=verdict.operations,
         anomaly=anomaly.kind if anomaly else None,

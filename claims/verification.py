@@ -105,7 +105,7 @@ def verify(
                 work = partial(examine, registry.origin_of_claim(claim.id), claim.id, tested, tuple(options.mutants))
                 then = partial(examined.__setitem__, (claim.id, tested))
                 runner.submit(f"examining {claim.id} ({tested})", work, 0, then)
-        runner.check(groups)
+        runner.check_determinism(groups)
         runner.run(regressions)
         failed = {(campaign.group.name, claim) for campaign in regressions for claim in campaign.failed}
         campaigns = [_campaign_until_decided(group, failed, options) for group in groups]

@@ -159,11 +159,11 @@ class _Session:
 
     def end(self) -> Status:
         """Print the summary and return the exit status."""
-        from ..checkers.verdict import worst
+        from ..checkers.verdict import most_severe_name
         from ..reports.text import StyledLine, unwrapped
         from ..reports.verdicts import render_totals
 
-        outcomes = [worst(verdict["verdict"] for verdict in result["verdicts"]) for result in self.results]
+        outcomes = [most_severe_name(verdict["verdict"] for verdict in result["verdicts"]) for result in self.results]
         if outcomes or self.done != 1:
             self.output.show(lambda: render_totals(outcomes, len(self.errors), interrupted=self.interrupted))
         if self.is_batch and {"refuted", "undecided"} & set(outcomes):
@@ -171,7 +171,7 @@ class _Session:
         elif outcomes == ["refuted"] and self.results[0]["path"] != "-":
             show_command = shlex.join(["upheld", "show", self.results[0]["path"], *self.model_arguments])
             self.output.show(lambda: unwrapped(f"to see the timeline, run `{show_command}`", "dim"))
-        self.output.emit_json({"verdict": worst(outcomes), "histories": self.results, "errors": self.errors})
+        self.output.emit_json({"verdict": most_severe_name(outcomes), "histories": self.results, "errors": self.errors})
         statuses = [status_of(outcome) for outcome in outcomes]
         statuses += [Status.USAGE_ERROR] if self.errors else []
         statuses += [Status.INTERRUPTED] if self.interrupted else []

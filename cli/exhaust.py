@@ -11,7 +11,7 @@ from .listing import registry_of
 from .options import STORE, StoreOption, name_completer, parse_seconds
 from .output import Output
 from .parameters import Argument, Option
-from .specifications import bounds_of
+from .specifications import parse_bounds
 from .status import Status, status_of
 
 if TYPE_CHECKING:
@@ -76,7 +76,7 @@ def exhaust(
         system=system, variant=variant, mutants=mutants, claims=tuple(claim or ()), seed=output.seed or 0, schedule=()
     )
     registry = registry_of([system])
-    problem = resolve_scope(plan, registry, scope, bounds_of(bounds or []))
+    problem = resolve_scope(plan, registry, scope, parse_bounds(bounds or []))
     command = ["upheld", "exhaust", system, "--scope", problem.scope]
     command += ["--variant", variant] if variant != "reference" else []
     command += [word for each in bounds or () for word in ("--bounds", each)]

@@ -70,8 +70,8 @@ def _model(name: str) -> dict[str, Any]:
     model = consistency(name)
     return {
         "consistency": model.id,
-        "promises": model.words,
-        "demands": [f"{axiom}: {AXIOMS[axiom].words} [{AXIOMS[axiom].formula}]" for axiom in model.axioms],
+        "promises": model.description,
+        "demands": [f"{axiom}: {AXIOMS[axiom].description} [{AXIOMS[axiom].formula}]" for axiom in model.axioms],
         "implies": [other for other in MODELS if other in weaker(name)],
         "is implied by": [other for other in MODELS if other in stronger(name)],
         "is refuted by": list(refuting(name)),
@@ -90,7 +90,7 @@ def _anomaly(name: str) -> dict[str, Any]:
     kind = ANOMALIES[name]
     return {
         "anomaly": kind.name,
-        "means": kind.words,
+        "means": kind.description,
         "shape": kind.shape,
         "refutes": [model for model in MODELS if name in refuting(model)],
     }

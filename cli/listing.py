@@ -209,7 +209,7 @@ def _consistency(_modules: list[str]) -> Rows:
     return [
         {
             "consistency": model.id,
-            "promises": model.words,
+            "promises": model.description,
             "implies": list(model.implies),
             "decided by": model.checker or "no checker yet",
         }

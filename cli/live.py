@@ -103,7 +103,7 @@ def live(
 
 
 def print_servers_result(output: Output, result: ServersResult) -> Status:
-    from ..checkers.verdict import describe, word
+    from ..checkers.verdict import describe, verdict_name
     from ..reports.summaries import short_replay
 
     folder = result.folder
@@ -111,7 +111,7 @@ def print_servers_result(output: Output, result: ServersResult) -> Status:
     output.show(lambda: _render(result.config.nodes, fields, replay))
     paths = {"folder": folder, "history": folder / "history.jsonl", "plan": folder / "plan.json"}
     output.emit_json({**fields, **paths, "replay": replay})
-    return status_of(word(result.verdict))
+    return status_of(verdict_name(result.verdict))
 
 
 def _render(nodes: int, verdict: dict[str, Any], replay: str) -> RenderableType:

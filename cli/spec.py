@@ -9,7 +9,7 @@ from .epilogs import epilog
 from .options import parse_nanoseconds, parse_seconds
 from .output import Commands, Output, command
 from .parameters import Argument, Option
-from .specifications import bounds_of, load_mapping, load_specification, report_user_errors
+from .specifications import load_mapping, load_specification, parse_bounds, report_user_errors
 from .status import Status, most_severe, status_of
 
 if TYPE_CHECKING:
@@ -68,7 +68,7 @@ def show(
 
     specification = load_specification(protocol)
     with report_user_errors(specification.protocol):
-        overrides = bounds_of(bounds or [])
+        overrides = parse_bounds(bounds or [])
         rules = rules_of(specification.build(mutant, overrides))
         description = ProtocolDescription(
             specification, {**specification.bounds, **overrides}, rules, draw_states(rules)
@@ -107,7 +107,7 @@ def explore(
     from ..specs.protocols import rules_of
 
     specification = load_specification(protocol)
-    all_bounds = {**specification.bounds, **bounds_of(bounds or [])}
+    all_bounds = {**specification.bounds, **parse_bounds(bounds or [])}
     options = CheckOptions(
         refinement=refinement,
         liveness=liveness,
@@ -154,7 +154,7 @@ def trace(
     by a different program.
     """
     from ..checkers.traces.check import check
-    from ..checkers.verdict import describe, word
+    from ..checkers.verdict import describe, verdict_name
 
     mapping, window_ns = load_mapping(map), parse_nanoseconds(window, "--window")
     with output.progress(f"validating {', '.join(logs)}"), report_user_errors(type(mapping), always=True):
@@ -167,7 +167,7 @@ def trace(
         )
     output.show(lambda: _render_trace(", ".join(logs), describe(result)))
     output.emit_json({"logs": logs, **describe(result)})
-    return status_of(word(result))
+    return status_of(verdict_name(result))
 
 
 def _render_property(subject: str, result: PropertyResult) -> RenderableType:
@@ -198,11 +198,11 @@ def _write_counterexample(path: Path | None, results: list[PropertyResult]) -> N
 
 
 def _finish(output: Output, header: dict[str, Any], results: list[PropertyResult]) -> Status:
-    from ..checkers.verdict import describe, word, worst
+    from ..checkers.verdict import describe, most_severe_name, verdict_name
 
-    outcomes = [word(result.verdict) for result in results]
+    outcomes = [verdict_name(result.verdict) for result in results]
     verdicts = [{"about": result.about, **describe(result.verdict), "run": result.run} for result in results]
-    output.emit_json({**header, "verdict": worst(outcomes), "verdicts": verdicts})
+    output.emit_json({**header, "verdict": most_severe_name(outcomes), "verdicts": verdicts})
     return most_severe(map(status_of, outcomes))
 
 

@@ -56,7 +56,7 @@ def load_export(name: str, attribute: str) -> Any:
     return getattr(module, attribute)
 
 
-def bounds_of(texts: Sequence[str]) -> Mapping[str, int]:
+def parse_bounds(texts: Sequence[str]) -> Mapping[str, int]:
     """Parse bounds such as `managers=7,terms=2`, or raise `UsageError`."""
     bounds = {}
     for each in (part for text in texts for part in text.split(",")):

@@ -23,14 +23,14 @@ if TYPE_CHECKING:
 
 def print_verdict(output: Output, path: Path, verdict: Verdict) -> Status:
     """Print a plain verdict. This is the printer for worlds that are not in `PRINTERS`."""
-    from ..checkers.verdict import describe, word
+    from ..checkers.verdict import describe, verdict_name
     from ..harness.modules import display_path
     from ..reports.verdicts import render_verdict
 
     fields = describe(verdict)
     output.show(lambda: render_verdict(display_path(path), fields))
     output.emit_json({**fields, "plan": str(path.absolute())})
-    return status_of(word(verdict))
+    return status_of(verdict_name(verdict))
 
 
 def _print_simulation(output: Output, path: Path, result: ReplayResult) -> Status:

@@ -121,7 +121,7 @@ def anomalies() -> Iterator[Row]:
     for name, anomaly in ANOMALIES.items():
         refuted = [model for model in MODELS.values() if name in refuting(model.id)]
         weakest = [model.id for model in refuted if not {other.id for other in refuted} & set(model.implies)]
-        yield {"anomaly": name, "means": anomaly.words, "weakest models violated": weakest}
+        yield {"anomaly": name, "means": anomaly.description, "weakest models violated": weakest}
 
 
 def commands() -> Iterator[str]:

@@ -14,7 +14,7 @@ from .columnar.builder import ColumnsBuilder
 from .columnar.columns import ABSENT, CODES, KINDS, NO_TIME, Columns
 from .columnar.pages import Page
 from .columnar.pairing import Pairing, nil_reads, operations, pair, times_go_back
-from .columnar.real_time import keeps_own_order, ranks, real_time_places
+from .columnar.real_time import keeps_own_order, ranks, real_time_positions
 from .event import Event, Missing, Operation, Process
 from .header import EMPTY_HEADER, Header, NilRead, Order
 from .values import Value, identity
@@ -227,7 +227,7 @@ class History(Sequence[Event]):
         """Each row's position in real-time order."""
         if self.header.order == "lines":
             return self.columns.index
-        return real_time_places(self.columns, clock_error_ns=self.header.clock_error_ns or 0, where=self.where)
+        return real_time_positions(self.columns, clock_error_ns=self.header.clock_error_ns or 0, where=self.where)
 
     @cached_property
     def keeps_own_order(self) -> bool:

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from itertools import takewhile
 from typing import Final
 
-from ..checkers.verdict import worst
+from ..checkers.verdict import most_severe_name
 from ..claims.cap.classes import CLAIM_PREFIX
 from ..claims.claim import Claim
 from ..claims.results import ClaimResult
@@ -89,7 +89,7 @@ class Finding:
     @property
     def verdict(self) -> str:
         """The most severe of the verdicts."""
-        return worst(self.verdicts)
+        return most_severe_name(self.verdicts)
 
 
 def leading_findings(results: Sequence[ClaimResult]) -> list[Finding]:

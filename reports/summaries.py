@@ -11,7 +11,7 @@ from rich.console import Group, RenderableType
 from rich.table import Table
 from rich.text import Text
 
-from ..checkers.verdict import Refuted, worst
+from ..checkers.verdict import Refuted, most_severe_name
 from ..claims.results import ClaimResult, FailureResult, SystemResult
 from ..claims.verification import ReplayResult
 from ..harness.modules import display_path
@@ -214,7 +214,7 @@ def _summary(results: Sequence[ClaimResult]) -> Iterator[Text]:
     """Yield a line of verdict counts for the references, for the other code, and for the literal readings."""
     references = [row.verdict for row in results if row.variant == "reference"]
     if references:
-        yield verdict_word(worst(references)).append(f"  references: {tally(references)}", "default")
+        yield verdict_word(most_severe_name(references)).append(f"  references: {tally(references)}", "default")
     indent = " " * (WORD_WIDTH + 2) if references else ""
     for title, verdicts in (
         (

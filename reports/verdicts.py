@@ -76,7 +76,7 @@ def render_frontier(frontier: Mapping[str, Any], requested: Collection[str]) -> 
     undecided = {name: reason for name, reason in frontier["undecided"].items() if name not in requested}
     if len(requested) == 1 and not undecided and set(requested) >= {*refuted, *upheld}:
         return None
-    definition = f" ({MODELS[refuted[0]].words})" if len(refuted) == 1 else ""
+    definition = f" ({MODELS[refuted[0]].description})" if len(refuted) == 1 else ""
     lines = [f"weakest model{'s' * (len(refuted) > 1)} violated: {', '.join(refuted)}{definition}"] if refuted else []
     satisfied = [
         f"{name} ({text})" if (text := format_bounds(frontier["bounds"].get(name, {}))) else name for name in upheld

@@ -15,7 +15,7 @@ import json
 from collections.abc import Sequence
 from typing import Any
 
-from ..checkers.verdict import Refuted, Verdict, word
+from ..checkers.verdict import Refuted, Verdict, verdict_name
 from ..histories.errors import UsageError
 from ..histories.trace import Note, Trace
 from ..histories.values import Value, freeze
@@ -49,7 +49,7 @@ def trace(text: str, *, nodes: Sequence[str] | None = None) -> Trace:
 
 def outcome(verdict: Verdict) -> str:
     """Return `upheld`, `undecided`, or the anomaly kind if the verdict is refuted."""
-    return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
+    return verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)
 
 
 def explanation(verdict: Verdict) -> str:

@@ -14,7 +14,7 @@ import pytest
 
 import upheld
 from upheld.checkers.assess import check_linearizability
-from upheld.checkers.verdict import Refuted, Verdict, word
+from upheld.checkers.verdict import Refuted, Verdict, verdict_name
 from upheld.claims.claim import Trials
 from upheld.claims.corpus import history_path_of
 from upheld.claims.registry import Registry, open_registry
@@ -51,7 +51,7 @@ def registry() -> Registry:
 
 @pytest.mark.parametrize("path", HISTORIES, ids=name_of)
 def test_a_history_gets_the_verdict_of_its_folder(path: Path) -> None:
-    assert word(check_linearizability(read_history(path))) == path.parent.name
+    assert verdict_name(check_linearizability(read_history(path))) == path.parent.name
 
 
 @pytest.mark.parametrize("path", OF_LATTICE, ids=name_of)
@@ -62,7 +62,7 @@ def test_models_of_the_lattice_get_the_verdicts_that_a_history_expects(path: Pat
     got: dict[str, Verdict] = {}
     for checker, ids in by_checker(expected).items():
         got |= import_module(f"upheld.checkers.{checker}").decide(history, ids)
-    assert {name: word(verdict) for name, verdict in got.items()} == expected
+    assert {name: verdict_name(verdict) for name, verdict in got.items()} == expected
 
 
 def by_checker(ids: Iterable[str]) -> dict[str, list[str]]:

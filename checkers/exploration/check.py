@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Final
 
 from ...specs.protocols.rules import Goal, Rules
 from ..time_limit import TimeUp, time_limit
@@ -55,6 +55,9 @@ class PropertyResult:
     run: dict[str, Any] | None = None
 
 
+NOT_SAFE: Final = "liveness is checked only if there is at least one invariant and all invariants are upheld"
+
+
 def check(rules: Rules, options: CheckOptions, on_progress: ProgressCallback | None = None) -> Iterator[PropertyResult]:
     """Yield each result as soon as it is known. Liveness is checked only if the invariants hold."""
     safety = _check_invariants("invariants", rules, options, on_progress)
@@ -83,7 +86,7 @@ def _check_invariants(
 
 def _check_liveness(goal: Goal, rules: Rules, options: CheckOptions, *, is_safe: bool) -> PropertyResult:
     if not is_safe:
-        return PropertyResult(about=goal.name, verdict=Undecided("the invariants are not upheld", checker=CHECKER))
+        return PropertyResult(about=goal.name, verdict=Undecided(NOT_SAFE, checker=CHECKER))
     try:
         with time_limit(options.timeout_s):
             graph = build_graph(rules)

@@ -61,7 +61,7 @@ class InferenceResult:
     name: str = ""
     notes: tuple[str, ...] = ()
     problem: str = ""
-    is_of_cells: bool = False
+    is_register_history: bool = False
 
 
 def infer(history: History, model: Model[Any] | str | None = None) -> InferenceResult:
@@ -80,7 +80,7 @@ def infer(history: History, model: Model[Any] | str | None = None) -> InferenceR
     if header_model is not None and header_model not in MODELS:
         problem = f"the header names the unknown model {header_model}; the models are {', '.join(MODELS)}"
         return InferenceResult(
-            history=history, problem=problem, is_of_cells=Shapes(history).actions <= REGISTER_ACTIONS
+            history=history, problem=problem, is_register_history=Shapes(history).actions <= REGISTER_ACTIONS
         )
     requested = model if header_model is None else header_model
     resolved = model_named(requested) if isinstance(requested, str) else requested
@@ -142,7 +142,7 @@ def _normalize(history: History, model: Model[Any] | None) -> InferenceResult:
         name=workload.name,
         notes=(*initial_notes, *rename_notes, *notes, *filter(None, (workload.note,)), *note_type_confusion(shapes)),
         problem=problem,
-        is_of_cells=workload.checker is None and shapes.actions <= REGISTER_ACTIONS and not problem,
+        is_register_history=workload.checker is None and shapes.actions <= REGISTER_ACTIONS and not problem,
     )
 
 
@@ -194,7 +194,7 @@ def _infer_transactions(shapes: Shapes, step_names: frozenset[str], model: Model
         name=workload.name,
         notes=tuple(filter(None, (workload.note,))),
         problem=workload.problem,
-        is_of_cells=step_names <= READS_AND_WRITES,
+        is_register_history=step_names <= READS_AND_WRITES,
     )
 
 

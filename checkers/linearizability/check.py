@@ -15,7 +15,7 @@ from ...specs.model import Model, get_with_initial, model_name
 from ...specs.objects.registry import guess_model, model_named
 from ..reads_from.relation import Outside
 from ..reads_from.session_order import confirm_session_order
-from ..verdict import Undecided, Upheld, Verdict, is_vacuous, word
+from ..verdict import Undecided, Upheld, Verdict, is_vacuous, verdict_name
 from .portfolio import Options, check_history, quick_step_limit
 from .prepare import without_unknown_reads
 
@@ -92,10 +92,10 @@ class Linearizable:
         other = confirm_session_order(reinterpreted, decide(reinterpreted), decide)
         if type(other) is type(verdict) or (isinstance(other, Undecided) and not other.is_vacuous):
             return ()
-        consequence = f"the verdict is {'undecided, because no other result reveals the state' if is_vacuous(other) else word(other)}"
+        consequence = f"the verdict is {'undecided, because no other result reveals the state' if is_vacuous(other) else verdict_name(other)}"
         if unknown:
             return (f'a null read is treated as "unknown"; if it means "absent", {consequence}',)
-        return (f'a null read is treated as "absent"; with --nil-read unknown {consequence}',)
+        return (f'a null read is treated as "absent"; with `upheld check --nil-read unknown` {consequence}',)
 
     def _model_for(self, history: History) -> tuple[Model[Any], tuple[str, ...]]:
         header_model, initial = history.header.model, history.header.initial

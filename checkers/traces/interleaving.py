@@ -98,9 +98,11 @@ class _Search:
                 path.pop()
                 continue
             extended = self._extend(current, log)
-            undecided_reason = undecided_reason or (extended.validator.end.doubt if extended.validator.end else "")
+            undecided_reason = undecided_reason or (
+                extended.validator.stop_reason.undecided_reason if extended.validator.stop_reason else ""
+            )
             key = (extended.positions, frozenset(extended.validator.states))
-            if extended.validator.end is None and key not in seen:
+            if extended.validator.stop_reason is None and key not in seen:
                 seen.add(key)
                 path.append((extended, self._eligible_logs(extended.positions)))
                 best = max(best, extended, key=lambda each: each.validator.events)

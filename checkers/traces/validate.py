@@ -56,7 +56,7 @@ class StopReason:
 
     event: Event
     broken: str = ""
-    doubt: str = ""
+    undecided_reason: str = ""
 
 
 @dataclass
@@ -81,7 +81,7 @@ class Validator:
     events: int = 0
     peak_states: int = 1
     compared: Counter[str] = field(default_factory=Counter)
-    end: StopReason | None = None
+    stop_reason: StopReason | None = None
 
     def __post_init__(self) -> None:
         self._rules = {action.name: action.rule for action in self.rules.actions}
@@ -164,7 +164,7 @@ class Validator:
         return ""
 
     def _stop(self, event: Event, *, broken: str = "", undecided_reason: str = "") -> bool:
-        self.end = StopReason(event=event, broken=broken, doubt=undecided_reason)
+        self.stop_reason = StopReason(event=event, broken=broken, undecided_reason=undecided_reason)
         return False
 
 

@@ -29,11 +29,15 @@ def trace_verdict(validator: Validator, mutations: MutationResult | None = None)
     """Return the verdict for a validated log, including the result of mutation testing if there is one."""
     steps = witness(next(iter(validator.states.values())))
     taken = Counter(step.action for each in steps for step in each)
-    is_complete = taken and not validator.end
+    is_complete = taken and not validator.stop_reason
     unused_actions = [each.name for each in validator.rules.actions if is_complete and each.name not in taken]
     verdict = conclude(
-        _anomaly(validator, validator.end) if validator.end and not validator.end.doubt else None,
-        undecided_reason=f"{validator.end.doubt}, at event {validator.events + 1:,}" if validator.end else "",
+        _anomaly(validator, validator.stop_reason)
+        if validator.stop_reason and not validator.stop_reason.undecided_reason
+        else None,
+        undecided_reason=f"{validator.stop_reason.undecided_reason}, at event {validator.events + 1:,}"
+        if validator.stop_reason
+        else "",
         vacuous=_vacuous_reason(validator, taken),
         checker=CHECKER,
         model=type(validator.mapping.protocol).__name__,

@@ -143,7 +143,7 @@ def is_write(operation: Operation) -> bool:
 
 
 GUIDE: Final = "guide, 2, Consensus Algorithms"
-RAFT: Final = "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (extended version)"
+RAFT_PAPER: Final = "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (extended version)"
 BOUND: Final = "20 maximum election timeouts plus one client timeout after the heal"
 
 _claim: Final = partial(Claim, chapter="consensus")
@@ -185,7 +185,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.election_safety",
         statement="Election safety: at most one leader is elected in a term.",
-        source=f"{RAFT}, figure 3 and 5.2",
+        source=f"{RAFT_PAPER}, figure 3 and 5.2",
         by=trials(ElectionSafety()),
         antecedent=elections,
         must_kill=(
@@ -197,7 +197,7 @@ CLAIMS: Final = (
         id="raft.refines",
         statement="Refinement: the trace of votes, log changes, snapshots and membership changes is a behavior of the "
         "Raft specification.",
-        source=f"{RAFT}, 5 to 7",
+        source=f"{RAFT_PAPER}, 5 to 7",
         by=trials(Refines(RAFT_LOG)),
         antecedent=elections,
         variants=("reference",),
@@ -205,7 +205,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.leader_append_only",
         statement="Leader append-only: a leader never overwrites or deletes entries in its log.",
-        source=f"{RAFT}, figure 3 and 5.3",
+        source=f"{RAFT_PAPER}, figure 3 and 5.3",
         by=trials(LeaderAppendOnly()),
         antecedent=leader_changes,
         must_kill=("leader-truncates",),
@@ -214,7 +214,7 @@ CLAIMS: Final = (
         id="raft.log_matching",
         statement="Log matching: if two logs have an entry with the same index and term, they are identical up to "
         "that index.",
-        source=f"{RAFT}, figure 3 and 5.3",
+        source=f"{RAFT_PAPER}, figure 3 and 5.3",
         by=trials(LogMatching()),
         antecedent=leader_changes,
         must_kill=("no-consistency-check",),
@@ -222,7 +222,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.leader_completeness",
         statement="Leader completeness: a committed entry is in the log of the leader of every later term.",
-        source=f"{RAFT}, figure 3 and 5.4",
+        source=f"{RAFT_PAPER}, figure 3 and 5.4",
         by=trials(LeaderCompleteness()),
         antecedent=elections_after_commit,
         must_kill=("no-log-freshness-check",),
@@ -230,21 +230,21 @@ CLAIMS: Final = (
     _claim(
         id="raft.state_machine_safety",
         statement="State machine safety: no two nodes apply different commands at the same index.",
-        source=f"{RAFT}, figure 3 and 5.4.3",
+        source=f"{RAFT_PAPER}, figure 3 and 5.4.3",
         by=trials(StateMachineSafety()),
         must_kill=("applies-before-commit",),
     ),
     _claim(
         id="raft.apply_in_order",
         statement="Each node applies entries in index order, without gaps or repeats.",
-        source=f"{RAFT}, figure 2 and 5.3; not stated in the guide",
+        source=f"{RAFT_PAPER}, figure 2 and 5.3; not stated in the guide",
         by=trials(AppliesInOrder()),
         must_kill=("applies-twice",),
     ),
     _claim(
         id="raft.linearizable",
         statement="The Raft key-value store is linearizable.",
-        source=f"{GUIDE}: 'getting all nodes to agree on a single value'; {RAFT}, 8",
+        source=f"{GUIDE}: 'getting all nodes to agree on a single value'; {RAFT_PAPER}, 8",
         by=trials(on_history(Linearizable(KeyValue()))),
         must_kill=(
             "reads-local-state",
@@ -255,7 +255,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.durable",
         statement="Durability: every acknowledged entry is synced to disk on a majority and survives restarts.",
-        source=f"{RAFT}, figure 2 and 5.3",
+        source=f"{RAFT_PAPER}, figure 2 and 5.3",
         by=trials(Durable()),
         antecedent=crashes_after_acknowledgement,
         must_kill=("log-not-persisted",),
@@ -283,7 +283,7 @@ CLAIMS: Final = (
         kind="eventually",
         statement="Liveness: operations complete if a majority is fully connected and every other node is connected "
         "to all of that majority or to none of it.",
-        source=f"{GUIDE}: 'even in the presence of failures'; {RAFT}, 5.6",
+        source=f"{GUIDE}: 'even in the presence of failures'; {RAFT_PAPER}, 5.6",
         by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=must_succeed)),
         bound=BOUND,
         must_kill=("no-retransmission",),
@@ -292,7 +292,7 @@ CLAIMS: Final = (
         id="raft.catches_up",
         kind="eventually",
         statement="After the heal, every live member learns all committed entries.",
-        source=f"{RAFT}, 5.3 and 7; not stated in the guide",
+        source=f"{RAFT_PAPER}, 5.3 and 7; not stated in the guide",
         by=trials(CatchesUp(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=behind_at_heal,
         bound=BOUND,
@@ -302,7 +302,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.at_most_once",
         statement="Each command takes effect at most once, and an acknowledged one exactly once.",
-        source=f"{RAFT}, 8; not stated in the guide",
+        source=f"{RAFT_PAPER}, 8; not stated in the guide",
         by=trials(AtMostOnce()),
         antecedent=retried_writes,
         must_kill=("no-duplicate-detection",),
@@ -331,7 +331,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.snapshots",
         statement="Safety and linearizability hold under snapshots and log compaction.",
-        source=f"{RAFT}, 7; not stated in the guide",
+        source=f"{RAFT_PAPER}, 7; not stated in the guide",
         by=trials(ALL_SAFETY_CHECKS, faults="loss,duplication,delay,partition,crash", settings={"snapshot_every": 8}),
         antecedent=installed_snapshots,
         variants=("reference",),

@@ -7,7 +7,7 @@ from typing import Any, Final
 
 import msgspec
 
-from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, worst
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, most_severe_name
 from ...harness.campaigns.store import Store
 from ...harness.exhaustive.replay import evidence_of
 from ...harness.exhaustive.schedule import Move
@@ -72,7 +72,7 @@ class ExhaustResult(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def verdict(self) -> str:
         """The most severe verdict of any claim."""
-        return worst(row.verdict for row in self.claims)
+        return most_severe_name(row.verdict for row in self.claims)
 
     def to_stored(self, sources: SearchedCode, command: str = "") -> StoredSearch:
         """Return the decided verdicts in the form in which they are stored."""
@@ -140,7 +140,9 @@ def _verdicts(problem: SearchProblem, explored: ScheduleSearch) -> dict[str, Ver
         return dict.fromkeys(
             problem.plan.claims, Undecided(explored.cut_short or "the search stopped at a violation of another claim")
         )
-    verdicts: dict[str, Verdict] = {name: Undecided(reason) for name, reason in explored.space.doubts.items()}
+    verdicts: dict[str, Verdict] = {
+        name: Undecided(reason) for name, reason in explored.space.undecided_reasons.items()
+    }
     for evidence in _sample_schedules(problem, explored):
         remaining = [claim for claim in problem.claims if claim.id not in verdicts]
         if not remaining:
@@ -165,7 +167,10 @@ def _sample_schedules(problem: SearchProblem, explored: ScheduleSearch) -> Itera
     for state in range(explored.states - 1, -1, -(explored.states // WITNESSES_MAX + 1)):
         yield evidence_of(
             problem.plan,
-            [explored.space.started.seen, *(transition.reaction.seen for transition in explored.path(state))],
+            [
+                explored.space.started.observations,
+                *(transition.reaction.observations for transition in explored.path(state)),
+            ],
         )
 
 

@@ -15,7 +15,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ...checkers.traces.reached import Arrival
-from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict, word
+from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict, verdict_name
 from ...histories.evidence import Evidence
 from ..experiment import EXPERIMENT, experiment_plan
 from ..plan import Fences, Plan
@@ -218,7 +218,7 @@ class RunGroup:
         at_risk = 1 if prop.antecedent is None else prop.antecedent(run.evidence)
         _, verdict = self.decide(prop, run)
         return VerdictSummary(
-            word=word(verdict),
+            word=verdict_name(verdict),
             kind=verdict.anomaly.kind if isinstance(verdict, Refuted) else "",
             reason=verdict.reason if isinstance(verdict, Undecided) else "",
             at_risk=at_risk,

@@ -92,7 +92,7 @@ class Runner:
         self._required_jobs |= {key} if is_needed else set()
         self._executor.submit(Job(key, work, (number,), timeout_factor), first=True)
 
-    def check(self, groups: Sequence[RunGroup]) -> dict[str, str]:
+    def check_determinism(self, groups: Sequence[RunGroup]) -> dict[str, str]:
         """Submit jobs that check that the first seed of each group gives the same run every time.
 
         Returns:
@@ -124,7 +124,7 @@ class Runner:
 
     def run_until_failure(self, campaigns: Sequence[Campaign]) -> None:
         """Run until each campaign is over or a claim fails, then save and shrink the most specific failure."""
-        self.check([campaign.group for campaign in campaigns])
+        self.check_determinism([campaign.group for campaign in campaigns])
         while any(not campaign.is_over for campaign in campaigns) and not (_failures(campaigns) or self.cut_short):
             self._run_round(campaigns)
         for failure in _failures(campaigns)[:1]:
@@ -140,7 +140,7 @@ class Runner:
         Raises:
             UsageError: The journal was started with a system that behaved differently.
         """
-        digests = self.check([campaign.group for campaign in campaigns])
+        digests = self.check_determinism([campaign.group for campaign in campaigns])
         self.finish()
         if journal is not None:
             self._resume(campaigns, journal, digests)

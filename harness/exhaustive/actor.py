@@ -41,7 +41,7 @@ class Reaction:
     """
 
     sent: list[Envelope] = field(default_factory=list)
-    seen: list[Observation] = field(default_factory=list)
+    observations: list[Observation] = field(default_factory=list)
     syncs: int = 0
     findings: list[str] = field(default_factory=list)
 
@@ -160,7 +160,7 @@ class Actor(ABC):
                 self._apply_own_effect(effect, move)
 
     def _note(self, kind: str, *facts: Any) -> None:
-        self._reaction.seen.append(Note(0, self.address, kind, tuple(map(freeze, facts))))
+        self._reaction.observations.append(Note(0, self.address, kind, tuple(map(freeze, facts))))
 
     def _record_finding(self, error: Exception) -> str:
         if isinstance(error, UpheldError | MemoryError):

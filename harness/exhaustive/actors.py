@@ -125,7 +125,7 @@ class ClientActor(Actor):
         if self._pending is not None:
             clients = max(each.client for each in self._plan.operations) + 1
             fields |= {"action": self._pending.action, "key": self._pending.key, "session": self._number}
-            self._reaction.seen.append(
+            self._reaction.observations.append(
                 Event(process=self._number + (self._incarnations - 1) * clients, kind=kind, **fields)
             )
 

@@ -116,7 +116,11 @@ class _RunValidator:
     def _follow_one(self, frontier: int, event: int) -> int | Halt:
         validator = replace(self._validator, states=dict.fromkeys(self._frontiers[frontier]))
         validator.follow(self._events[event])
-        return Halt(validator.end.doubt) if validator.end else self._intern_frontier(tuple(validator.states))
+        return (
+            Halt(validator.stop_reason.undecided_reason)
+            if validator.stop_reason
+            else self._intern_frontier(tuple(validator.states))
+        )
 
     def _intern_frontier(self, states: tuple[Any, ...]) -> int:
         return self._frontiers.number(frozenset(states), states)

@@ -64,7 +64,7 @@ def merge_reactions(reactions: Iterable[Reaction]) -> Reaction:
     merged = Reaction()
     for each in reactions:
         merged.sent += each.sent
-        merged.seen += each.seen
+        merged.observations += each.observations
         merged.findings += each.findings
     return merged
 
@@ -81,7 +81,10 @@ def run_schedule(plan: ScheduledPlan, system: System) -> tuple[Run, tuple[int, .
     with determinism_guards(plan, (variant.nodes, variant.client)):
         cluster = UntimedCluster(plan, variant)
         skipped = tuple(number for number, move in enumerate(plan.schedule, 1) if not cluster.take(move))
-    evidence, merged = evidence_of(plan, [each.seen for each in cluster.reactions]), merge_reactions(cluster.reactions)
+    evidence, merged = (
+        evidence_of(plan, [each.observations for each in cluster.reactions]),
+        merge_reactions(cluster.reactions),
+    )
     order = array("q", skipped)
     run = Run(
         plan=plan,

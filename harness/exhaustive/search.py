@@ -115,7 +115,7 @@ class ScheduleSearch:
         remaining = tuple(
             getattr(bounds, name) - (len(sent) if name == "messages" else 0) for name in CONSUMABLE_BOUNDS
         )
-        parts = (*(0 for _ in space.automata), space.observed(0, space.intern_observations(space.started.seen)))
+        parts = (*(0 for _ in space.automata), space.observed(0, space.intern_observations(space.started.observations)))
         self._admit(parts, (space.encoding.with_sent(0, sent), remaining, ANY_ACTOR))
         self.is_refuted = parts[-1] == REFUTED
 

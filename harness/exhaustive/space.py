@@ -121,7 +121,7 @@ class StateSpace:
         self.automata = [Automaton(actor) for actor in actors_of(plan, variant)]
         self.started = merge_reactions(each.started for each in self.automata)
         self.encoding = MessageEncoding()
-        self.doubts: dict[str, str] = {}
+        self.undecided_reasons: dict[str, str] = {}
         self.reached: set[str] = set()
         self.findings = set(self.started.findings)
         self._terms = bounds.terms
@@ -184,7 +184,12 @@ class StateSpace:
         delivered: Message | None = None if message is None else self.encoding.envelopes[message].message
         target, reaction = self.automata[actor].step(state, move, delivered)
         return Transition(
-            move, reaction, target, self.encoding.numbers(reaction.sent), self.intern_observations(reaction.seen), ()
+            move,
+            reaction,
+            target,
+            self.encoding.numbers(reaction.sent),
+            self.intern_observations(reaction.observations),
+            (),
         )
 
     def _consume_bounds(self, remaining: Amounts, move: Move, sent: int) -> Amounts | None:
@@ -196,7 +201,7 @@ class StateSpace:
         return None
 
     def _is_beyond_terms(self, reaction: Reaction) -> bool:
-        terms = (each for each in reaction.seen if isinstance(each, Note) and each.kind in {"term", "restored"})
+        terms = (each for each in reaction.observations if isinstance(each, Note) and each.kind in {"term", "restored"})
         return self._terms is not None and any(number(note, "term") > self._terms for note in terms)
 
     # --- observers
@@ -226,5 +231,5 @@ class StateSpace:
             return successor
         if not successor.undecided_reason:
             return REFUTED
-        self.doubts.setdefault(claim, successor.undecided_reason)
+        self.undecided_reasons.setdefault(claim, successor.undecided_reason)
         return None

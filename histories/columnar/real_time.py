@@ -36,7 +36,7 @@ def event_times(columns: Columns) -> EventTimes:
     )
 
 
-def real_time_places(columns: Columns, *, clock_error_ns: int, where: Where) -> Rows:
+def real_time_positions(columns: Columns, *, clock_error_ns: int, where: Where) -> Rows:
     """Return each row's position in the real-time order given by the timestamps.
 
     Each interval is widened by the clock error, and intervals that share an instant are concurrent. The exception is a

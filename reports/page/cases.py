@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
-from ...checkers.verdict import worst
+from ...checkers.verdict import most_severe_name
 from ...claims.claim import Claim
 from ...claims.results import ClaimResult
 from ...harness.plan import write_plan
@@ -101,7 +101,7 @@ def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | Claim
         title=claims_by_id[claims[0]].statement if len(claims) == 1 and claims[0] in claims_by_id else title,
         subtitle=", ".join([*claims, _format_size(item)]),
         variants=_variants(item, claims_by_id),
-        word=worst(verdict["word"] for verdict in verdicts),
+        word=most_severe_name(verdict["word"] for verdict in verdicts),
         verdicts=_merge_duplicates(explained),
         others={
             word: [verdict["name"] for verdict in verdicts if verdict not in explained and verdict["word"] == word]

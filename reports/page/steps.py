@@ -13,7 +13,7 @@ import numpy as np
 import numpy.typing as npt
 
 from ...histories.columnar.columns import ABSENT, CODES, NO_TIME
-from ...histories.columnar.real_time import real_time_places
+from ...histories.columnar.real_time import real_time_positions
 from ...histories.event import Kind
 from ...histories.history import History
 from ...histories.trace import Note, Trace
@@ -62,7 +62,7 @@ class PageSteps:
 def _rows_in_order(history: History) -> npt.NDArray[np.int64]:
     if history.header.order == "lines":
         return np.arange(len(history))
-    return np.argsort(real_time_places(history.columns, clock_error_ns=0, where=history.where))
+    return np.argsort(real_time_positions(history.columns, clock_error_ns=0, where=history.where))
 
 
 def _notes_before(history: History, notes: Sequence[Note], nodes: set[str]) -> list[int]:

@@ -60,11 +60,6 @@ class Consistency(msgspec.Struct, frozen=True, kw_only=True):
     assumes: tuple[str, ...] = ()
     source: str
 
-    @property
-    def words(self) -> str:
-        """Alias of `description`."""
-        return self.description
-
 
 _session: Final = partial(
     Consistency,

@@ -28,11 +28,6 @@ class Axiom(msgspec.Struct, frozen=True):
     formula: str
     description: str
 
-    @property
-    def words(self) -> str:
-        """Alias of `description`."""
-        return self.description
-
 
 AXIOMS: Final[Mapping[str, Axiom]] = {
     axiom.name: axiom
@@ -94,11 +89,6 @@ class AnomalyKind(msgspec.Struct, frozen=True):
     name: str
     shape: str
     description: str
-
-    @property
-    def words(self) -> str:
-        """Alias of `description`."""
-        return self.description
 
 
 ANOMALIES: Final[Mapping[str, AnomalyKind]] = {

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from ...aliases import renamed_parameters
 from ...checkers.linearizability import Linearizable, Witness, find_witness_error
-from ...checkers.verdict import Checker, Refuted, Upheld, Verdict, describe, is_vacuous, word
+from ...checkers.verdict import Checker, Refuted, Upheld, Verdict, describe, is_vacuous, verdict_name
 from ...histories.event import Event, Missing, Operation
 from ...histories.history import History
 from ...histories.notation import render
@@ -72,7 +72,7 @@ def _violations(
         if (actual := _outcome(checker.check(other))) != expected:
             yield f"the verdict changes from {expected} to {actual} when {what} are renamed"
     counterexample = verdict.anomaly.history if isinstance(verdict, Refuted) else None
-    if counterexample is not None and (actual := word(checker.check(counterexample))) != "refuted":
+    if counterexample is not None and (actual := verdict_name(checker.check(counterexample))) != "refuted":
         yield f"the checker's own counterexample is {actual}, not refuted"
     read_only = [operation for operation in history.operations if _is_read_only(model, operation)]
     if isinstance(verdict, Upheld) and read_only:
@@ -83,7 +83,7 @@ def _violations(
 
 def _outcome(verdict: Verdict) -> str:
     """Return the verdict's name, treating vacuous as upheld, because checkers differ in how they report it."""
-    return "upheld" if is_vacuous(verdict) else word(verdict)
+    return "upheld" if is_vacuous(verdict) else verdict_name(verdict)
 
 
 def _rename_processes(history: History) -> History:
@@ -149,12 +149,12 @@ def check_against_reference(
 def _disagreements(checker: Checker, reference: Checker, model: Model[Any], history: History) -> Iterator[str]:
     expected, verdict = reference.check(history), checker.check(history)
     if _outcome(verdict) != _outcome(expected):
-        yield f"the verdict is {word(verdict)}, but the reference's is {word(expected)}"
+        yield f"the verdict is {verdict_name(verdict)}, but the reference's is {verdict_name(expected)}"
     if describe(checker.check(history)) != describe(verdict):
         yield "repeating the check gives a different verdict"
     witness = verdict.witness if isinstance(verdict, Upheld) else None
     if isinstance(witness, Witness) and (error := find_witness_error(witness, history, model)) is not None:
         yield f"invalid witness: {error}"
     counterexample = verdict.anomaly.history if isinstance(verdict, Refuted) else None
-    if counterexample is not None and (actual := word(reference.check(counterexample))) != "refuted":
+    if counterexample is not None and (actual := verdict_name(reference.check(counterexample))) != "refuted":
         yield f"the reference finds the counterexample {actual}, not refuted"

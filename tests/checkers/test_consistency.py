@@ -11,7 +11,7 @@ import pytest
 
 from upheld.checkers.consistency import ConsistencyCheck
 from upheld.checkers.linearizability import Linearizable
-from upheld.checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, word
+from upheld.checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, verdict_name
 from upheld.histories.errors import UsageError
 from upheld.histories.history import History
 from upheld.histories.notation import parse
@@ -71,7 +71,7 @@ def test_each_checker_is_asked_once_for_all_its_models(checkers: Checkers) -> No
     models = ConsistencyCheck(history=FINE, outside="start")
     models.decide(["causal.weak", "session.monotonic-reads", "causal.convergence"])
     assert asked == [["causal.weak", "causal.convergence", "start"], ["session.monotonic-reads", "start"]]
-    assert word(models.verdict_on("causal.convergence").verdict) == "refuted"
+    assert verdict_name(models.verdict_on("causal.convergence").verdict) == "refuted"
     assert models.verdict_on("causal.convergence").implied_by == ""
 
 
@@ -80,7 +80,7 @@ def test_a_model_without_a_checker_is_refuted_with_a_weaker_one(checkers: Checke
     models = ConsistencyCheck(history=STALE)
     models.decide(["sequential"])
     verdict, implied_by = models.verdict_on("sequential")
-    assert (word(verdict), implied_by) == ("refuted", "causal.weak")
+    assert (verdict_name(verdict), implied_by) == ("refuted", "causal.weak")
     assert verdict.consistency == "sequential"
     assert verdict.method == "implication from causal.weak"
 
@@ -89,7 +89,7 @@ def test_a_model_without_a_checker_is_upheld_with_a_stronger_one(checkers: Check
     checkers()
     models = ConsistencyCheck(history=FINE)
     models.decide(["sequential"])
-    assert (word(models.verdict_on("sequential").verdict), models.verdict_on("sequential").implied_by) == (
+    assert (verdict_name(models.verdict_on("sequential").verdict), models.verdict_on("sequential").implied_by) == (
         "upheld",
         "linearizable",
     )

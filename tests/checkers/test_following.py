@@ -9,7 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from upheld import Follower, check_linearizability, read_history, write_history
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.event import Kind
 from upheld.histories.history import History
@@ -37,7 +37,9 @@ def test_it_says_what_is_said_of_the_whole_history_where_somebody_got_the_answer
         events[answers[near].index] = replace(answers[near], value=answers[near + seed % 5 - 2].value)
         with Follower(model, window=40) as follower:
             any(map(follower.add, events))
-            assert word(follower.verdict()) == word(check_linearizability(History.of_events(events), model)), seed
+            assert verdict_name(follower.verdict()) == verdict_name(
+                check_linearizability(History.of_events(events), model)
+            ), seed
 
 
 @pytest.mark.parametrize(("model", "format_"), [("kv", "jsonl"), ("queue", "jsonl"), ("cas-register", "edn")])
@@ -47,7 +49,7 @@ def test_it_keeps_few_operations_however_many_have_passed(model, format_, tmp_pa
     with Follower(window=400) as follower:
         assert not any(map(follower.add_lines, (tmp_path / "long").read_bytes().splitlines(keepends=True)))
         verdict = follower.verdict()
-        assert (word(verdict), verdict.operations, verdict.method) == ("upheld", 3_000, "online checking")
+        assert (verdict_name(verdict), verdict.operations, verdict.method) == ("upheld", 3_000, "online checking")
         assert follower.kept < 200
 
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from upheld.checkers.assess import assess
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.histories.event import Event, Kind
 from upheld.histories.history import History
 from upheld.histories.values import freeze
@@ -106,6 +106,6 @@ def test_the_form_of_a_request_or_an_answer_makes_no_difference(seed: int) -> No
     for _ in range(75):
         operations = random_operations(random)
         expected, other = assess(plain(operations)).verdict, assess(history := mixed(operations, random)).verdict
-        assert word(other) == word(expected), (list(map(str, history.operations)), str(other))
-        found[word(expected)] += 1
+        assert verdict_name(other) == verdict_name(expected), (list(map(str, history.operations)), str(other))
+        found[verdict_name(expected)] += 1
     assert found["upheld"] > 10 < found["refuted"]

@@ -8,7 +8,7 @@ import pytest
 
 from upheld.checkers.inference import InferenceResult, infer
 from upheld.checkers.linearizability import Linearizable
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.histories.event import MISSING
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
@@ -257,7 +257,7 @@ def test_what_may_mean_several_things_is_asked_about(text: str, problem: str) ->
     ],
 )
 def test_what_is_written_plainly_stays_as_it_is(text: str) -> None:
-    assert word(Linearizable(about(text).model).check(about(text).history)) == "upheld"
+    assert verdict_name(Linearizable(about(text).model).check(about(text).history)) == "upheld"
     assert about(text).history == history(text)
 
 

@@ -10,7 +10,7 @@ import pytest
 
 from upheld.checkers.causality.witness import InvalidWitness
 from upheld.checkers.sequential.decision import decide
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.histories.notation import parse
 
 BOTH = ["sequential", "sequential.per-key"]
@@ -44,7 +44,7 @@ def litmus(text: str):
     ],
 )
 def test_litmus(text, words) -> None:
-    assert [*map(word, decide(litmus(text), BOTH).values())] == words.split()
+    assert [*map(verdict_name, decide(litmus(text), BOTH).values())] == words.split()
 
 
 def test_the_story_goes_round_the_circle() -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from upheld.checkers.verdict import Refuted, Upheld, word
+from upheld.checkers.verdict import Refuted, Upheld, verdict_name
 from upheld.claims.cap.feed import (
     CLAIMS,
     SYSTEM,
@@ -36,13 +36,13 @@ def test_a_post_goes_with_the_only_node_that_had_it_if_anybody_ever_saw_it() -> 
 def test_a_copy_is_no_answer_of_the_node_that_was_asked() -> None:
     read = "1 invoke read node=n1 time=5\n1 ok read [] node=n1 time=7\n"
     assert isinstance(PostsRetained()(evidence(POSTED + read)), Refuted)
-    assert word(PostsRetained()(evidence(POSTED + read, Note(7, "c1", "recalled", (None,))))) == "undecided"
+    assert verdict_name(PostsRetained()(evidence(POSTED + read, Note(7, "c1", "recalled", (None,))))) == "undecided"
 
 
 def test_feeds_differ_when_somebody_has_seen_more_than_another() -> None:
     assert isinstance(check_same_feeds(evidence(POSTED + SEEN + GONE)), Refuted)
     assert isinstance(check_same_feeds(evidence(POSTED + SEEN)), Upheld)
-    assert word(check_same_feeds(evidence(POSTED + GONE))) == "undecided"
+    assert verdict_name(check_same_feeds(evidence(POSTED + GONE))) == "undecided"
 
 
 def test_every_mutant_has_a_claim_that_must_kill_it() -> None:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 
 import pytest
 
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.claims.groups import run_groups
 from upheld.claims.stored_kills import kills_of
 from upheld.cli.listing import registry_of
@@ -44,7 +44,7 @@ PLANTED = [
 def verdicts(system: str, seeds: Iterable[int], *mutants: str) -> Iterator[str]:
     registry = registry_of([system])
     (group,) = run_groups([registry.claim(CLAIMS[system])], registry, Options(mutants=mutants))
-    return (word(group.properties[0].checker(group.run(group.plan(seed)).evidence)) for seed in seeds)
+    return (verdict_name(group.properties[0].checker(group.run(group.plan(seed)).evidence)) for seed in seeds)
 
 
 @pytest.mark.parametrize("system", CLAIMS)

@@ -126,7 +126,9 @@ class TestAVerdictThatHangsOnAnAssumption:
         (unknown,) = [
             note for note in notes(upheld("check", name, "--json", "--nil-read", "unknown")) if "null" in note
         ]
-        assert absent.endswith("; with --nil-read unknown the verdict is undecided (vacuous)")
+        assert absent.endswith(
+            "; with `upheld check --nil-read unknown` the verdict is undecided, because no other result reveals the state"
+        )
         assert unknown.endswith('; if it means "absent", the verdict is refuted')
 
     def test_names_it_though_the_story_has_no_read_of_null(self, upheld: Callable[..., Any]) -> None:
@@ -136,7 +138,7 @@ class TestAVerdictThatHangsOnAnAssumption:
         )
         name = write("refused.txt", f"{lines}; 0 ok cas false".replace("; ", "\n"))
         (note,) = [note for note in notes(upheld("check", name, "--json", "--model", "kv")) if "null" in note]
-        assert note.endswith("; with --nil-read unknown the verdict is upheld")
+        assert note.endswith("; with `upheld check --nil-read unknown` the verdict is upheld")
 
     def test_names_the_initial_value_that_would_turn_it(self, upheld: Callable[..., Any]) -> None:
         name = write("initial.txt", "0 invoke read\n0 ok read 5\n1 invoke write 6\n1 ok write\n")

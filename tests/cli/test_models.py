@@ -68,8 +68,8 @@ class Latch(BuiltinModel):
     actions = frozenset({"trip", "probe"})
     is_guessable = True
     synonyms = {"probe": ("is-open",)}
-    call_mix = CallMix(ask=lambda bits, key, *_: Call("probe" if bits & 7 else "trip", key), change=without_argument("trip"))
-    scenes = {"stale-read": closed_again}
+    call_mix = CallMix(random_call=lambda bits, key, *_: Call("probe" if bits & 7 else "trip", key), change=without_argument("trip"))
+    anomalies = {"stale-read": closed_again}
 
     def initial(self):
         return False

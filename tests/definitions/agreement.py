@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Mapping
 from importlib import import_module
 from typing import Final
 
-from upheld.checkers.verdict import Verdict, word
+from upheld.checkers.verdict import Verdict, verdict_name
 from upheld.histories.history import History
 from upheld.specs.consistency.models import MODELS
 
@@ -45,7 +45,7 @@ def verdicts_on(history: History, names: Collection[str] = tuple(JUDGED)) -> dic
 
 
 def words_on(history: History) -> dict[str, str]:
-    return {name: word(verdict) for name, verdict in verdicts_on(history).items()}
+    return {name: verdict_name(verdict) for name, verdict in verdicts_on(history).items()}
 
 
 class Broken:

@@ -16,7 +16,7 @@ from typing import Any, Final, TypeAlias
 
 import pytest
 
-from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, is_vacuous, word
+from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, is_vacuous, verdict_name
 from upheld.histories.history import History
 from upheld.specs.consistency.lattice import propagate, refuting
 from upheld.specs.consistency.models import MODELS
@@ -137,7 +137,9 @@ def test_checkers_and_definitions_agree_on_random_histories(shard: int, record_p
     random, broken, words = Random(f"agree {shard}"), Broken(), Counter[tuple[str, str]]()
     for _ in range(RANDOM_HISTORIES // SHARDS):
         ops = enumerated.random_history(random)
-        words.update((name, word(verdict)) for name, verdict in _agree(ops, small.history_of(ops), broken).items())
+        words.update(
+            (name, verdict_name(verdict)) for name, verdict in _agree(ops, small.history_of(ops), broken).items()
+        )
     record_property("histories: checkers, random", RANDOM_HISTORIES // SHARDS)
     broken.none()
     for name in JUDGED:
@@ -156,11 +158,13 @@ def _agree(ops: Small, history: History, broken: Any) -> dict[str, Verdict]:
         if isinstance(verdict, Undecided):
             broken.expect(verdict.is_vacuous and truth[name], name, f"undecided: {verdict.reason}", ops)
         elif isinstance(verdict, Upheld) != truth[name]:
-            broken.note(name, f"is {word(verdict)}, and should not be", ops)
+            broken.note(name, f"is {verdict_name(verdict)}, and should not be", ops)
         elif name in models.BOUNDED and isinstance(verdict, Upheld):
             broken.expect(_is_least(name, ops, verdict), name, f"{dict(verdict.evidence)} is not the least bound", ops)
     try:
-        propagate({name: word(verdict) for name, verdict in verdicts.items() if not isinstance(verdict, Undecided)})  # type: ignore[misc]  # a comprehension of the two words
+        propagate(
+            {name: verdict_name(verdict) for name, verdict in verdicts.items() if not isinstance(verdict, Undecided)}
+        )  # type: ignore[misc]  # a comprehension of the two words
     except AssertionError as problem:
         broken.note("lattice", str(problem), ops)
     return verdicts
@@ -206,7 +210,7 @@ def _hold_to_definitions(histories: Iterable[Small]) -> int:
         if refusing := [name for name in JUDGED if not truth[name]]:
             name = refusing[count % len(refusing)]
             verdict = _alone(name, ops)
-            broken.expect(isinstance(verdict, Refuted), name, f"is {word(verdict)}, and should not be", ops)
+            broken.expect(isinstance(verdict, Refuted), name, f"is {verdict_name(verdict)}, and should not be", ops)
         count += 1
     for names, left in allowed.items():
         _allow_all(left, names, broken)
@@ -220,7 +224,7 @@ def _allow_all(histories: list[Small], names: tuple[str, ...], broken: Any) -> N
     for name, verdict in verdicts_on(small.history_of(together), names).items():
         if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
             to_blame = (ops for ops in histories if isinstance(_alone(name, ops), Refuted))
-            broken.note(name, f"is {word(verdict)}, and should not be", next(to_blame, together))
+            broken.note(name, f"is {verdict_name(verdict)}, and should not be", next(to_blame, together))
 
 
 def _alone(name: str, ops: Small) -> Verdict:
@@ -280,7 +284,7 @@ def test_what_says_the_same_is_judged_the_same(shard: int, record_property: Reco
     for _ in range(RANDOM_HISTORIES // SHARDS // 4):
         ops = enumerated.random_history(random)
         verdicts = verdicts_on(small.history_of(ops))
-        words = {name: word(verdict) for name, verdict in verdicts.items()}
+        words = {name: verdict_name(verdict) for name, verdict in verdicts.items()}
         for what, alike in (
             ("renamed", enumerated.renamed(random, ops)),
             ("with an unread write", enumerated.with_unread_write(random, ops)),
@@ -329,7 +333,7 @@ def test_checker_and_definition_agree_on_transactions(shard: int, record_propert
         txns = transactions.random_transactions(random)
         history = transactions.history_of(txns)
         verdict = decide(history, [name])[name]
-        words[word(verdict)] += 1
+        words[verdict_name(verdict)] += 1
         expected = Upheld if transactions.is_causal(txns) else Refuted
         assert isinstance(verdict, expected), f"{expected.__name__} expected, {verdict}\n{transactions.told(txns)}"
         if isinstance(verdict, Upheld):

@@ -16,7 +16,7 @@ import pytest
 from definitions.orders import is_linearizable
 
 from upheld.checkers.linearizability import Linearizable, find_witness_error
-from upheld.checkers.verdict import Refuted, Upheld, is_vacuous, word
+from upheld.checkers.verdict import Refuted, Upheld, is_vacuous, verdict_name
 from upheld.histories.event import Kind, Operation
 from upheld.histories.history import History
 from upheld.histories.notation import render
@@ -104,7 +104,7 @@ def test_what_some_start_or_somebody_outside_explains_is_upheld(
         for outside, expected in (("start", "upheld" if is_explained(()) else "refuted"), ("anything", excerpt)):
             checker = Linearizable(model, outside=outside)  # type: ignore[arg-type]
             verdict = checker.check(history)
-            found = "upheld" if is_vacuous(verdict) else word(verdict)
+            found = "upheld" if is_vacuous(verdict) else verdict_name(verdict)
             assert found == expected, f"{outside}\n{render(history)}"
             if isinstance(verdict, Upheld):
                 assert find_witness_error(verdict.witness, history, model) is None, f"{outside}\n{render(history)}"

@@ -25,7 +25,7 @@ from upheld.checkers.linearizability.repair import repair_orders
 from upheld.checkers.linearizability.repair.counterexample import extend_proof
 from upheld.checkers.linearizability.search.backend import select_backend
 from upheld.checkers.linearizability.witness import Witness, find_witness_error
-from upheld.checkers.verdict import Refuted, Upheld, word
+from upheld.checkers.verdict import Refuted, Upheld, verdict_name
 from upheld.histories.event import Kind
 from upheld.histories.notation import parse
 from upheld.specs.generation.execution import Objects
@@ -48,7 +48,7 @@ def history_of(name, model, rng):
     for _ in range(rng.randint(4, 20)):
         key = rng.choice("xyz") if name == "lru-cache" else None
         held = next(iter(objects.states.values()), model.initial())
-        call = WORKLOADS[model.name].ask(rng.getrandbits(12), key, rng.randrange(values), held)
+        call = WORKLOADS[model.name].random_call(rng.getrandbits(12), key, rng.randrange(values), held)
         if name == "kv of strings" and call.action != "get" and rng.random() < 0.7:
             call = Call(rng.choice(("append", "append", "put")), None, rng.choice(("", "a", "b", "ab", "c", "d")))
         elif name == "set" and rng.random() < 0.3:
@@ -99,7 +99,9 @@ def test_so_it_does_where_the_beginning_is_cut_off_or_crashes_end_operations(nam
     histories = [each.without(each.operations[: 2 * ("outside" in asked)]) for each in histories]
 
     def words():
-        return [word(check_condition(asked.get("condition", "durable"), checker, history)) for history in histories]
+        return [
+            verdict_name(check_condition(asked.get("condition", "durable"), checker, history)) for history in histories
+        ]
 
     plain = words()
     monkeypatch.setattr(progress, "_short_step_limit", lambda subhistory: len(subhistory) // 2 + 1)
@@ -332,7 +334,7 @@ def test_a_cache_that_never_answers_proves_nothing(tmp_path) -> None:
 
 
 def test_a_cache_that_is_left_open_is_not_refuted_for_what_a_register_may_not_do(tmp_path) -> None:
-    assert word(check_linearizability(generated(tmp_path, **CACHE), steps_max=10)) == "undecided"
+    assert verdict_name(check_linearizability(generated(tmp_path, **CACHE), steps_max=10)) == "undecided"
 
 
 def test_a_stale_read_refutes_a_cache_however_hard_it_is_to_tell_which_keys_it_kept(tmp_path) -> None:

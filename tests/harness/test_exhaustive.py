@@ -108,7 +108,7 @@ def all_traces(node, bounds):
             syncs = range(1, world.reactions[-1].syncs + 1)
             waiting.extendleft((*schedule[:-1], replace(schedule[-1], crash_in_sync=sync)) for sync in syncs)
         if sum(len(each.sent) for each in world.reactions) <= bounds.messages:
-            trace = tuple((note.node, note.kind, note.facts) for each in world.reactions for note in each.seen)
+            trace = tuple((note.node, note.kind, note.facts) for each in world.reactions for note in each.observations)
             found.setdefault(trace, len(schedule))
             moves = list(dict.fromkeys(possible(world)))
             moves += [replace(move, stays=True) for move in moves if move.do == "deliver"]
@@ -167,7 +167,7 @@ def test_an_observer_halts_at_the_step_at_which_its_checker_first_refutes(system
         for _ in range(30):
             moves = possible(world)
             world.take(luck.choices(moves, [{"crash": 1, "fire": 4}.get(move.do, 20) for move in moves])[0])
-        steps = [each.seen for each in world.reactions]
+        steps = [each.observations for each in world.reactions]
         for claim in asked.claims:
             observer, state = observers[claim.id], 0
             for number, step in enumerate(steps, 1):
@@ -213,7 +213,7 @@ def test_a_monitor_that_measures_time_is_left_in_doubt():
         def observe(self, note):
             return Anomaly("late", ()) if note.time > 1000 else None
 
-    assert searched(Bell, InTime()).space.doubts == {"claim": "its checker measures time"}
+    assert searched(Bell, InTime()).space.undecided_reasons == {"claim": "its checker measures time"}
 
 
 def test_a_crash_in_a_sync_loses_the_write_and_not_what_was_sent_before():
@@ -252,7 +252,7 @@ def test_a_client_that_gives_up_goes_on_as_another_process_and_gets_no_old_answe
 def test_no_node_goes_beyond_the_bound_on_terms():
     asked = ours("raft-kv", terms=1, crashes=0, messages=4)
     found = search(asked.plan, asked.system, asked.bounds, {"any": lambda _: Upheld()}, SearchOptions())
-    notes = [note for state in range(found.states) for way in found.path(state) for note in way.reaction.seen]
+    notes = [note for state in range(found.states) for way in found.path(state) for note in way.reaction.observations]
     assert {note.facts for note in notes if note.kind == "term"} == {(1,)}
     assert {"terms", "messages"} <= found.space.reached
 

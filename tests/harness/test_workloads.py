@@ -27,7 +27,7 @@ from upheld import (
     refusal,
     run_plan,
 )
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 
 PERIOD_NS = 20_000_000
 
@@ -101,7 +101,7 @@ def verdicts(nodes: type[Tally]) -> set[str]:
     tested = system(nodes)
     plans = (generate_plan(tested, workload="adding", profile="storm", seed=seed) for seed in range(8))
     judge = on_history(FinalSums())
-    return {word(judge(Evidence(run_plan(plan, tested).evidence.history))) for plan in plans}
+    return {verdict_name(judge(Evidence(run_plan(plan, tested).evidence.history))) for plan in plans}
 
 
 def test_a_counter_that_is_right_has_counted_everything_in_the_end() -> None:

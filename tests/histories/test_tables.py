@@ -11,7 +11,7 @@ import pytest
 
 from upheld import History
 from upheld.checkers.assess import assess
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import MISSING, Kind
 from upheld.histories.files import read_history
@@ -36,7 +36,7 @@ def read(folder: Path, text: str | bytes, **options: Any) -> History:
 
 
 def verdict(history: History) -> str:
-    return word(assess(history).verdict)
+    return verdict_name(assess(history).verdict)
 
 
 # --- what the columns mean

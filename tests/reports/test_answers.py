@@ -46,7 +46,7 @@ def group(*mutants: str) -> GroupResult:
 DURABLE = row(
     "raft.durable", "refuted", statement="Each acknowledged entry is on a majority of disks.",
     story=(
-        "Index 2 of term 1 was acknowledged, and n3 has lost it; of 3 disks only n1 may still have it:",
+        "Index 2 of term 1 was acknowledged, and n3 has lost it; at most 1 of 3 nodes (n1) has it on disk:",
         *(f"  at {time} ms: n1 appended (index 2, term 1, command ['put', 'u', 27])" for time in range(12)),
         "An acknowledged entry is on a majority of disks, and no restart loses it.",
     ),

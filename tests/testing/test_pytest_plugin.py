@@ -155,7 +155,7 @@ def test_what_is_true_passes_and_all_else_does_not(report: str) -> None:
 
 def test_a_failure_is_a_story_and_no_traceback(section: Callable[[str], str]) -> None:
     told = section("TestCell.test_false")
-    assert re.match(r"(\[gw\d\].*\n)?✗ refuted +cell\.never-restarts  reference .*minimal: ", told)
+    assert re.match(r"(\[gw\d\].*\n)?✗ refuted +cell\.never-restarts  reference .*shrunk to ", told)
     assert "    n1 starts again\n" in told
     assert not re.search(r"\.py:\d", told)
 

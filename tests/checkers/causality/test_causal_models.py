@@ -15,7 +15,7 @@ from upheld.checkers.causality import order
 from upheld.checkers.causality.decision import CONDITIONS, decide
 from upheld.checkers.causality.witness import CausalWitness, InvalidWitness
 from upheld.checkers.reads_from.inference import reads_from
-from upheld.checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, word
+from upheld.checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, verdict_name
 from upheld.histories.files import read_history
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
@@ -121,9 +121,9 @@ def test_of_long_sessions_only_what_matters_is_told() -> None:
 
 def test_an_unfinished_write_may_take_effect_after_all_that_its_session_does_next() -> None:
     text = UNFINISHED + "2 invoke read x:\n2 ok read x: 2\n2 invoke read x:\n2 ok read x: 1\n"
-    assert word(verdict(parse(text), "causal.convergence")) == "upheld"
+    assert verdict_name(verdict(parse(text), "causal.convergence")) == "upheld"
     finished = text.replace("info", "ok")
-    assert word(verdict(parse(finished), "causal.convergence")) == "refuted"
+    assert verdict_name(verdict(parse(finished), "causal.convergence")) == "refuted"
 
 
 def test_an_unfinished_write_comes_after_what_its_session_did_before() -> None:
@@ -159,7 +159,7 @@ def test_real_time_takes_one_clock() -> None:
     undecided = verdicts.pop("causal.real-time")
     assert isinstance(undecided, Undecided)
     assert "clock_error_ns" in undecided.reason
-    assert {word(each) for each in verdicts.values()} == {"upheld"}
+    assert {verdict_name(each) for each in verdicts.values()} == {"upheld"}
 
 
 # --- transactions
@@ -203,7 +203,7 @@ def test_a_verdict_says_what_it_takes_keys_to_have_begun_with() -> None:
 def test_in_an_excerpt_a_value_may_come_from_outside() -> None:
     history = one_by_one("0 write x: 1", "0 read x: 5", "0 read x: 1")
     found = decide(history, ["causal.weak", "causal.convergence"], outside="anything")
-    assert word(found["causal.weak"]) == "upheld"
+    assert verdict_name(found["causal.weak"]) == "upheld"
     undecided = found["causal.convergence"]
     assert isinstance(undecided, Undecided)
     assert undecided.reason.startswith("no order explains these operations unless an external client wrote 1 again")
@@ -213,7 +213,7 @@ def test_in_an_excerpt_a_value_may_come_from_outside() -> None:
 def test_clocks_that_would_not_fit_are_not_begun_with(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(order, "ENTRIES_MAX", 11)
     verdicts = decide(READ_BACK, list(CONDITIONS))
-    assert {name: word(each) for name, each in verdicts.items() if word(each) != "undecided"} == {
+    assert {name: verdict_name(each) for name, each in verdicts.items() if verdict_name(each) != "undecided"} == {
         "causal.no-circularity": "upheld"
     }
     undecided = verdicts["causal.weak"]

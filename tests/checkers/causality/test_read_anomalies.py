@@ -8,7 +8,7 @@ from upheld.checkers.causality.decision import CONDITIONS, decide
 from upheld.checkers.causality.read_anomalies import KINDS, find_read_anomaly
 from upheld.checkers.reads_from.inference import reads_from
 from upheld.checkers.reads_from.relation import Outside
-from upheld.checkers.verdict import Anomaly, word
+from upheld.checkers.verdict import Anomaly, verdict_name
 from upheld.histories.notation import parse
 
 CASES = {
@@ -60,7 +60,7 @@ def test_what_is_left_of_its_history_shows_it_and_nothing_else_does(kind: str) -
 
 @pytest.mark.parametrize(("kind", "circular"), [("thin-air", "refuted"), ("internal", "undecided")])
 def test_every_causal_model_is_refuted_but_that_of_causes_only_where_it_says_so(kind: str, circular: str) -> None:
-    words = {name: word(verdict) for name, verdict in decide(parse(CASES[kind]), list(CONDITIONS)).items()}
+    words = {name: verdict_name(verdict) for name, verdict in decide(parse(CASES[kind]), list(CONDITIONS)).items()}
     assert words.pop("causal.no-circularity") == circular
     assert set(words.values()) == {"refuted"}
 

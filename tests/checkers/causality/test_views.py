@@ -14,7 +14,7 @@ from upheld.checkers.causality import decision, order
 from upheld.checkers.causality.witness import InvalidWitness
 from upheld.checkers.sequential import views
 from upheld.checkers.sequential.witness import Views
-from upheld.checkers.verdict import Refuted, Undecided, Upheld, is_vacuous, word
+from upheld.checkers.verdict import Refuted, Undecided, Upheld, is_vacuous, verdict_name
 from upheld.histories.history import History
 from upheld.histories.notation import parse
 
@@ -58,7 +58,7 @@ def words(told: Sessions) -> dict[str, str]:
                 assert again.anomaly.kind == anomaly.kind
             case _:
                 assert is_vacuous(verdict), f"{name}: {verdict}"
-    return {name: word(verdict) for name, verdict in verdicts.items()}
+    return {name: verdict_name(verdict) for name, verdict in verdicts.items()}
 
 
 # --- figure 3 of Bouajjani, Enea, Guerraoui and Hamza, On Verifying Causal Consistency, 2017
@@ -76,7 +76,7 @@ FIGURES = {
 def test_the_figures_have_their_verdicts(told: tuple[str, ...], memory: str, convergence: str) -> None:
     figure = sessions(*told)
     verdicts = words(figure) | {
-        name: word(verdict) for name, verdict in decision.decide(history_of(figure), [CONVERGENCE]).items()
+        name: verdict_name(verdict) for name, verdict in decision.decide(history_of(figure), [CONVERGENCE]).items()
     }
     assert (verdicts[MEMORY], verdicts[CONVERGENCE]) == (memory, convergence)
 
@@ -217,7 +217,7 @@ def test_a_pending_write_may_take_effect_late_or_never(text: str) -> None:
 
 
 def test_a_pending_write_comes_after_what_its_session_had_done() -> None:
-    verdicts = {name: word(verdict) for name, verdict in views.decide(parse(SEEN_TOO_EARLY), IDS).items()}
+    verdicts = {name: verdict_name(verdict) for name, verdict in views.decide(parse(SEEN_TOO_EARLY), IDS).items()}
     assert verdicts == {SLOW: "upheld", PRAM: "refuted", MEMORY: "refuted"}
 
 
@@ -226,7 +226,7 @@ def test_a_pending_cas_that_took_effect_has_read_what_it_replaced() -> None:
     over = "0 invoke write x: 2 session=0\n0 ok write x: session=0\n"
     pending, seen = "0 invoke cas x: [1,3] session=0\n", "1 invoke read x:\n1 ok read x: 3\n"
     for text, expected in ((begun + pending + seen, "upheld"), (begun + over + pending + seen, "refuted")):
-        assert {word(verdict) for verdict in views.decide(parse(text), IDS).values()} == {expected}
+        assert {verdict_name(verdict) for verdict in views.decide(parse(text), IDS).values()} == {expected}
 
 
 # --- transactions, and what does not apply
@@ -237,7 +237,7 @@ def test_a_transaction_happens_at_once() -> None:
         '0 invoke txn [["w","x",1],["w","y",1]]\n0 ok txn [["w","x",1],["w","y",1]]\n'
         '1 invoke txn [["r","x",null],["r","y",null]]\n1 ok txn [["r","x",1],["r","y",null]]\n'
     )
-    verdicts = {name: word(verdict) for name, verdict in views.decide(parse(text), IDS).items()}
+    verdicts = {name: verdict_name(verdict) for name, verdict in views.decide(parse(text), IDS).items()}
     assert verdicts == {SLOW: "upheld", PRAM: "refuted", MEMORY: "refuted"}
 
 

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from upheld.checkers.convergence.agreement import Convergent, Lossless
 from upheld.checkers.convergence.elements import DuplicateFree, PhantomFree
-from upheld.checkers.verdict import Checker, Refuted, Undecided, Upheld, word
+from upheld.checkers.verdict import Checker, Refuted, Undecided, Upheld, verdict_name
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.event import Event, Kind, Operation
 from upheld.histories.history import Header, History
@@ -33,7 +33,7 @@ def final(*shown: str, after: str = ADDED) -> History:
 
 def judged(checker: Checker, history: History) -> str:
     verdict = checker.check(history)
-    return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
+    return verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)
 
 
 # --- four things that a search for lost elements in global read order overlooks
@@ -308,10 +308,12 @@ def test_verdicts_are_those_of_the_definitions(history: History) -> None:
     divergent = any(Counter(one) != Counter(two) for one in finals for two in finals)
     lost = any(op.outcome is Kind.OK and op.argument not in elements for op in adds for elements in finals)
 
-    assert word(PhantomFree().check(history)) == ("refuted" if phantom else "upheld")
-    assert word(DuplicateFree().check(history)) == ("refuted" if duplicate else "upheld")
-    assert word(Convergent().check(history)) == ("undecided" if restless else "refuted" if divergent else "upheld")
-    assert word(Lossless().check(history)) == ("undecided" if restless else "refuted" if lost else "upheld")
+    assert verdict_name(PhantomFree().check(history)) == ("refuted" if phantom else "upheld")
+    assert verdict_name(DuplicateFree().check(history)) == ("refuted" if duplicate else "upheld")
+    assert verdict_name(Convergent().check(history)) == (
+        "undecided" if restless else "refuted" if divergent else "upheld"
+    )
+    assert verdict_name(Lossless().check(history)) == ("undecided" if restless else "refuted" if lost else "upheld")
 
 
 @given(histories())
@@ -337,4 +339,4 @@ def test_the_order_of_final_reads_makes_no_difference(history: History, random: 
     random.shuffle(reads)
     shuffled = History.of_events([*events[:cut], *(event for read in reads for event in read)])
     for checker in (Convergent(), Lossless()):
-        assert word(checker.check(shuffled)) == word(checker.check(history))
+        assert verdict_name(checker.check(shuffled)) == verdict_name(checker.check(history))

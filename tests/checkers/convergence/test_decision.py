@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from upheld.checkers.convergence.decision import decide
 from upheld.checkers.convergence.witness import FinalState, InvalidFinalState
-from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, word
+from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, verdict_name
 from upheld.histories.event import Event, Kind
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
@@ -31,7 +31,7 @@ def visibility(text: str, **options: Any) -> Verdict:
 
 
 def kind_of(verdict: Verdict) -> str:
-    return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
+    return verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)
 
 
 # --- four things that a search for lost elements in the order of all reads overlooks (jepsen's set-full)

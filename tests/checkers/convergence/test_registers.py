@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from upheld.checkers.convergence.decision import decide
 from upheld.checkers.convergence.registers import FinalValues
 from upheld.checkers.convergence.witness import InvalidFinalState
-from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, word
+from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, verdict_name
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
 
@@ -31,7 +31,7 @@ def judged(history: History, **options: Any) -> Verdict:
 
 
 def kind_of(verdict: Verdict) -> str:
-    return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
+    return verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)
 
 
 CASES = {
@@ -128,6 +128,6 @@ def test_verdicts_are_those_of_some_order_of_the_writes_that_took_effect(
     right = shown[0] == shown[1] and shown[0] in last
     verdict = judged(parse(text + QUIET + finals(*shown)))
     if any(kind != "fail" for _, kind in writes):
-        assert word(verdict) == ("upheld" if right else "refuted")
+        assert verdict_name(verdict) == ("upheld" if right else "refuted")
     else:
-        assert word(verdict) == ("undecided" if right else "refuted")
+        assert verdict_name(verdict) == ("undecided" if right else "refuted")

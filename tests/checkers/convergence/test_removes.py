@@ -6,7 +6,7 @@ import pytest
 
 from upheld.checkers.convergence.agreement import Lossless
 from upheld.checkers.convergence.decision import decide
-from upheld.checkers.verdict import Refuted, word
+from upheld.checkers.verdict import Refuted, verdict_name
 from upheld.histories.history import Header
 from upheld.histories.notation import parse
 
@@ -23,7 +23,7 @@ def read(shown: str, process: int = 9, node: str = "a") -> str:
 
 def judged(checker: Lossless, text: str) -> str:
     verdict = checker.check(parse(text))
-    return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
+    return verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)
 
 
 # --- in the end: an add, a remove, and what a final read then may show. `both`: it may show the element, or not
@@ -87,5 +87,5 @@ def test_the_story_of_a_remove_that_does_not_arrive() -> None:
 def test_a_verdict_says_how_many_elements_are_contested() -> None:
     text = OWED["removed elsewhere, perhaps before the add had come"][0] + QUIET + read("[]") + read("[]", 8, "b")
     verdict = decide(parse(text), ["eventual.visibility"])["eventual.visibility"]
-    assert word(verdict) == "upheld"
+    assert verdict_name(verdict) == "upheld"
     assert verdict.evidence["contested"] == 1

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from upheld.checkers.convergence.propagation import MergedEverywhere, WithinSomeBound
 from upheld.checkers.convergence.states import StronglyConvergent, UpdateTracker
-from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, word
+from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, verdict_name
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.evidence import Evidence
 from upheld.histories.notation import parse
@@ -28,7 +28,7 @@ def state(time: int, node: str, digest: str, **fields: int) -> Note:
 
 
 def kind_of(verdict: Verdict) -> str:
-    return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
+    return verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)
 
 
 # --- strong convergence
@@ -98,7 +98,7 @@ def test_it_is_the_comparison_of_each_two_states(told: list[tuple[str, str, int]
     differ = any(one[0] == two[0] and one[1] != two[1] for one in seen for two in seen)
     compared = len({updates for updates, _ in seen}) < len(seen)
     verdict = StronglyConvergent().check(Trace(notes))
-    assert word(verdict) == ("refuted" if differ else "upheld" if compared else "undecided")
+    assert verdict_name(verdict) == ("refuted" if differ else "upheld" if compared else "undecided")
 
 
 def test_sums_are_the_same_in_every_process() -> None:

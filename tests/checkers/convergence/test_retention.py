@@ -6,7 +6,7 @@ import pytest
 
 from upheld.checkers.convergence.agreement import Lossless
 from upheld.checkers.convergence.elements import Retained
-from upheld.checkers.verdict import Refuted, Upheld, word
+from upheld.checkers.verdict import Refuted, Upheld, verdict_name
 from upheld.histories.notation import parse
 
 ADDED = "0 invoke add 1 node=n1\n0 ok add node=n1\n"
@@ -30,8 +30,8 @@ def read(shown: str, *, node: str = "n1", process: int = 1) -> str:
     ids=["it shows", "it is gone", "to whoever added it", "elsewhere", "removed", "read meanwhile", "not acknowledged"],
 )
 def test_an_element_stays_where_it_was_acknowledged(history: str, kept: str, own: str) -> None:
-    assert word(Retained().check(parse(history))) == kept
-    assert word(Retained(own=True).check(parse(history))) == own
+    assert verdict_name(Retained().check(parse(history))) == kept
+    assert verdict_name(Retained(own=True).check(parse(history))) == own
 
 
 def test_the_anomaly_is_the_add_and_the_read_that_lacks_it() -> None:

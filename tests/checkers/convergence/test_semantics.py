@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from upheld.checkers.convergence.agreement import Convergent, Lossless
 from upheld.checkers.convergence.decision import decide
 from upheld.checkers.convergence.elements import DuplicateFree, PhantomFree
-from upheld.checkers.verdict import Refuted, Upheld, word
+from upheld.checkers.verdict import Refuted, Upheld, verdict_name
 from upheld.histories.event import Event, Kind
 from upheld.histories.history import History
 
@@ -140,5 +140,5 @@ def forgets_an_add_for_good(updates: list[Update]) -> bool:
 )
 def test_an_unsound_one_is_refuted(semantics: Semantics, steps: list[tuple[str, str, int]]) -> None:
     verdict = decide(run(semantics, steps), ["eventual.visibility"])["eventual.visibility"]
-    assert isinstance(verdict, Refuted), word(verdict)
+    assert isinstance(verdict, Refuted), verdict_name(verdict)
     assert verdict.anomaly.kind == "missing-update"

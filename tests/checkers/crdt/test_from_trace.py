@@ -8,7 +8,7 @@ import pytest
 
 from upheld.checkers.crdt.from_trace import MatchesSpecification, SemilatticeLaws
 from upheld.checkers.crdt.sets import AddWins
-from upheld.checkers.verdict import Refuted, Verdict, word
+from upheld.checkers.verdict import Refuted, Verdict, verdict_name
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.evidence import Evidence
 from upheld.histories.notation import parse
@@ -37,7 +37,7 @@ def evidence(*notes: Note) -> Evidence:
 
 
 def kind_of(verdict: Verdict) -> str:
-    return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
+    return verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)
 
 
 def test_the_join_and_what_follows_what_are_held_against_the_laws() -> None:

@@ -18,7 +18,7 @@ from upheld.checkers.crdt.execution import CrdtExecution, LocalOperation
 from upheld.checkers.crdt.lists import StrongList
 from upheld.checkers.crdt.registers import LastWriterWins, MultiValue
 from upheld.checkers.crdt.sets import AddWins, ObservedRemove, TwoPhaseSet
-from upheld.checkers.verdict import Refuted, word
+from upheld.checkers.verdict import Refuted, verdict_name
 
 EXECUTIONS = 1_000
 
@@ -197,8 +197,8 @@ def test_a_checker_says_what_its_paper_says(name):
         updates = some_updates(rng, specification.actions, rng.randrange(6))
         steps = [*updates, *(some_read(rng, updates, specification) for _ in range(rng.choice((1, 1, 2))))]
         verdict = checker.check(CrdtExecution(tuple(map(as_recorded, steps))))
-        assert word(verdict) == ("upheld" if is_right(steps, specification) else "refuted"), steps
-        found[word(verdict)] += 1
+        assert verdict_name(verdict) == ("upheld" if is_right(steps, specification) else "refuted"), steps
+        found[verdict_name(verdict)] += 1
     assert min(found["upheld"], found["refuted"]) > EXECUTIONS // 20
 
 
@@ -287,8 +287,8 @@ def test_the_checker_of_lists_says_what_its_paper_says():
     for _ in range(EXECUTIONS):
         steps = some_list(rng)
         verdict = StrongList().check(CrdtExecution(tuple(steps)))
-        assert word(verdict) == ("upheld" if is_a_strong_list(steps) else "refuted"), steps
-        found[verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)] += 1
+        assert verdict_name(verdict) == ("upheld" if is_a_strong_list(steps) else "refuted"), steps
+        found[verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)] += 1
     assert min(found[kind] for kind in ("upheld", "misplaced-element", "cyclic-order")) > EXECUTIONS // 50
 
 
@@ -315,7 +315,7 @@ def a_long_text(rng, size):
 
 @pytest.mark.parametrize("seed", range(10))
 def test_where_everything_went_is_found_in_a_long_text_of_which_one_list_was_read(seed):
-    assert word(StrongList().check(CrdtExecution(tuple(a_long_text(Random(seed), 100))))) == "upheld"
+    assert verdict_name(StrongList().check(CrdtExecution(tuple(a_long_text(Random(seed), 100))))) == "upheld"
 
 
 def test_two_insertions_that_contradict_each_other_are_found_among_many_others():

@@ -15,7 +15,7 @@ from upheld.checkers.crdt.maps import EachKey
 from upheld.checkers.crdt.registers import LastWriterWins, MultiValue
 from upheld.checkers.crdt.sets import AddWins, ObservedRemove, TwoPhaseSet
 from upheld.checkers.crdt.specification import CrdtSpecification
-from upheld.checkers.verdict import Refuted, Undecided, word
+from upheld.checkers.verdict import Refuted, Undecided, verdict_name
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.trace import Note, Trace
 from upheld.histories.values import Map
@@ -35,7 +35,7 @@ def read(result: Any, saw: str = "", name: str = "r") -> LocalOperation:
 
 def judged(checker: CrdtSpecification | EachKey, *steps: LocalOperation) -> str:
     verdict = checker.check(CrdtExecution(steps))
-    return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
+    return verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)
 
 
 # --- executions

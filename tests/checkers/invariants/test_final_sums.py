@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from upheld import FinalSums, parse
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 
 PHASES = "phases info heal\nphases info quiet\nphases info final\n"
 
@@ -33,4 +33,4 @@ def history(*, early: int = 0, finals: tuple[int, ...] = (5,), lost: str = "", p
     ids=["all", "an early read", "one missing", "too much", "maybe", "maybe not", "failed", "no phases"],
 )
 def test_final_reads_are_the_sum_of_what_was_added(told: str, expected: str) -> None:
-    assert word(FinalSums().check(parse(told))) == expected
+    assert verdict_name(FinalSums().check(parse(told))) == expected

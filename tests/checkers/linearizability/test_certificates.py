@@ -119,7 +119,10 @@ def test_facts_follow_each_other_as_the_model_has_it(name, size) -> None:
     model, met = MODELS[name](size), set()
     for rng in map(Random, range(12)):
         keys = "xyz" if name == "lru-cache" else [None]
-        calls = [WORKLOADS[name].ask(rng.getrandbits(12), rng.choice(keys), 1 + at, model.initial()) for at in range(5)]
+        calls = [
+            WORKLOADS[name].random_call(rng.getrandbits(12), rng.choice(keys), 1 + at, model.initial())
+            for at in range(5)
+        ]
         case = prepare(Execution(model, [Use(call, 0, 0, 0, Kind.OK) for call in calls], 1).history(), model)
         facts, (subhistory,) = facts_of(model, [*case.signatures], "nothing"), case.subhistories
         for signatures in {*permutations(subhistory.signature.tolist())}:

@@ -12,7 +12,7 @@ from upheld import native
 from upheld.checkers.assess import check_linearizability
 from upheld.checkers.linearizability import Linearizable, find_witness_error
 from upheld.checkers.linearizability.witness import Witness
-from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, word
+from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, verdict_name
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.history import Header
 from upheld.histories.notation import parse
@@ -229,7 +229,7 @@ def test_engines_run_out_at_the_same_step() -> None:
     history = parse(writes + "".join(f"{process} ok write\n" for process in range(6)) + "8 invoke read\n8 ok read 99")
     for steps in (1, 5, 50, 500, 5000):
         verdicts = [Linearizable(Cell(), engine=engine, steps_max=steps).check(history) for engine in ENGINES]
-        assert len({(word(verdict), getattr(verdict, "reason", "")) for verdict in verdicts}) == 1
+        assert len({(verdict_name(verdict), getattr(verdict, "reason", "")) for verdict in verdicts}) == 1
 
 
 def test_an_action_that_the_model_does_not_have_is_misuse() -> None:

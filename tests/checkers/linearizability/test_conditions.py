@@ -9,7 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from upheld import check_linearizability
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.histories.errors import UsageError
 from upheld.histories.event import Kind
 from upheld.histories.history import Header, History
@@ -40,8 +40,8 @@ def history(text: str, **header) -> History:
     ],
 )
 def test_what_a_crash_cut_off_may_take_effect_later_unless_that_is_strict(text, strict, durable) -> None:
-    assert word(check_linearizability(history(text), condition="strict")) == strict
-    assert word(check_linearizability(history(text), condition="durable")) == durable
+    assert verdict_name(check_linearizability(history(text), condition="strict")) == strict
+    assert verdict_name(check_linearizability(history(text), condition="durable")) == durable
 
 
 def test_strict_is_linearizable_with_each_crash_taken_for_a_success_or_for_a_failure() -> None:
@@ -56,8 +56,10 @@ def test_strict_is_linearizable_with_each_crash_taken_for_a_success_or_for_a_fai
             [replace(each, kind=kind) for kind in (Kind.OK, Kind.FAIL)] if each.kind is Kind.INFO else [each]
             for each in told
         )
-        is_wrong = all(word(check_linearizability(History.of_events(way))) == "refuted" for way in product(*ways))
-        assert (word(check_linearizability(told, condition="strict")) == "refuted") == is_wrong
+        is_wrong = all(
+            verdict_name(check_linearizability(History.of_events(way))) == "refuted" for way in product(*ways)
+        )
+        assert (verdict_name(check_linearizability(told, condition="strict")) == "refuted") == is_wrong
         met.add(is_wrong)
     assert met == {True, False}
 
@@ -74,7 +76,7 @@ def test_strict_is_linearizable_with_each_crash_taken_for_a_success_or_for_a_fai
     ],
 )
 def test_a_local_queue_keeps_the_order_of_each_producer_and_loses_nothing(text, verdict) -> None:
-    assert word(check_linearizability(history(text), "queue", condition="local")) == verdict
+    assert verdict_name(check_linearizability(history(text), "queue", condition="local")) == verdict
 
 
 @pytest.mark.parametrize(
@@ -88,7 +90,7 @@ def test_a_local_queue_keeps_the_order_of_each_producer_and_loses_nothing(text, 
     ],
 )
 def test_queues_of_two(model, text, verdict) -> None:
-    assert word(check_linearizability(history(text, initial=2), model)) == verdict
+    assert verdict_name(check_linearizability(history(text, initial=2), model)) == verdict
 
 
 def test_a_condition_that_there_is_not() -> None:
@@ -101,7 +103,7 @@ def test_a_crash_of_everything_cuts_off_what_is_open_and_gets_no_answer(crash, s
     reads = "1 invoke read\n1 ok read null\n1 invoke read\n1 ok read 1"
     for end in ("", "\n0 info write"):
         told = parse(f"0 invoke write 1\nnemesis info {crash}\n{reads}{end}")
-        assert word(check_linearizability(told, condition="strict")) == strict
+        assert verdict_name(check_linearizability(told, condition="strict")) == strict
 
 
 class Exchanger:
@@ -120,11 +122,11 @@ class Exchanger:
 
 def test_two_exchange_their_values_only_while_both_are_open() -> None:
     met = parse("0 invoke exchange 1\n1 invoke exchange 2\n0 ok exchange 2\n1 ok exchange 1")
-    assert word(check_linearizability(met, Exchanger())) == "refuted"
+    assert verdict_name(check_linearizability(met, Exchanger())) == "refuted"
     assert check_linearizability(met, Exchanger(), condition="set").witness == ((met.operations,),)
-    assert word(check_linearizability(met, Exchanger(), condition="set", steps_max=2)) == "undecided"
+    assert verdict_name(check_linearizability(met, Exchanger(), condition="set", steps_max=2)) == "undecided"
     apart = history("0 exchange 1 -> 2; 1 exchange 2 -> 1")
-    assert word(check_linearizability(apart, Exchanger(), condition="set")) == "refuted"
+    assert verdict_name(check_linearizability(apart, Exchanger(), condition="set")) == "refuted"
 
 
 def has_classes(left, held=()) -> bool:
@@ -143,7 +145,7 @@ def test_set_linearizability_lets_takes_at_the_same_time_get_one_element() -> No
         events = Execution(Queue(), [Use(call, *rng.choices(range(3), k=3)) for call in calls], 3).history()
         is_changed = [(each.kind, each.action) == (Kind.OK, "dequeue") and rng.random() < 0.3 for each in events]
         told = History.of_events(replace(each, value=0) if is_changed[each.index] else each for each in events)
-        words = tuple(word(check_linearizability(told, "queue", condition=each)) for each in ("set", None))
+        words = tuple(verdict_name(check_linearizability(told, "queue", condition=each)) for each in ("set", None))
         assert (words[0] == "upheld") == has_classes(told.operations)
         met.add(words)
     assert met == {("upheld", "upheld"), ("upheld", "refuted"), ("refuted", "refuted")}

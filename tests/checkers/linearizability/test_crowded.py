@@ -7,7 +7,7 @@ import re
 import pytest
 
 from upheld import check_linearizability, native, read_history
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.histories.notation import parse
 from upheld.specs.generation import GenerationOptions, generate
 
@@ -28,7 +28,7 @@ def made(tmp_path):
 
 @pytest.mark.parametrize("model", ["kv", "lossy-map", "multi-register", "bounded-queue"])
 def test_a_right_one_is_upheld_in_few_steps(made, model) -> None:
-    assert word(check_linearizability(made(model), steps_max=40_000)) == "upheld"
+    assert verdict_name(check_linearizability(made(model), steps_max=40_000)) == "upheld"
 
 
 @pytest.mark.parametrize(
@@ -47,7 +47,7 @@ def test_a_wrong_one_is_refuted_by_three_operations(made, model, anomaly, values
 
 def test_a_sum_that_no_additions_make_refutes_a_counter_without_a_search(made) -> None:
     verdict = check_linearizability(made("counter", anomaly="stale-read"))
-    assert (word(verdict), verdict.method) == ("refuted", "bounds on a sum")
+    assert (verdict_name(verdict), verdict.method) == ("refuted", "bounds on a sum")
 
 
 @pytest.mark.parametrize("engine", ["native", "pure"])

@@ -7,7 +7,7 @@ import pytest
 from upheld.checkers.linearizability import Linearizable
 from upheld.checkers.reads_from.session_order import has_common_order
 from upheld.checkers.staleness.decision import decide
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
 
@@ -27,7 +27,7 @@ def logs(*reads: str) -> History:
 def test_each_client_did_one_thing_after_the_other(reads: tuple[str, str], expected: str) -> None:
     history = logs(*reads)
     assert not history.keeps_own_order
-    assert word(Linearizable("register").check(history)) == expected
+    assert verdict_name(Linearizable("register").check(history)) == expected
 
 
 def test_a_regular_register_is_not_upheld_by_what_the_clocks_lost() -> None:
@@ -37,7 +37,7 @@ def test_a_regular_register_is_not_upheld_by_what_the_clocks_lost() -> None:
         for process, key in enumerate("xy")
     )
     history = parse(text, header=Header(order="time", clocks=2, clock_error_ns=9))
-    assert word(decide(history, ["register.regular"])["register.regular"]) != "upheld"
+    assert verdict_name(decide(history, ["register.regular"])["register.regular"]) != "upheld"
 
 
 def test_orders_that_contradict_each_other_through_two_clients_do_not_fit_together() -> None:

@@ -9,7 +9,7 @@ import pytest
 from upheld.checkers.traces import trace_verdict, validate
 from upheld.checkers.traces.logs import notes
 from upheld.checkers.traces.mapping import open_log
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.claims.consensus.raft import SYSTEM
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
@@ -29,7 +29,9 @@ def verdicts(seeds: Iterable[int], *mutants: str, profile: str = "crash,partitio
     found = []
     for seed in seeds:
         plan = generate_plan(SYSTEM, workload="key-value", seed=seed, mutants=mutants, profile=profile)
-        found.append(word(trace_verdict(validate(*open_log(MAP, notes(run_plan(plan, SYSTEM).evidence.trace))))))
+        found.append(
+            verdict_name(trace_verdict(validate(*open_log(MAP, notes(run_plan(plan, SYSTEM).evidence.trace)))))
+        )
     return found
 
 

@@ -11,7 +11,7 @@ from upheld.checkers.traces import trace_verdict, validate, verify_witness
 from upheld.checkers.traces.logs import notes
 from upheld.checkers.traces.mapping import open_log
 from upheld.checkers.traces.mutations import run_mutations
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.claims.consensus.raft import SYSTEM
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
@@ -66,7 +66,7 @@ WRONG = {
 def test_a_trace_as_its_file_has_it_gets_the_verdict_of_its_table(case: str) -> None:
     noted = [Note(0, node, kind, tuple(facts)) for node, kind, *facts in (RIGHT | WRONG)[case]]
     events = json.loads(json.dumps(list(notes(Trace(noted, nodes=("n1", "n2", "n3"))))))
-    assert word(trace_verdict(validate(*open_log(MAP, events)))) == ("upheld" if case in RIGHT else "refuted")
+    assert verdict_name(trace_verdict(validate(*open_log(MAP, events)))) == ("upheld" if case in RIGHT else "refuted")
 
 
 def test_the_steps_of_a_run_can_be_taken_again_and_most_changes_of_it_are_noticed() -> None:

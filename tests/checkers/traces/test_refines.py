@@ -7,7 +7,7 @@ import pytest
 from upheld.checkers.traces.logs import notes
 from upheld.checkers.traces.refines import Refines
 from upheld.checkers.traces.runs import check_each_run
-from upheld.checkers.verdict import word
+from upheld.checkers.verdict import verdict_name
 from upheld.claims.sharding.transactions import SYSTEM
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
@@ -19,5 +19,5 @@ def test_a_run_is_judged_as_its_trace_is(mutants: tuple[str, ...], expected: str
     plan = generate_plan(SYSTEM, workload="transactions", seed=0, mutants=mutants)
     evidence = run_plan(plan, SYSTEM).evidence
     verdict = Refines(MAP)(evidence)
-    assert word(verdict) == expected
+    assert verdict_name(verdict) == expected
     assert verdict == check_each_run(MAP, {"trace": notes(evidence.trace)})

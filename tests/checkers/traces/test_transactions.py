@@ -8,7 +8,7 @@ import pytest
 
 from upheld.checkers.traces.logs import notes
 from upheld.checkers.traces.runs import check_each_run
-from upheld.checkers.verdict import Refuted, Verdict, word
+from upheld.checkers.verdict import Refuted, Verdict, verdict_name
 from upheld.claims.sharding.transactions import SYSTEM
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
@@ -32,7 +32,7 @@ def verdicts(seeds: Iterable[int], *mutants: str) -> list[Verdict]:
 
 def test_traces_of_the_reference_are_runs_of_the_protocol() -> None:
     found = verdicts(range(10))
-    assert list(map(word, found)) == ["upheld"] * 10
+    assert list(map(verdict_name, found)) == ["upheld"] * 10
     assert found[0].evidence["runs"] > 1
 
 
@@ -46,7 +46,7 @@ def test_the_logs_of_the_nodes_may_be_apart() -> None:
         node: [event for event in of_one if event["node"] == node] for node in dict.fromkeys(e["node"] for e in of_one)
     }
     assert len(logs) > 1
-    assert word(check_each_run(MAP, logs)) == "upheld"
+    assert verdict_name(check_each_run(MAP, logs)) == "upheld"
 
 
 @pytest.mark.parametrize("mutant", MUTANTS)
@@ -58,4 +58,4 @@ def test_traces_of_a_mutant_are_not(mutant: str) -> None:
 
 @pytest.mark.long
 def test_no_trace_of_many_is_rejected() -> None:
-    assert set(map(word, verdicts(range(500)))) == {"upheld"}
+    assert set(map(verdict_name, verdicts(range(500)))) == {"upheld"}

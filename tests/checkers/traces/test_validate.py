@@ -82,9 +82,9 @@ def test_a_log_is_followed_as_the_definition_says(
 ) -> None:
     walk = Walk(edges, wrong)
     validator = validate(Walks(walk), log)
-    assert (validator.end is None) == behaves(walk, log)
+    assert (validator.stop_reason is None) == behaves(walk, log)
     verdict = trace_verdict(validator)
-    assert isinstance(verdict, Refuted) == (validator.end is not None)
+    assert isinstance(verdict, Refuted) == (validator.stop_reason is not None)
     if isinstance(verdict, Upheld):
         assert verify_witness(Walks(walk), log, verdict.witness)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.checkers.verdict import Refuted, word
+from upheld.checkers.verdict import Refuted, verdict_name
 from upheld.claims.cap.checkers.simultaneity import Simultaneous
 from upheld.histories.trace import Note, Trace
 
@@ -24,7 +24,7 @@ def applied(*notes: tuple[int, str, int]) -> Trace:
     ids=["at once", "one after the other", "different entries", "a node by itself"],
 )
 def test_an_entry_reaches_all_nodes_at_once_or_not(trace: Trace, expected: str) -> None:
-    assert word(Simultaneous().check(trace)) == expected
+    assert verdict_name(Simultaneous().check(trace)) == expected
 
 
 def test_the_story_says_for_how_long_data_differed() -> None:
