@@ -11,6 +11,8 @@ import msgspec
 
 from ...impl.node import Rng
 from ...specs.model import Call, acknowledgements, is_pure
+from ...specs.objects.element_set import ElementSet
+from ...specs.objects.multiset import Multiset
 from ..plan import plain, read_as
 from .subject import Subject
 
@@ -106,12 +108,15 @@ KEYS: Final = ("x", "y")
 KEYED: Final = frozenset({"get", "put", "delete"})
 """The actions that mark a model as keyed."""
 
+ELEMENTS: Final = (1, 2)
+"""The elements of a set or multiset. There are few, so that removals and queries hit elements that were added."""
+
 BURST: Final = 16
 """The number of values added without removing any, to learn how a full object rejects them."""
 
 
 def draw(subject: Subject, rng: Rng, *, threads: int, operations: int) -> tuple[ThreadOperation, ...]:
-    """Generate a program with 1 to `operations` operations per thread. Values are unique."""
+    """Generate a program with 1 to `operations` operations per thread. Values are unique, except in sets."""
     values = count(1)
     keys = KEYS[: 1 + rng.below(2)] if KEYED & subject.model.actions else (None,)
     drawn = [
@@ -125,11 +130,17 @@ def draw(subject: Subject, rng: Rng, *, threads: int, operations: int) -> tuple[
 def make_operation(subject: Subject, action: str, thread: int, key: str | None, number: int) -> ThreadOperation:
     """Return an operation with the unique value for `number`. A cas expects the preceding value."""
     argument: Any = None
-    if action == "cas":
+    if _takes_element(subject, action):
+        argument = ELEMENTS[number % len(ELEMENTS)]
+    elif action == "cas":
         argument = (_value(subject, number - 1), _value(subject, number))
     elif action in acknowledgements(subject.model) and action != "delete" and action not in subject.without_argument:
         argument = _value(subject, number)
     return ThreadOperation(thread, action, key, argument)
+
+
+def _takes_element(subject: Subject, action: str) -> bool:
+    return isinstance(subject.model, ElementSet | Multiset) and action != "read"
 
 
 def _value(subject: Subject, number: int) -> Any:
@@ -145,7 +156,8 @@ def final_reads(subject: Subject, keys: tuple[str | None, ...], taken_max: int) 
         for action in subject.actions:
             if action not in acknowledgements(subject.model):
                 times = 1 if is_pure(subject.model, Call(action, key), 1) else taken_max
-                yield from (ThreadOperation(0, action, key, last=True) for _ in range(times))
+                for argument in ELEMENTS if _takes_element(subject, action) else (None,):
+                    yield from (ThreadOperation(0, action, key, argument, last=True) for _ in range(times))
 
 
 def sequential_programs(subject: Subject) -> Iterator[tuple[ThreadOperation, ...]]:
