@@ -121,7 +121,7 @@ def write_matrix(registry: Registry, systems: Sequence[str], engine: Executor) -
     """Compute the kill matrices and print their weaknesses. Only those of built-in systems are written."""
     problems = []
     for system, kills in measure(registry, systems, engine=engine, report=report).items():
-        if not registry.named_by_user(system):
+        if not registry.command_line_origin(system):
             store_kills(with_provenance(kills, system, registry), MATRIX / f"{system}.json")
         problems += [f"{system}: {problem}" for problem in weaknesses(registry, system, kills)]
     print(*problems, sep="\n", end="\n" if problems else "")

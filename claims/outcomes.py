@@ -20,7 +20,7 @@ from ..harness.campaigns.campaign import Campaign, ClaimTally
 from ..harness.plan import Plan
 from ..harness.system import AS_STATED
 from .claim import Claim, Derived, Examination
-from .registry import Registry, behaves_as
+from .registry import Registry, variant_to_run
 from .results import ClaimResult, FailureResult, GroupResult, failures_of, result_of_group
 from .stored_kills import killed_by, vagueness
 
@@ -73,7 +73,7 @@ class Outcomes:
 
         If the anomaly is that of a premise, the result takes over the premise's replay command.
         """
-        tested = behaves_as(variant)
+        tested = variant_to_run(variant)
         applicable = [each for each in self.registry.premises_of(claim) if self.registry.is_about(each, tested)]
         premises = [self.result(each, tested) for each in applicable]
         verdict = checker({each.id: _verdict_of(each) for each in premises})
@@ -92,7 +92,7 @@ class Outcomes:
         campaign = next((each for each in campaigns if each.tallies[claim.id].failures), campaigns[-1])
         system, tally = campaign.group.system.name, campaign.tallies[claim.id]
         outcome, reason = self._decide(claim, campaign)
-        failures = failures_of(claim.id, campaign, self.registry.named_by_user(system))
+        failures = failures_of(claim.id, campaign, self.registry.command_line_origin(system))
         has_rate_bound = claim.kind == "always" and outcome == "upheld"
         return _row(
             claim,

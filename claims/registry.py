@@ -16,7 +16,7 @@ from typing import Final
 from ..harness.modules import display_path, import_plugin, is_module, origin_of_file
 from ..harness.system import AS_STATED, System
 from ..histories.errors import UsageError, no_such
-from .cap.classes import class_claims
+from .cap.classes import cap_claims
 from .claim import Claim, Derived, Trials
 
 GROUP: Final = "upheld.systems"
@@ -51,7 +51,7 @@ class Module:
     Attributes:
         origin: Its dotted name, or the absolute path of its file.
         system: Its system, if any.
-        claims: Its claims, plus the CAP claim of a system that defines an experiment (`cap.classes`).
+        claims: Its claims, plus a generated CAP claim if the system defines a partition experiment.
     """
 
     origin: str
@@ -140,7 +140,7 @@ class Registry:
         """Return whether the claim applies to this variant and its system has the variant."""
         if variant not in claim.variants:
             return False
-        return not isinstance(claim.by, Trials) or behaves_as(variant) in self.system(claim.by.system).variants
+        return not isinstance(claim.by, Trials) or variant_to_run(variant) in self.system(claim.by.system).variants
 
     def premises_of(self, claim: Claim) -> tuple[Claim, ...]:
         """Return the premises of a derived claim, or () for any other claim.
@@ -155,7 +155,7 @@ class Registry:
         """Return the module that defines this system."""
         return next(m.origin for m in self.modules if m.system and m.system.name == self.system(system).name)
 
-    def named_by_user(self, system: str) -> str:
+    def command_line_origin(self, system: str) -> str:
         """Return the system's module if only the command line names it, or "" if it is built in or installed."""
         origin = self.origin_of(system)
         return "" if origin in {*BUILT_IN, *(point.module for point in _plugins())} else origin
@@ -196,8 +196,8 @@ class Registry:
         raise no_such("claim, system, chapter or module", name, names)
 
 
-def behaves_as(variant: str) -> str:
-    """Return the variant that is run to test `variant`."""
+def variant_to_run(variant: str) -> str:
+    """Return the variant to run. `as-stated` has no code of its own, so it runs the reference."""
     return "reference" if variant == AS_STATED else variant
 
 
@@ -241,7 +241,7 @@ def load(origin: str) -> Module:
     invalid = [claim for claim in claims if not isinstance(claim, Claim)]
     if invalid:
         raise UsageError(f"{origin}: {invalid[0]!r} in CLAIMS is not an upheld.Claim")
-    return Module(origin=origin, system=system, claims=(*claims, *(class_claims(system) if system else ())))
+    return Module(origin=origin, system=system, claims=(*claims, *(cap_claims(system) if system else ())))
 
 
 def _plugins() -> list[EntryPoint]:

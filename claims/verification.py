@@ -32,7 +32,7 @@ from .claim import Claim, Examination, Trials
 from .groups import corpus_groups, examine, run_groups
 from .outcomes import SEEDS_PER_RUN, Outcomes, result_of_replay
 from .provenance import provenance
-from .registry import Registry, behaves_as
+from .registry import Registry, variant_to_run
 from .results import ClaimResult, SystemResult
 from .state_coverage import state_coverage, with_state_coverage
 
@@ -143,7 +143,7 @@ def _with_premises(claims: Sequence[Claim], variants: Sequence[str], registry: R
         if registry.is_about(claim, variant):
             by_variant.setdefault(variant, {})[claim.id] = claim
             for premise in registry.premises_of(claim):
-                add(premise, behaves_as(variant))
+                add(premise, variant_to_run(variant))
 
     for variant in variants:
         for claim in claims:

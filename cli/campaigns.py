@@ -99,7 +99,7 @@ def progress_reporter(line: ProgressLine) -> Report:
     def report(progress: CampaignProgress) -> None:
         if progress.news:
             line.clear()
-            print_error(progress.news)
+            print_error(progress.news, prefix="note")
         rate = (progress.done - progress.resumed) / max(monotonic() - started, 0.001)
         parts = [f"{progress.done:,} of {progress.planned:,} runs"] if progress.planned else []
         parts += [f"{rate:,.0f}/s"] if progress.done < progress.planned else []

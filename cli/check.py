@@ -35,7 +35,8 @@ def check(
     model: ModelOption = None,
     consistency: ConsistencyOption = None,
     condition: Annotated[
-        str | None, Option(metavar="strict|durable|local|set", help="Check this variant of linearizability.")
+        str | None,
+        Option(metavar="strict|durable|local|set", help="Check strict, durable, local or set linearizability."),
     ] = None,
     reading: Reading,
     steps: Annotated[int | None, Option(min=1, metavar="N", help="Stop a search after N steps.")] = None,

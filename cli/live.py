@@ -26,12 +26,15 @@ class ClusterOptions:
             metavar="COMMAND", help="Command that starts one node. Placeholders: {node}, {port}, {peers}, {folder}, ..."
         ),
     ]
-    client: Annotated[str, Option(metavar="F", help="Function that performs one operation: file.py:ask(call, server).")]
+    client: Annotated[
+        str, Option(metavar="FUNCTION", help="Function that performs one operation: file.py:ask(call, server).")
+    ]
     nodes: Annotated[int, Option(min=1, help="Number of servers.")] = 3
-    ready: Annotated[str | None, Option(metavar="F", help="Readiness check: file.py:ready(server).")] = None
-    leader: Annotated[str | None, Option(metavar="F", help="Leadership check: file.py:leads(server).")] = None
+    ready: Annotated[str | None, Option(metavar="FUNCTION", help="Readiness check: file.py:ready(server).")] = None
+    leader: Annotated[str | None, Option(metavar="FUNCTION", help="Leadership check: file.py:leads(server).")] = None
     definite: Annotated[
-        list[str] | None, Option(metavar="E", help="Exception that means an operation had no effect: file.py:Refused.")
+        list[str] | None,
+        Option(metavar="CLASS", help="Exception that means an operation had no effect: file.py:Refused."),
     ] = None
     user: Annotated[str | None, Option(metavar="NAME", help="User to run the servers as, if you are root.")] = None
     startup: Annotated[float, Option(metavar="S", help="Seconds to wait for all servers to be ready.")] = 30
@@ -48,14 +51,16 @@ def live(
     actions: Annotated[
         str | None, Option(metavar="A,B", help="Model actions that the client supports. Default: all.")
     ] = None,
-    draw: Annotated[str | None, Option(metavar="F", help="Operation generator: file.py:draw(rng, number).")] = None,
+    draw: Annotated[
+        str | None, Option(metavar="FUNCTION", help="Generates the nth operation: file.py:draw(rng, n).")
+    ] = None,
     consistency: Annotated[str | None, Option(metavar="C", help="Consistency model. Default: linearizable.")] = None,
     faults: Annotated[
         str,
         Option(
             metavar="A,B",
             help="Faults to inject: pause, kill, restart, stop-all, partition, one-way, hold, slow, delay, reset, loss, clock-offset, "
-            "clock-step, power-loss; or calm.",
+            "clock-step, power-loss; or calm for no faults.",
         ),
     ] = "pause,kill,partition",
     seconds: Annotated[float, Option(metavar="S", help="Duration of the workload and the faults.")] = 20,

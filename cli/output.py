@@ -31,7 +31,7 @@ UNLIMITED_WIDTH: Final = 100_000
 
 SHARED_OPTIONS: Final[Mapping[str, Any]] = {
     "json": Annotated[bool, Option("--json", help="Print the result as one JSON object.")],
-    "seed": Annotated[int | None, Option("--seed", help="Random seed; with several runs, the first seed.", min=0)],
+    "seed": Annotated[int | None, Option("--seed", help="Random seed (of the first run).", min=0)],
     "quiet": Annotated[bool, Option("--quiet", "-q", help="Print nothing; only set the exit status.")],
     "no_color": Annotated[bool, Option("--no-color", help="Disable colored output.")],
 }
@@ -146,10 +146,10 @@ def write(text: str) -> None:
         out.write(text)
 
 
-def print_error(message: str) -> None:
-    """Print an error message to standard error, unless that is closed."""
+def print_error(message: str, *, prefix: str = "upheld") -> None:
+    """Print a message to standard error, unless that is closed."""
     with suppress(OSError):
-        sys.stderr.write(f"upheld: {message}\n")
+        sys.stderr.write(f"{prefix}: {message}\n")
 
 
 class Commands(click.Group):

@@ -33,7 +33,8 @@ def stress(
         Option(metavar="ACTION=METHOD", help="Method that performs an action. Repeatable."),
     ] = None,
     invoke: Annotated[
-        str | None, Option(metavar="F", help="Function to call instead of methods: file.py:invoke(object, call).")
+        str | None,
+        Option(metavar="FUNCTION", help="Function to call instead of methods: file.py:invoke(object, call)."),
     ] = None,
     threads: Annotated[int, Option(min=1, help="Number of concurrent threads.")] = 3,
     operations: Annotated[int, Option(min=1, help="Maximum operations per thread.")] = 4,

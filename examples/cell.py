@@ -110,13 +110,14 @@ class CellClient:
 
 @dataclass(frozen=True)
 class WritesAndReads:
-    """Random reads and writes of unique values. No `minimum` of successes is required, since the only node can crash."""
+    """Random reads and writes of unique values."""
 
     minimum: Mapping[str, int] = field(default_factory=dict)
+    """The required number of successes per action. It is empty, because the only node can crash."""
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Return all operations of a run."""
-        step_ns = (stage.heal_ns - stage.begin_ns) // stage.intensity
+        step_ns = (stage.heal_ns - stage.begin_ns) // stage.intensity  # intensity: operations per client
         planned = [
             PlannedOperation(
                 client=client,
@@ -144,17 +145,17 @@ SYSTEM = System(
     name="cell",
     variants={"reference": _variant(Cell, mutants=(ForgetfulCell,)), "as-written": _variant(ForgetfulCell)},
     budget=Budget(faults=frozenset({"crash"}), crashed_max="all"),
-    sizes=(1,),
+    sizes=(1,),  # the number of nodes
 )
 
 CLAIMS = (
     Claim(
         id="cell.linearizable",
-        chapter="replication",
+        chapter="replication",  # the heading under which reports list it
         kind="always",
         statement="The register is linearizable, even across crashes.",
         source="this file",
         by=Trials(system="cell", workload="cell", faults="crashes", checker=on_history(Linearizable(Register()))),
-        antecedent=restarts,
+        antecedent=restarts,  # a run is vacuous if this returns 0
     ),
 )

@@ -10,8 +10,8 @@ from ..claims.cap.classes import CLAIM_PREFIX, PARTITIONS
 from ..claims.results import ClaimResult
 from ..harness.system import AS_STATED
 
-CAPTION: Final = f"During a partition (write on one side, read on the other; {PARTITIONS} runs each)"
-NOTE: Final = "Preserved means in this experiment; other workloads or faults may break it."
+CAPTION: Final = f"During a partition (write on one side, read on the other; {PARTITIONS} partitions)"
+NOTE: Final = "These results apply to this experiment only, not to other workloads or faults."
 
 OUTCOMES: Final = ("preserved", "given up", "undecided", "not tested")
 """The values of a cell, in the order of the table."""

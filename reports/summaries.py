@@ -251,6 +251,11 @@ def _findings(results: Sequence[ClaimResult]) -> Iterator[RenderableType]:
         yield Text()
     for finding in findings:
         yield from _finding(finding)
+    refuted = sum(row.verdict == "refuted" for row in results) - len(failures(results))
+    if (shown := sum(finding.row is not None for finding in findings)) < refuted:
+        yield Text(
+            f"Showing {shown} of {refuted} refutations that do not affect the exit status; see --details.", "dim"
+        )
 
 
 def _finding(finding: Finding) -> Iterator[RenderableType]:

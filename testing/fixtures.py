@@ -100,7 +100,7 @@ class Simulate:
             run = run_plan(plan if isinstance(plan, Plan) else read_plan(Path(plan)), resolved)
         except UpheldError as error:
             raise pytest.fail.Exception(f"upheld: {error}") from None
-        self._last = run, registry.named_by_user(resolved.name)
+        self._last = run, registry.command_line_origin(resolved.name)
         return run
 
     def save(self, store: Store) -> str:

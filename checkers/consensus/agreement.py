@@ -51,7 +51,7 @@ class Agreement(LogProperty):
         return next((anomaly for anomaly in anomalies if anomaly is not None), None) if change.committed else None
 
     def _decide(self, source: str, slot: Value, value: Value, note: Note) -> Anomaly | None:
-        self.judged += 1
+        self.checked += 1
         decisions, key = self._first[source], identity(slot)
         first = decisions.get(key)
         if first is None:
@@ -109,7 +109,7 @@ class Validity(SafetyProperty):
         return None
 
     def _decide(self, note: Note) -> Anomaly | None:
-        self.judged += 1
+        self.checked += 1
         value = note.fact("value")
         if identity(value) in self._proposed:
             return None
@@ -121,7 +121,7 @@ class Validity(SafetyProperty):
         leader = self._leaders.get(term)
         if command is None or leader is None or term in self._crashed_terms:
             return None
-        self.judged += 1
+        self.checked += 1
         if any(is_same(command, proposed) for proposed in self._appended.get(note.facts[:2], ())):
             return None
         headline = f"{note.node} applies {to_json(command)} of term {term}, which no leader of that term had appended:"

@@ -33,7 +33,7 @@ class StateMachineSafety(SafetyProperty):
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind != "applied" or note.fact("command") is None:
             return None
-        self.judged += 1
+        self.checked += 1
         index = number(note, "index")
         first = self._first.setdefault(index, note)
         if first is note or all(map(is_same, first.facts, note.facts)):
@@ -93,13 +93,13 @@ class AppliesInOrder(SafetyProperty):
         return None
 
     def _install(self, note: Note) -> Anomaly | None:
-        self.judged += 1
+        self.checked += 1
         index, before = number(note, "index"), self._positions.get(note.node)
         self._positions[note.node] = _Position(index, note)
         return _explain_regression(before, note) if before is not None and index < before.last_index else None
 
     def _apply(self, note: Note) -> Anomaly | None:
-        self.judged += 1
+        self.checked += 1
         index, before = number(note, "index"), self._positions.get(note.node)
         self._positions[note.node] = _Position(index, note)
         if before is not None and index <= before.last_index:

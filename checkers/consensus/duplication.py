@@ -59,7 +59,7 @@ class AtMostOnce(SafetyProperty):
             self._highest = note
         if note.facts[2] is None or note.facts[3] is None:
             return None
-        self.judged += 1
+        self.checked += 1
         command = _command(note)
         first = self._effects.setdefault(command, note)
         first_at_node = self._effects_by_node.setdefault(note.node, {}).setdefault(command, note)

@@ -57,7 +57,7 @@ class Durable(LogProperty):
         return self._recheck(note, change.all_logs, change.lost_from or 1, f"{note.node} has lost it")
 
     def _acknowledge(self, note: Note, quorum: Quorum) -> Anomaly | None:
-        self.judged += 1
+        self.checked += 1
         index, term = number(note, "index"), number(note, "term")
         self._acknowledged.setdefault((index, term), _Acknowledged(note, quorum.in_force))
         if any(configuration.has_majority(quorum.holders) for configuration in quorum.in_force):
@@ -164,7 +164,7 @@ class SlotsDurable(SafetyProperty):
         """Check an acknowledgement now, and again whenever a disk may have lost data."""
         has_lost = self._disks.setdefault(note.node, _Disk()).observe(note)
         if note.kind == "acknowledged":
-            self.judged += 1
+            self.checked += 1
             slot = number(note, "index")
             self._acknowledged.setdefault(slot, note)
             return None if self._is_durable(slot) else self._explain("too-few-disks", slot, note)

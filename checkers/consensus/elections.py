@@ -29,7 +29,7 @@ class ElectionSafety(SafetyProperty):
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind != "leads":
             return None
-        self.judged += 1
+        self.checked += 1
         term = number(note, "term")
         leader = self._leaders.setdefault(term, note)
         if leader.node == note.node:
@@ -56,7 +56,7 @@ class VotesOnce(SafetyProperty):
         candidate = note.fact("candidate" if note.kind == "voted" else "voted")
         if candidate is None:
             return None
-        self.judged += 1
+        self.checked += 1
         term = number(note, "term")
         first, earlier = self._votes.setdefault((note.node, term), (candidate, note))
         if first == candidate:
@@ -80,7 +80,7 @@ class TermMonotone(SafetyProperty):
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind not in self.observed_notes:
             return None
-        self.judged += 1
+        self.checked += 1
         term = number(note, "term")
         highest = self._highest.get(note.node)
         if highest is None or term >= number(highest, "term"):
@@ -128,7 +128,7 @@ class AcknowledgedByLeader(SafetyProperty):
         return _explain_two_leaders(ack, note) if ack is not None and ack.node != note.node else None
 
     def _acknowledge(self, note: Note) -> Anomaly | None:
-        self.judged += 1
+        self.checked += 1
         term = number(note, "term")
         self._acks.setdefault(term, note)
         others = (leads for node, leads in self._leaders.get(term, {}).items() if node != note.node)
@@ -179,7 +179,7 @@ class CommitIndexMonotone(SafetyProperty):
         self._last[note.node] = note
         if before is None:
             return None
-        self.judged += 1
+        self.checked += 1
         index, previous_index = number(note, "index"), number(before, "index")
         if index >= previous_index:
             return None
@@ -212,7 +212,7 @@ class CommitByQuorum(LogProperty):
         quorum = change.quorum
         if quorum is None or quorum.log_entry is None or quorum.leads is None:
             return None
-        self.judged += 1
+        self.checked += 1
         return _check_majority(quorum, quorum.log_entry, quorum.leads, note) or (
             _check_term(quorum.log_entry, quorum.leads, note) if index > previous_highest else None
         )

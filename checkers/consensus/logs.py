@@ -40,7 +40,7 @@ class LeaderAppendOnly(LogProperty):
             if kind in LIFECYCLE or _is_in_higher_term(note, than=leads):
                 del self._leads[note.node]
             return None
-        self.judged += 1
+        self.checked += 1
         return None if change.lost_from is None else _explain_rewrite(leads, note, change)
 
 
@@ -80,7 +80,7 @@ class LogMatching(LogProperty):
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Compare each added entry with the first entry seen at its index and term."""
         for entry in change.placed:
-            self.judged += 1
+            self.checked += 1
             anomaly = self._compare(entry, note)
             if anomaly is not None:
                 return anomaly
@@ -204,7 +204,7 @@ class LeaderCompleteness(LogProperty):
         for commit in commits:
             for election in elections:
                 if election.term > commit.term:
-                    self.judged += 1
+                    self.checked += 1
                     if _is_missing(commit.log_entry, election):
                         return _explain_incomplete(commit, election, self.entry_status)
         return None

@@ -69,7 +69,7 @@ class PromisesKept(SafetyProperty):
             if promised_slot is None or promised_slot == slot or (slot is None and note.kind == "promised")
         ]
         promise = max(applicable, key=lambda each: each.ballot, default=None)
-        self.judged += promise is not None
+        self.checked += promise is not None
         if promise is not None and ballot < promise.ballot:
             return _explain_broken_promise(promise, ballot, note)
         if note.kind != "accepted":
@@ -139,7 +139,7 @@ class OneValuePerBallot(_AcceptanceCounter):
             return None
         ballot, _ = self._add(note)
         values = list(self._votes[number(note, "slot")][ballot].values())
-        self.judged += 1
+        self.checked += 1
         if len(values) == 1:
             return None
         first = next(iter(values[0].values()))
@@ -164,7 +164,7 @@ class ChosenByQuorum(_AcceptanceCounter):
         return None
 
     def _decide(self, note: Note) -> Anomaly | None:
-        self.judged += 1
+        self.checked += 1
         slot, value = number(note, "slot"), identity(note.fact("value"))
         ballots = self._votes.get(slot, {})
         voters = {ballot: values[value] for ballot, values in ballots.items() if value in values}
@@ -207,11 +207,11 @@ class ChosenStays(_AcceptanceCounter):
         ballot, voters = self._add(note)
         chosen = self._chosen.get(slot)
         if chosen is not None:
-            self.judged += 1
+            self.checked += 1
         if chosen is not None and ballot > chosen.ballot and value != chosen.value:
             return _explain_overruled(slot, chosen, ballot, note)
         if self._is_majority(voters) and (chosen is None or ballot < chosen.ballot):
-            self.judged += 1
+            self.checked += 1
             self._chosen[slot] = _Chosen(ballot, value, tuple(voters.values()))
             return self._check_higher_ballots(slot, self._chosen[slot])
         return None

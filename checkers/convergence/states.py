@@ -93,7 +93,7 @@ class StronglyConvergent(SafetyProperty):
         first = self._states.setdefault((merged.total, state.size), state)
         if first is state:
             return None
-        self.judged += 1
+        self.checked += 1
         if identity(first.note.fact("digest")) == identity(note.fact("digest")) or not _same_updates(first, state):
             return None
         return _explain_divergence(first, state)

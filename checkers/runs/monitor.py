@@ -31,7 +31,7 @@ class SafetyProperty(ABC):
         observed_notes: All kinds of note that affect the property, or empty for every kind. Other notes are skipped,
             which speeds up checking. `heeds` is an alias.
         nodes: The nodes of the cluster, if known.
-        judged: The number of facts checked so far. It is reported in the evidence under the same name.
+        checked: The number of facts checked so far. `judged` is an alias, and the name in the verdict's evidence.
     """
 
     name: ClassVar[str]
@@ -50,8 +50,17 @@ class SafetyProperty(ABC):
                 setattr(cls, new, vars(cls)[old])
 
     def __init__(self, *, nodes: Sequence[str] = ()) -> None:
-        self.nodes, self.judged = tuple(nodes), 0
+        self.nodes, self.checked = tuple(nodes), 0
         self._begin()
+
+    @property
+    def judged(self) -> int:
+        """Alias of `checked`."""
+        return self.checked
+
+    @judged.setter
+    def judged(self, count: int) -> None:
+        self.checked = count
 
     def _begin(self) -> None:  # noqa: B027  # some properties are stateless
         """Reset the per-run state."""
@@ -92,10 +101,10 @@ class SafetyProperty(ABC):
                 anomaly, explanation=(*anomaly.explanation, *describe_message_chain(anomaly.facts, trace))
             )
         vacuous_reason = f"nothing to check: the trace has too few notes of kind {', '.join(self.required_notes)}"
-        evidence = {"notes": len(trace), "judged": monitor.judged}
+        evidence = {"notes": len(trace), "judged": monitor.checked}
         return conclude(
             anomaly,
-            vacuous="" if monitor.judged else vacuous_reason,
+            vacuous="" if monitor.checked else vacuous_reason,
             checker=self.name,
             method="one pass over the notes",
             evidence=evidence,

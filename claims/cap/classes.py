@@ -103,7 +103,7 @@ def check_availability(evidence: Evidence) -> Verdict:
     return Availability(bound_ns=client_timeout_ns(evidence), nodes=evidence.trace.nodes)(evidence)
 
 
-def class_claims(system: System) -> tuple[Claim, ...]:
+def cap_claims(system: System) -> tuple[Claim, ...]:
     """Return the CAP claim of a system, if it defines an experiment."""
     if system.experiment is None:
         return ()
@@ -111,7 +111,7 @@ def class_claims(system: System) -> tuple[Claim, ...]:
         Claim(
             id=f"{CLAIM_PREFIX}{system.name}",
             chapter="cap",
-            statement=f"During a partition, the {system.name} system sacrifices consistency or availability.",
+            statement=f"During a partition, {system.name} is never both consistent and available, as CAP predicts.",
             source="guide, 1: 'When a network partition occurs (nodes can't communicate), you must choose'",
             by=Examination(examine=CapExperiment(system)),
             variants=tuple(system.variants),

@@ -20,7 +20,7 @@ class Scope:
         name: A name in kebab case.
         bounds: Limits on `nodes`, `crashes`, `timers`, `messages`, `duplicates` and `terms`, and the number of
             `operations` and `clients` to draw from the workload.
-        clients: The operations of each client, in order, in place of drawn ones. The node "*" tries every node.
+        clients: Fixed operations for each client, instead of generated ones. One addressed to "*" is tried at every node.
         settings: System parameters that override the defaults.
         claims: Claim ids, or claims that apply only to this scope. By default, all claims that do not depend on time.
     """

@@ -123,7 +123,7 @@ class MonitorObserver:
         fields = {
             name: sorted(dict.items(value), key=lambda item: repr(item[0])) if type(value) is _WatchedDict else value
             for name, value in vars(monitor).items()
-            if name != "judged"
+            if name != "checked"
         }
         return snapshot(fields, without=(NO_TIME,))
 

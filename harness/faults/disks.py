@@ -66,7 +66,7 @@ KINDS: Final = (
         inverse="later crashes lose all unsynced writes; corrupt keys remain so until they are rewritten",
         reads=("nodes",),
         draw=_draw_torn,
-        most=1,
+        draws_max=1,
         weight=2,
     ),
     FaultKind(

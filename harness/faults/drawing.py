@@ -13,7 +13,7 @@ from .generator import FaultGenerator
 KIND_COUNT_WEIGHTS: Final[Mapping[int, int]] = {1: 2, 2: 4, 3: 4, 4: 3, 5: 2}
 """Weights for the number of fault kinds in a plan. With all kinds at once, they would mask each other."""
 
-LASTING_MAX: Final = 6
+LONG_FAULT_ATTEMPTS_MAX: Final = 6
 """The maximum number of attempts to add a long fault. The fault budget may allow none."""
 
 
@@ -34,7 +34,7 @@ def draw_faults(generator: FaultGenerator) -> tuple[Fault, ...]:
         if drawn:
             enabled.append(kind)
             faults += drawn
-    for _ in range(LASTING_MAX if enabled else 0):
+    for _ in range(LONG_FAULT_ATTEMPTS_MAX if enabled else 0):
         if _active_ns(generator, faults) < generator.heal_ns // 3:
             generator.typical_duration_ms, generator.is_lasting = generator.heal_ns // MS, True
             faults += FAULTS[rng.choice(enabled)].draw(generator)
@@ -52,7 +52,7 @@ def _by_weight(generator: FaultGenerator) -> Iterator[str]:
 
 def _count_max(generator: FaultGenerator, kind: str) -> int:
     """Return the maximum number of faults of a kind. Shorter faults allow more."""
-    return min(FAULTS[kind].most, max(3, generator.heal_ns // (generator.typical_duration_ms * MS)))
+    return min(FAULTS[kind].draws_max, max(3, generator.heal_ns // (generator.typical_duration_ms * MS)))
 
 
 def _active_ns(generator: FaultGenerator, faults: Iterable[Fault]) -> int:

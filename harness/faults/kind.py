@@ -34,7 +34,7 @@ class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
         reads: The fields of `plan.Fault` that it uses, besides those for its start and end.
         draw: Draws one fault or a related series. Returns an empty list if the fault budget does not allow it.
         problem: Validates a fault. Returns an error message, to be printed after the fault's name, or "".
-        most: The maximum number of draws per plan.
+        draws_max: The maximum number of draws per plan.
         weight: The relative probability that a plan includes this kind.
     """
 
@@ -44,5 +44,5 @@ class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
     reads: tuple[str, ...]
     draw: Callable[[FaultGenerator], list[Fault]]
     problem: Callable[[Fault], str] = _always_valid
-    most: int = 4
+    draws_max: int = 4
     weight: int = 1

@@ -26,8 +26,8 @@ def _draw_link_fault(
     return [replace(fault, nodes=generator.one_or_all(), rate=rate, amount_ns=amount_ns, count=count)]
 
 
-_probabilistic: Final = partial(FaultKind, reads=("nodes", "rate", "amount_ns"), problem=needs_rate, most=3)
-_limit: Final = partial(FaultKind, reads=("nodes", "count"), problem=_check_limit, most=2)
+_probabilistic: Final = partial(FaultKind, reads=("nodes", "rate", "amount_ns"), problem=needs_rate, draws_max=3)
+_limit: Final = partial(FaultKind, reads=("nodes", "count"), problem=_check_limit, draws_max=2)
 KINDS: Final = (
     _probabilistic(
         name="loss",
@@ -76,7 +76,7 @@ KINDS: Final = (
         inverse="messages that are in flight keep their extra delay",
         reads=("nodes", "amount_ns"),
         draw=lambda generator: _draw_link_fault(generator, "heavy-tail", most_ms=50),
-        most=2,
+        draws_max=2,
     ),
     _limit(
         name="bandwidth",

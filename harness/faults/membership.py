@@ -80,7 +80,7 @@ KINDS: Final = (
         reads=("joins",),
         draw=_draw_join,
         problem=_check_join,
-        most=2,
+        draws_max=2,
         weight=2,
     ),
     FaultKind(
@@ -90,7 +90,7 @@ KINDS: Final = (
         reads=("nodes",),
         draw=_draw_leave,
         problem=_check_one_node,
-        most=2,
+        draws_max=2,
         weight=2,
     ),
     FaultKind(

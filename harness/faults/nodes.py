@@ -87,7 +87,7 @@ KINDS: Final = (
         inverse="the nodes restart from their disks",
         reads=("nodes",),
         draw=_draw_crash,
-        most=16,
+        draws_max=16,
         weight=8,
     ),
     FaultKind(
@@ -105,7 +105,7 @@ KINDS: Final = (
         inverse="the nodes resume and handle the queued inputs in order",
         reads=("nodes",),
         draw=_draw_pause,
-        most=12,
+        draws_max=12,
         weight=2,
     ),
     FaultKind(

@@ -190,7 +190,7 @@ KINDS: Final = (
         reads=("sides", "cut", "mode", "one_way", "amount_ns"),
         draw=_draw,
         problem=_check_partition,
-        most=20,
+        draws_max=20,
         weight=8,
     ),
 )

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
+from ..anomaly_scripts import AnomalyScript
 from ..objects.registry import MODELS
-from ..scenes import AnomalyScript
 
 SCENES: Final[Mapping[str, Mapping[str, AnomalyScript]]] = {name: model.anomalies for name, model in MODELS.items()}
 """The scripts that each built-in model declares, by model and anomaly."""

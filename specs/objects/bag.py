@@ -7,8 +7,8 @@ from typing import ClassVar
 
 from ...histories.errors import MalformedHistory
 from ...histories.values import Value, to_json
+from ..anomaly_scripts import AnomalyScript, container_anomalies
 from ..model import ActsAs, Call, DequeShape
-from ..scenes import AnomalyScript, container_anomalies
 from .queue import QUEUE_ACTIONS, Elements, Queue
 
 

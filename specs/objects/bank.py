@@ -9,8 +9,8 @@ from typing import Any, ClassVar, Final, NamedTuple, cast
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Map, Value, to_json
+from ..anomaly_scripts import READ_ANOMALIES, AnomalyScript, lost_update
 from ..model import IMPOSSIBLE_SHIFT, Call, Shift
-from ..scenes import READ_ANOMALIES, AnomalyScript, lost_update
 from .base import BuiltinModel, CallMix
 
 _ACCOUNTS: Final = ("a", "b", "c", "d")

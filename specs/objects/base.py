@@ -9,9 +9,9 @@ import msgspec
 
 from ...histories.event import MISSING, Missing, Operation
 from ...histories.values import Value
+from ..anomaly_scripts import AnomalyScript
 from ..model import Call, Model
 from ..renamed import AliasedModel
-from ..scenes import AnomalyScript
 
 CallFactory: TypeAlias = Callable[[int, Value, int, Any], Call]
 """A function that builds a call from at least twelve random bits, a key, a value to write and that key's current state."""

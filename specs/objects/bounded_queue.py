@@ -8,8 +8,8 @@ from typing import ClassVar
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
+from ..anomaly_scripts import AnomalyScript, ScriptContext
 from ..model import Call, DequeShape
-from ..scenes import AnomalyScript, ScriptContext
 from .queue import Elements, Queue
 
 

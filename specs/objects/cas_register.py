@@ -7,8 +7,8 @@ from typing import Any, ClassVar
 
 from ...histories.event import Missing
 from ...histories.values import Value, same
+from ..anomaly_scripts import READ_ANOMALIES, AnomalyScript, lost_cas
 from ..model import ActsAs, Call, Touch
-from ..scenes import READ_ANOMALIES, AnomalyScript, lost_cas
 from .base import CallMix, with_number
 from .cell import old_and_new
 from .register import Register
@@ -42,7 +42,7 @@ class CasRegister(Register):
         if call.action == "cas":
             old_and_new(call)
 
-    examine = validate
+    examine = validate  # the former public name
 
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
         """Yield the next value and the result."""

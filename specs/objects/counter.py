@@ -9,8 +9,8 @@ from typing import Any, ClassVar, Final, Self
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
+from ..anomaly_scripts import STALE_READ_ANOMALIES, AnomalyScript, lost_update
 from ..model import IMPOSSIBLE_SHIFT, ActsAs, Call, Shift
-from ..scenes import STALE_READ_ANOMALIES, AnomalyScript, lost_update
 from .base import BuiltinModel, CallMix
 
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from typing import Any, ClassVar
 
 from ...histories.values import Value
+from ..anomaly_scripts import AnomalyScript, container_anomalies
 from ..model import Call
-from ..scenes import AnomalyScript, container_anomalies
 from .base import CallMix, with_number
 from .queue import Elements, Queue
 

@@ -13,8 +13,8 @@ from ...histories.columnar.columns import ABSENT
 from ...histories.event import MISSING, Missing
 from ...histories.history import History
 from ...histories.values import Value, freeze, to_json
+from ..anomaly_scripts import AnomalyScript, stale_read
 from ..model import IMPOSSIBLE_TOUCH, ActsAs, Call, Touch
-from ..scenes import AnomalyScript, stale_read
 from .base import BuiltinModel, CallMix, with_number
 
 Elements: TypeAlias = frozenset[str]

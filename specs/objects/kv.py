@@ -8,8 +8,8 @@ from typing import Any, ClassVar
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
+from ..anomaly_scripts import READ_ANOMALIES, AnomalyScript, lost_cas, read_misses_own_write
 from ..model import ActsAs, Call, Touch
-from ..scenes import READ_ANOMALIES, AnomalyScript, lost_cas, read_older_than_yours
 from .base import BuiltinModel, CallMix
 from .cell import describe_value, old_and_new, present, values_after
 
@@ -49,7 +49,7 @@ class KeyValue(BuiltinModel):
     )
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {
         **READ_ANOMALIES,
-        "read-your-writes": read_older_than_yours,
+        "read-your-writes": read_misses_own_write,
         "lost-update": lost_cas,
     }
 
@@ -65,7 +65,7 @@ class KeyValue(BuiltinModel):
 
     @property
     def acts_as(self) -> ActsAs:
-        """The declaration that selects the register monitor, or the monitor for growing strings if there are appends."""
+        """Selects the register monitor, or the string-append monitor if the history has appends."""
         names = {"get": "read", "put": "write", "delete": "clear", "cas": "cas"}
         with_appends = ActsAs("texts", {"put": "put", "append": "append", "get": "get"}, self.absent_reads)
         return ActsAs("register", names, self.absent_reads, otherwise=with_appends)
@@ -74,7 +74,7 @@ class KeyValue(BuiltinModel):
         """Return a store whose absent keys read as `value`, or `self` if it already has an initial value."""
         return KeyValue(value) if isinstance(self._initial, Missing) else self
 
-    starting = with_initial
+    starting = with_initial  # the former public name
 
     def initial(self) -> Value:
         """Return None: every key is initially absent."""
@@ -87,7 +87,7 @@ class KeyValue(BuiltinModel):
         elif call.action == "append":
             parse_suffix(call)
 
-    examine = validate
+    examine = validate  # the former public name
 
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
         """Yield the key's next value and the result."""
@@ -147,7 +147,7 @@ class KeyValue(BuiltinModel):
         """Yield the value that was written or read."""
         return values_after(self.touches(call, result))
 
-    leaves = state_after
+    leaves = state_after  # the former public name
 
     def _read(self, state: Value) -> Value:
         return self.absent_reads if state is None else state

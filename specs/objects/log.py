@@ -7,8 +7,8 @@ from typing import Any, ClassVar, TypeAlias
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
+from ..anomaly_scripts import AnomalyScript, ScriptContext
 from ..model import ActsAs, Call, Model
-from ..scenes import AnomalyScript, ScriptContext
 from .base import BuiltinModel, CallMix, with_number
 
 Entries: TypeAlias = tuple[Value, ...]

@@ -7,8 +7,8 @@ from typing import Any, ClassVar
 
 from ...histories.event import Missing
 from ...histories.values import Value
+from ..anomaly_scripts import READ_ANOMALIES, AnomalyScript, read_misses_own_write
 from ..model import Call, Touch
-from ..scenes import READ_ANOMALIES, AnomalyScript, read_older_than_yours
 from .base import CallMix, with_number
 from .cell import describe_value
 from .register import Register
@@ -30,7 +30,7 @@ class LossyMap(Register):
     actions: ClassVar = frozenset({"delete", "get", "set"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"delete": None, "set": None}
     call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("set"))
-    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**READ_ANOMALIES, "read-your-writes": read_older_than_yours}
+    anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**READ_ANOMALIES, "read-your-writes": read_misses_own_write}
 
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
         match call.action:

@@ -8,8 +8,8 @@ from typing import Any, ClassVar, TypeAlias
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
+from ..anomaly_scripts import AnomalyScript, ScriptContext
 from ..model import Call, Touch
-from ..scenes import AnomalyScript, ScriptContext
 from .base import BuiltinModel, CallMix, with_number
 
 Entries: TypeAlias = tuple[tuple[Value, Value], ...]

@@ -16,8 +16,8 @@ from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identities, identity, same, to_json
+from ..anomaly_scripts import READ_ANOMALIES, AnomalyScript, ScriptContext
 from ..model import IMPOSSIBLE_TOUCH, Call, Touch
-from ..scenes import READ_ANOMALIES, AnomalyScript, ScriptContext
 from .base import BuiltinModel, CallMix
 from .cell import present
 from .pages import Registers

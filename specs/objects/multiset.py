@@ -7,8 +7,8 @@ from typing import Any, ClassVar
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
+from ..anomaly_scripts import AnomalyScript, ScriptContext
 from ..model import IMPOSSIBLE_SHIFT, Call, Shift
-from ..scenes import AnomalyScript, ScriptContext
 from .base import BuiltinModel, CallMix, with_number
 
 

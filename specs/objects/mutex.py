@@ -7,8 +7,8 @@ from typing import ClassVar, NamedTuple, Self
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
+from ..anomaly_scripts import AnomalyScript
 from ..model import ActsAs, Call, Shift, acts_as
-from ..scenes import AnomalyScript
 from .base import BuiltinModel
 from .cell import present
 from .semaphore import Semaphore

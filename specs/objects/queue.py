@@ -8,8 +8,8 @@ from typing import Any, ClassVar, Final, Self, TypeAlias
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, identity, to_json
+from ..anomaly_scripts import AnomalyScript, container_anomalies
 from ..model import ActsAs, Call, DequeShape
-from ..scenes import AnomalyScript, container_anomalies
 from .base import BuiltinModel, CallMix, with_number
 
 Elements: TypeAlias = tuple[Value, ...]

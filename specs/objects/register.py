@@ -7,8 +7,8 @@ from typing import Any, ClassVar, Final, Self
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value
+from ..anomaly_scripts import READ_ANOMALIES, AnomalyScript
 from ..model import ActsAs, Call, Touch
-from ..scenes import READ_ANOMALIES, AnomalyScript
 from .base import BuiltinModel, CallMix, with_number
 from .cell import describe_value, present, values_after
 
@@ -54,7 +54,7 @@ class Register(BuiltinModel):
         """Return a register that initially holds `value`, or `self` if it already has an initial value."""
         return type(self)(value) if isinstance(self._initial, Missing) else self
 
-    starting = with_initial
+    starting = with_initial  # the former public name
 
     def initial(self) -> Value:
         """Return the initial value."""
@@ -93,7 +93,7 @@ class Register(BuiltinModel):
         """Yield the value that was written or read."""
         return values_after(self.touches(call, result))
 
-    leaves = state_after
+    leaves = state_after  # the former public name
 
     def explain(self, state: Value, call: Call) -> str:
         """Describe the register's value."""

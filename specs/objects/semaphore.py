@@ -8,8 +8,8 @@ from typing import Any, ClassVar, Final
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
+from ..anomaly_scripts import AnomalyScript, double_acquire
 from ..model import ActsAs, Call, Shift
-from ..scenes import AnomalyScript, double_acquire
 from .base import BuiltinModel, CallMix, without_argument
 
 PERMITS_ENUMERATED_MAX: Final = 256

@@ -8,7 +8,7 @@ import pytest
 
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from upheld.claims.cap import feed
-from upheld.claims.cap.classes import CapExperiment, check_sacrifices_one, class_claims
+from upheld.claims.cap.classes import CapExperiment, cap_claims, check_sacrifices_one
 from upheld.claims.cap.theorem import check_preserves_one
 from upheld.claims.consensus import multipaxos, raft
 from upheld.claims.convergence import chat
@@ -97,5 +97,5 @@ def test_runs_without_a_storm_prove_something(claim: str) -> None:
 
 
 def test_only_a_system_that_names_its_experiment_has_a_claim_about_it() -> None:
-    assert [claim.id for claim in class_claims(chat.SYSTEM)] == ["cap.experiment.chat"]
-    assert class_claims(replace(chat.SYSTEM, experiment=None)) == ()
+    assert [claim.id for claim in cap_claims(chat.SYSTEM)] == ["cap.experiment.chat"]
+    assert cap_claims(replace(chat.SYSTEM, experiment=None)) == ()

@@ -89,8 +89,8 @@ def test_every_claim_knows_its_system_and_its_module() -> None:
     known = open_registry([str(COUNTER)])
     assert {known.system_of(claim) for claim in known.claims.values()} == {*open_registry().systems, "counter", ""}
     assert known.origin_of("counter") == known.origin_of_claim("counter.both") == str(COUNTER)
-    assert known.named_by_user("counter") == str(COUNTER)
-    assert not known.named_by_user("chat")
+    assert known.command_line_origin("counter") == str(COUNTER)
+    assert not known.command_line_origin("chat")
 
 
 def test_a_file_is_imported_once_and_finds_its_neighbours(module: Callable[[str], Path]) -> None:

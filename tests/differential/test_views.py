@@ -26,7 +26,7 @@ def pasts(*, is_causal: bool) -> list[Any]:
     told = (
         BadPatterns(reads_from(small.history_of(enumerated.random_history(Random(seed))))) for seed in range(HISTORIES)
     )
-    return [each.past for each in told if not (is_causal and (each.circular or each.overwritten))]
+    return [each.causal_order for each in told if not (is_causal and (each.circular or each.overwritten))]
 
 
 def shown(seen: list[SessionView]) -> list[object]:

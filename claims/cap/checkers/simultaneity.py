@@ -32,7 +32,7 @@ class Simultaneous(SafetyProperty):
         first = self._first.setdefault(index, note)
         if first.node == note.node:
             return None
-        self.judged += 1
+        self.checked += 1
         if first.time == note.time:
             return None
         delay = milliseconds(note.time - first.time)
@@ -62,7 +62,7 @@ class Conserved(SafetyProperty):
         self._last[note.node] = note
         if previous is note:
             return None
-        self.judged += 1
+        self.checked += 1
         total, expected = _total(note), _total(self._first)
         if total == expected:
             return None

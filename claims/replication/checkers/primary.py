@@ -80,7 +80,7 @@ class ConsistentPrefix(SafetyProperty):
 
     def _match_state(self, note: Note, positions: list[int]) -> Anomaly | None:
         """Match the state greedily to its earliest position that is not before the replica's previous match."""
-        self.judged += 1
+        self.checked += 1
         index = bisect_left(positions, self._position_by_node.get(note.node, 0))
         if index == len(positions):
             return self._explain(note, positions)

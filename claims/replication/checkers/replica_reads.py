@@ -168,7 +168,7 @@ class ClientsSurvive(SafetyProperty):
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Report a crash of any process that is not a node."""
-        self.judged += note.kind == "crash"
+        self.checked += note.kind == "crash"
         if note.kind != "crash" or note.node in self.nodes:
             return None
         return anomaly_from_notes(

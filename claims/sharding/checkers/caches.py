@@ -151,7 +151,7 @@ class EvictsLeastRecentlyUsed(CacheProperty):
         """Compare the evicted key with the least recently used one."""
         if note.kind != "evicted" or not entries:
             return None
-        self.judged += 1
+        self.checked += 1
         oldest, (evicted, first) = next(iter(entries.values())), (identity(note.fact("key")), next(iter(entries)))
         if evicted == first or evicted not in entries:
             return None
@@ -175,7 +175,7 @@ class EvictsOnlyForNewKeys(CacheProperty):
         """Check that the key that caused an eviction is new to the shard."""
         if note.kind != "evicted":
             return None
-        self.judged += 1
+        self.checked += 1
         existing = entries.get(identity(note.fact("for_key")))
         if existing is None:
             return None
@@ -200,7 +200,7 @@ class WithinCapacity(CacheProperty):
         if note.kind != "cached":
             return None
         size = len(entries) + (identity(note.fact("key")) not in entries)
-        self.judged += size >= self._capacity
+        self.checked += size >= self._capacity
         if size <= self._capacity:
             return None
         headline = f"{note.node} holds {size} entries, but its capacity is {self._capacity}:"

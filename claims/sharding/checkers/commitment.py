@@ -29,7 +29,7 @@ class CommitAgreement(SafetyProperty):
             return None
         transaction, decision = note.facts
         first = self._first.setdefault(transaction, note)
-        self.judged += first.node != note.node
+        self.checked += first.node != note.node
         if first.node == note.node or first.fact("decision") == decision:
             return None
         headline = f"{first.node} and {note.node} decide differently on transaction {transaction}:"
@@ -52,7 +52,7 @@ class IrrevocableDecision(SafetyProperty):
         """Compare a decision with the same node's first decision on the transaction."""
         if note.kind != "concluded":
             return None
-        self.judged += 1
+        self.checked += 1
         transaction, decision = note.facts
         first = self._first.setdefault((note.node, transaction), note)
         if first.fact("decision") == decision:
@@ -86,7 +86,7 @@ class CommitsUnanimously(SafetyProperty):
             if value == "no":
                 self._no_votes.setdefault(transaction, note)
         elif value == "commit":
-            self.judged += 1
+            self.checked += 1
             vote, commit = self._no_votes.get(transaction), self._committed.setdefault(transaction, note)
         else:
             return None
@@ -147,7 +147,7 @@ class CommitsIfAllAgree(SafetyProperty):
         participants = request.fact("participants")
         if not isinstance(participants, tuple) or any(each not in votes for each in participants):
             return None
-        self.judged += 1
+        self.checked += 1
         if decision == "commit":
             return None
         headline = f"All participants of transaction {transaction} vote yes, but {note.node} aborts it:"

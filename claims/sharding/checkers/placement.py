@@ -26,7 +26,7 @@ class LocalScans(SafetyProperty):
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Check that the scanned range overlaps the shard's range."""
-        self.judged += 1
+        self.checked += 1
         first, last, begin, end = (number(note, name) for name in ("first", "last", "begin", "end"))
         if begin <= last and first <= end:
             return None

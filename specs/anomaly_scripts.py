@@ -64,7 +64,7 @@ def read_your_writes(context: ScriptContext) -> None:
     context.read(1, state=context.initial_state())
 
 
-def read_older_than_yours(context: ScriptContext) -> None:
+def read_misses_own_write(context: ScriptContext) -> None:
     """Update an object twice, then read the first update. For objects that can return to their initial state."""
     old = context.change(1)
     context.change(1)
