@@ -14,7 +14,6 @@ from __future__ import annotations
 import argparse
 import os
 import sys
-import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -23,32 +22,19 @@ from typing import Any, Final
 import msgspec
 
 from upheld.claims.exhaustive.builtin_scopes import SCOPES
-from upheld.claims.exhaustive.exhaust import exhaust
-from upheld.claims.exhaustive.scoping import resolve_scope
-from upheld.claims.exhaustive.stored import SHIPPED, StoredSearch, read_searches, sources_of, write_searches
+from upheld.claims.exhaustive.recompute import search_scope
+from upheld.claims.exhaustive.stored import SHIPPED, StoredSearch, read_searches, write_searches
 from upheld.claims.matrix import collect_kills, kill_jobs, store_kills, weaknesses, with_provenance
 from upheld.claims.mutant_search import run_jobs
-from upheld.claims.registry import BUILT_IN, Registry, load, open_registry
+from upheld.claims.registry import BUILT_IN, Registry, load
 from upheld.claims.stored_kills import KILLS, Kills, read_kills
 from upheld.harness.campaigns.executors import Job, Local
-from upheld.harness.campaigns.store import Store
-from upheld.harness.exhaustive.schedule import ScheduledPlan
-from upheld.harness.exhaustive.search import SearchOptions
 from upheld.histories.errors import UsageError
 
 CLAIMS: Final = Path(__file__).parents[1] / "claims"
 """Results are written to the repository, even if another copy of upheld is installed."""
 
 JOB_TIMEOUT_S: Final = 3_600.0
-
-
-def search_scope(system: str, scope: str, _seed: int) -> tuple[str, StoredSearch]:
-    """Model-check one scope in a worker, and return the overall verdict and the result to store."""
-    registry = open_registry()
-    problem = resolve_scope(ScheduledPlan(system=system, schedule=()), registry, scope)
-    with tempfile.TemporaryDirectory() as folder:
-        result = exhaust(problem, SearchOptions(), Store(Path(folder)))
-    return result.verdict, result.to_stored(sources_of(system, registry))
 
 
 def differences(old: Any, new: Any, path: str) -> Iterator[str]:

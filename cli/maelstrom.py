@@ -50,7 +50,9 @@ class MaelstromOptions:
     topology: Annotated[
         str, Option(metavar="T", help="Broadcast topology: grid, line, total, tree2, tree3 or tree4.")
     ] = "grid"
-    availability: Annotated[str, Option(metavar="A", help="Fraction of operations that must succeed, or total.")] = "0"
+    availability: Annotated[
+        str, Option(metavar="A", help="Fraction of operations that must succeed (0 to 1); total means all.")
+    ] = "0"
     consistency_models: Annotated[
         str, Option(metavar="M", help="Consistency models to check, comma-separated; Elle's names also work.")
     ] = ""
@@ -149,13 +151,22 @@ def nanoseconds(option: str, seconds: float) -> int:
 def maelstrom(
     output: Output,
     arguments: Annotated[
-        list[str] | None, Argument(metavar="[test] [-- ARGUMENT...]", help="Arguments for the node.")
+        list[str] | None,
+        Argument(
+            metavar="[test] [-- ARGUMENT...]",
+            help="Arguments for the node. A leading `test` is accepted, as in Maelstrom.",
+        ),
     ] = None,
     *,
     options: MaelstromOptions,
     test_count: Annotated[int, Option(min=1, metavar="N", help="Number of seeds to try; stops at a failure.")] = 1,
     time: Annotated[
-        str, Option(metavar="MODE", help="Time mode: auto, cooperative, preload, kernel or real.")
+        str,
+        Option(
+            metavar="MODE",
+            help="How the program's time is controlled: cooperative (it signals when idle), preload (its libc calls are "
+            "intercepted), kernel (its threads are polled), real, or auto (the first that works).",
+        ),
     ] = "auto",
     shrink_starts: Annotated[int, Option(min=0, metavar="N", help="Maximum process starts while shrinking.")] = 300,
     store: StoreOption = STORE,

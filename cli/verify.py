@@ -29,8 +29,17 @@ def verify(
         ),
     ] = None,
     *,
-    variant: Annotated[str, Option(help=f"Variant to test: {', '.join(VARIANTS)}, or all.")] = "all",
-    runs: Annotated[int | None, Option(min=1, help="Conclusive runs per claim. Default: set by each system.")] = None,
+    variant: Annotated[
+        str,
+        Option(
+            help="Variant to test: reference, as-written (the guide's code), as-meant (with its Go mistakes fixed), "
+            "as-stated (the guide's statements taken literally), or all."
+        ),
+    ] = "all",
+    runs: Annotated[
+        int | None,
+        Option(min=1, help="Runs per claim, not counting vacuous or undecided ones. Default: set by each system."),
+    ] = None,
     options: CampaignOptions,
 ) -> Status:
     """Test claims in the simulator and report the verdicts.

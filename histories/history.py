@@ -214,7 +214,7 @@ class History(Sequence[Event]):
             MalformedHistory: A completion has no invocation, or differs from it in action or key; a process has two
                 open operations; an ok read has no value; or an event has no time although the header orders by time.
         """
-        return pair(self.columns, positions=self._places, where=self.where)
+        return pair(self.columns, positions=self._positions, where=self.where)
 
     @cached_property
     def remarks(self) -> tuple[str, ...]:
@@ -223,7 +223,7 @@ class History(Sequence[Event]):
         return (*self.notes, *self.pairing.remarks, *((BACKWARD_TIMES_NOTE,) if backwards else ()))
 
     @property
-    def _places(self) -> npt.NDArray[np.int64]:
+    def _positions(self) -> npt.NDArray[np.int64]:
         """Each row's position in real-time order."""
         if self.header.order == "lines":
             return self.columns.index
@@ -232,7 +232,7 @@ class History(Sequence[Event]):
     @cached_property
     def keeps_own_order(self) -> bool:
         """Whether real-time order preserves each process's own order. Clock error can break it."""
-        return self.header.order == "lines" or keeps_own_order(self.columns, self._places)
+        return self.header.order == "lines" or keeps_own_order(self.columns, self._positions)
 
     def as_timed(self) -> History:
         """Return the history ordered by its exact timestamps, ignoring clock error and breaking ties by line.
@@ -249,7 +249,7 @@ class History(Sequence[Event]):
         if self.header.order == "lines":
             return self
         history = _Pinned(self.columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines)
-        history.places = self._places
+        history.pinned_positions = self._positions
         return history
 
     def in_order(self) -> History:
@@ -257,11 +257,11 @@ class History(Sequence[Event]):
         if self.header.order == "lines":
             return self
         source = self if self.keeps_own_order else self.as_timed()
-        return self._select(np.argsort(source._places, kind="stable"))  # noqa: SLF001  # same class
+        return self._select(np.argsort(source._positions, kind="stable"))  # noqa: SLF001  # same class
 
     @property
     def nil_reads(self) -> tuple[Operation, ...]:
-        """The ok reads of null. A verdict that depends on them also depends on `nil_read`, and must say so."""
+        """The ok reads of null. A verdict that depends on them must report the header's `nil_read` setting."""
         return operations(self.columns, self.pairing.take(nil_reads(self.columns, self.pairing)))
 
     def without(self, operations: Iterable[Operation]) -> History:
@@ -305,24 +305,24 @@ class _AsTimed(History):
     """A history ordered by its exact timestamps, ignoring clock error."""
 
     @property
-    def _places(self) -> npt.NDArray[np.int64]:
+    def _positions(self) -> npt.NDArray[np.int64]:
         return ranks(self.columns.index, self.columns.time)
 
 
 class _Pinned(History):
     """A history whose real-time positions are inherited from the history it was selected from."""
 
-    places: npt.NDArray[np.int64] | None = None
+    pinned_positions: npt.NDArray[np.int64] | None = None
 
     @property
-    def _places(self) -> npt.NDArray[np.int64]:
-        return super()._places if self.places is None else self.places
+    def _positions(self) -> npt.NDArray[np.int64]:
+        return super()._positions if self.pinned_positions is None else self.pinned_positions
 
     def _select(self, selection: Any) -> History:
         part = _Pinned(
             self.columns.take(selection), header=self.header, notes=self.notes, path=self.path, lines=self.lines
         )
-        part.places = self._places[selection]
+        part.pinned_positions = self._positions[selection]
         return part
 
 

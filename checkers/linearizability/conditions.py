@@ -32,7 +32,7 @@ class _CrashBoundedHistory(History):
         """The client operations. Only those without any completion event stay open forever."""
         pairing = super().pairing
         return structs.replace(
-            pairing, ended=np.where(pairing.completion == ABSENT, ABSENT, self._places[pairing.completion])
+            pairing, ended=np.where(pairing.completion == ABSENT, ABSENT, self._positions[pairing.completion])
         )
 
 

@@ -138,7 +138,9 @@ def describe_message_chain(facts: Sequence[Note], trace: Trace) -> tuple[str, ..
     assert begin is not None, "the first event must be in the trace"
     assert end is not None, "the last event must be in the trace"
     if not begin.precedes(end):
-        return (f"In between, no message from {first.node} reached {last.node}, directly or indirectly.",)
+        return (
+            f"Between the events listed, no message from {first.node} reached {last.node}, directly or indirectly.",
+        )
     steps = order.path(begin, end)[1:-1]
     sent, delivered = steps[::2], steps[1::2]
     lines = (_format_message(post, delivery) for post, delivery in zip(sent, delivered, strict=True))

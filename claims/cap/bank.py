@@ -119,7 +119,7 @@ trials: Final = partial(Trials, system="bank", workload="transfers", faults="sto
 """A `Trials` factory, so that the claims about the bank share their runs."""
 
 
-GUIDE: Final = "guide, 1, Banking System"
+GUIDE: Final = "guide, chapter 1, Banking System"
 BOUND: Final = "20 maximum election timeouts plus one client timeout after the faults heal"
 
 _claim: Final = partial(Claim, chapter="cap", variants=tuple(SYSTEM.variants))

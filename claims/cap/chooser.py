@@ -11,7 +11,7 @@ from ...impl.cap.chooser import CAPSystemChooser
 from ..claim import Claim, Derived, Examination
 from .classes import check_sacrifices_one, classes_of
 
-GUIDE: Final = "guide, 1, CAP System Chooser"
+GUIDE: Final = "guide, chapter 1, CAP System Chooser"
 
 EXPECTED_CHOICES: Final[Mapping[tuple[bool, bool, bool], str]] = {
     (False, False, False): "CA",

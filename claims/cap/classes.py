@@ -112,7 +112,7 @@ def cap_claims(system: System) -> tuple[Claim, ...]:
             id=f"{CLAIM_PREFIX}{system.name}",
             chapter="cap",
             statement=f"During a partition, {system.name} is never both consistent and available, as CAP predicts.",
-            source="guide, 1: 'When a network partition occurs (nodes can't communicate), you must choose'",
+            source="guide, chapter 1: 'When a network partition occurs (nodes can't communicate), you must choose'",
             by=Examination(examine=CapExperiment(system)),
             variants=tuple(system.variants),
         ),

@@ -177,7 +177,7 @@ trials: Final = partial(Trials, system="feed", workload="posting", faults="storm
 """A `Trials` factory, so that most claims about the feed share their runs."""
 
 
-GUIDE: Final = "guide, 1, Social Media Feed"
+GUIDE: Final = "guide, chapter 1, Social Media Feed"
 STORING_VARIANTS: Final = ("reference", "as-meant")
 """The variants that store posts. As written, no node ever stores one."""
 
@@ -195,7 +195,7 @@ CLAIMS: Final = (
         id="feed.converges",
         kind="eventually",
         statement="Every acknowledged post eventually appears at all nodes.",
-        source="guide, 5, What is Eventual Consistency: 'the system will eventually become consistent'",
+        source="guide, chapter 5, What is Eventual Consistency: 'the system will eventually become consistent'",
         by=trials(check_convergence),
         antecedent=posts_in_cuts,
         bound="10 anti-entropy periods plus 4 maximum message delays after the faults heal",

@@ -14,7 +14,7 @@ from .checkers.availability import UnavailableWithoutQuorum
 from .checkers.simultaneity import Simultaneous
 from .classes import check_availability, check_sacrifices_one, classes_of
 
-GUIDE: Final = "guide, 1, Why Only Two Out of Three"
+GUIDE: Final = "guide, chapter 1, Why Only Two Out of Three"
 MUST_CHOOSE: Final = f"{GUIDE}: 'When a network partition occurs (nodes can't communicate), you must choose'"
 
 
@@ -57,7 +57,7 @@ CLAIMS: Final = (
     _claim(
         id="cap.same_data_same_time",
         statement="All replicas apply each update at the same instant.",
-        source="guide, 1, Understanding the CAP Theorem: 'All nodes see the same data at the same time'",
+        source="guide, chapter 1, Understanding the CAP Theorem: 'All nodes see the same data at the same time'",
         by=_of_raft(Simultaneous()),
         variants=("as-stated",),
         required=False,
@@ -81,7 +81,7 @@ CLAIMS: Final = (
     _claim(
         id="cap.single_node_ca",
         statement="A single node, which cannot be partitioned, is both linearizable and available.",
-        source="guide, 1, `ChooseSystem`: 'CA System - Single node database'",
+        source="guide, chapter 1, `ChooseSystem`: 'CA System - Single node database'",
         by=_of_raft(
             all_of(on_history(Linearizable(KeyValue())), check_availability), settings={"sessions_max": 1000}, nodes=1
         ),

@@ -67,7 +67,7 @@ trials: Final = partial(Trials, system="multipaxos", workload="key-value", fault
 """The default trials. All Multi-Paxos claims share their runs."""
 
 
-GUIDE: Final = "guide, 2, takeaways: 'both ensure safety and liveness'"
+GUIDE: Final = "guide, chapter 2, takeaways: 'both ensure safety and liveness'"
 PAXOS_MADE_SIMPLE: Final = "Lamport, Paxos Made Simple"
 
 _claim: Final = partial(Claim, chapter="consensus", variants=("reference",))

@@ -168,7 +168,7 @@ trials: Final = partial(Trials, system="paxos", workload="decree", faults="storm
 """The default trials. All Paxos claims except `paxos.duel` share their runs."""
 
 
-GUIDE: Final = "guide, 2, takeaways: 'both ensure safety and liveness'"
+GUIDE: Final = "guide, chapter 2, takeaways: 'both ensure safety and liveness'"
 PAXOS_MADE_SIMPLE: Final = "Lamport, Paxos Made Simple"
 
 _claim: Final = partial(Claim, chapter="consensus", variants=("reference",))

@@ -86,7 +86,7 @@ SYSTEM: Final = System(
             client=StoreClient,
             workloads={"key-value": GetsAndPuts(actions=("get", "put", "delete", "cas"), after_heal=3)},
             mutants=MUTANTS,
-            masks=MASKS,
+            masks=MASKS,  # changes that some mutants need in order to be detectable
             settings=SETTINGS,
             ranges={
                 "election_max_ns": election_max_ns,
@@ -142,7 +142,7 @@ def is_write(operation: Operation) -> bool:
     return operation.action in WRITES
 
 
-GUIDE: Final = "guide, 2, Consensus Algorithms"
+GUIDE: Final = "guide, chapter 2, Consensus Algorithms"
 RAFT_PAPER: Final = "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (extended version)"
 BOUND: Final = "20 maximum election timeouts plus one client timeout after the heal"
 
@@ -197,7 +197,7 @@ CLAIMS: Final = (
         id="raft.refines",
         statement="Refinement: the trace of votes, log changes, snapshots and membership changes is a behavior of the "
         "Raft specification.",
-        source=f"{RAFT_PAPER}, 5 to 7",
+        source=f"{RAFT_PAPER}, sections 5 to 7",
         by=trials(Refines(RAFT_LOG)),
         antecedent=elections,
         variants=("reference",),

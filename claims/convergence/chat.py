@@ -112,7 +112,7 @@ trials: Final = partial(Trials, system="chat", workload="conversation", faults="
 """The default trials. All chat claims share their runs."""
 
 
-GUIDE: Final = "guide, 5, Vector Clocks"
+GUIDE: Final = "guide, chapter 5, Vector Clocks"
 CAUSAL_PAPER: Final = "Birman, Schiper and Stephenson, Lightweight causal and atomic group multicast"
 
 _claim: Final = partial(Claim, chapter="convergence")
@@ -137,7 +137,7 @@ CLAIMS: Final = (
         id="chat.delivered",
         kind="eventually",
         statement="Eventual delivery: every node delivers every acknowledged message.",
-        source="guide, 5, What is Eventual Consistency: 'the system will eventually become consistent'",
+        source="guide, chapter 5, What is Eventual Consistency: 'the system will eventually become consistent'",
         by=trials(check_delivery),
         antecedent=undelivered_at_heal,
         bound="10 anti-entropy periods plus 4 maximum message delays after the heal",

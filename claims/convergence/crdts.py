@@ -128,7 +128,7 @@ def data_type_of(evidence: Evidence) -> type[DataType]:
 CRDT_PAPER: Final = "Shapiro and others, A comprehensive study of convergent and commutative replicated data types"
 DELTA_PAPER: Final = "Almeida, Shoker and Baquero, Delta state replicated data types"
 LIST_PAPER: Final = "Attiya and others, Specification and complexity of collaborative text editing"
-GUIDE: Final = "guide, 5, takeaways: 'conflict-free replicated data types'"
+GUIDE: Final = "guide, chapter 5, takeaways: 'conflict-free replicated data types'"
 
 
 class CrdtDescription(NamedTuple):

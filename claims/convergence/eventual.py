@@ -11,7 +11,7 @@ from ...checkers.verdict import Upheld, Verdict, most_severe
 from ...impl.node import MS
 from ..claim import Claim, Derived, Trials
 
-GUIDE: Final = "guide, 5, What is Eventual Consistency"
+GUIDE: Final = "guide, chapter 5, What is Eventual Consistency"
 
 CONVERGENCE_CLAIMS: Final = (
     "feed.converges",

@@ -112,7 +112,7 @@ REJECTS_UNKNOWN_PRODUCTS: Final = RefusesUnknown(
     makes=frozenset({"add"}), changes=frozenset({"update", "remove"}), refusal=NOT_FOUND
 )
 
-GUIDE: Final = "guide, 3, Data Replication"
+GUIDE: Final = "guide, chapter 3, Data Replication"
 BOUND: Final = (
     "20 maximum election timeouts plus one client timeout after the heal or the last write, whichever is later"
 )

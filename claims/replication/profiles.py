@@ -169,7 +169,7 @@ SKEW_TRIALS: Final = trials(
 TRIES_MAX: Final = 200
 """The maximum number of state pairs or triples tested per law and run."""
 
-GUIDE: Final = "guide, 3, Master-Master Replication"
+GUIDE: Final = "guide, chapter 3, Master-Master Replication"
 
 _claim: Final = partial(Claim, chapter="replication")
 

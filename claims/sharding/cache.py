@@ -163,7 +163,7 @@ trials: Final = partial(Trials, system="cache", workload="lookups", faults="stor
 """The default trials. Most cache claims share their runs."""
 
 
-GUIDE: Final = "guide, 4, Hash-Based Sharding"
+GUIDE: Final = "guide, chapter 4, Hash-Based Sharding"
 
 _claim: Final = partial(Claim, chapter="sharding")
 

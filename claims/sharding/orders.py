@@ -155,7 +155,7 @@ trials: Final = partial(Trials, system="orders", workload="customers", faults="s
 
 
 SET_ACTIONS: Final[Mapping[str, Any]] = {"adds": ("create",), "read": "list"}
-GUIDE: Final = "guide, 4, Range-Based Sharding"
+GUIDE: Final = "guide, chapter 4, Range-Based Sharding"
 
 _claim: Final = partial(Claim, chapter="sharding")
 
@@ -164,7 +164,7 @@ CLAIMS: Final = (
         id="sharding.fault_isolation",
         statement="Fault isolation: while one shard of the order store is down, operations on the others complete "
         "within the client timeout.",
-        source="guide, 4, Why Sharding: 'Failure of one shard doesn't affect others'",
+        source="guide, chapter 4, Why Sharding: 'Failure of one shard doesn't affect others'",
         by=trials(check_fault_isolation, faults="crash"),
         antecedent=requests_during_outage,
         must_kill=("asks-every-shard", "off-by-one"),

@@ -91,7 +91,7 @@ trials: Final = partial(Trials, system="transactions", workload="transactions", 
 """The default trials. All claims except `txn.blocking` share their runs."""
 
 
-GUIDE: Final = "guide, 4, Sharding: 'maintaining ACID across shards'"
+GUIDE: Final = "guide, chapter 4, Sharding: 'maintaining ACID across shards'"
 BERNSTEIN_BOOK: Final = "Bernstein, Hadzilacos and Goodman, 'Concurrency Control and Recovery in Database Systems', 7.3"
 
 _claim: Final = partial(Claim, chapter="sharding", variants=("reference",))

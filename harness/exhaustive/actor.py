@@ -1,4 +1,4 @@
-"""The base class of untimed nodes and clients: their code and timers, advanced one step at a time."""
+"""The base class of nodes and clients in the exhaustive search, which has no global clock and takes one step at a time."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Reaction:
         sent: The messages sent.
         observations: The notes and events, in order.
         syncs: The number of disk syncs in the handler.
-        findings: The exceptions in the code.
+        findings: The exceptions raised by the node or client under test.
     """
 
     sent: list[Envelope] = field(default_factory=list)
@@ -72,7 +72,7 @@ class Actor(ABC):
         self.name = self.address = name
         self.clock = TimerClock()
         self._plan, self._variant = plan, variant
-        self._code: Any = None
+        self._instance: Any = None
         self._incarnations = 0
         self._timers: dict[str, int] = {}
         self._out, self._reaction = RecordingOutbox(), Reaction()
@@ -107,38 +107,38 @@ class Actor(ABC):
         return self._reaction
 
     def state(self) -> Hashable | None:
-        """Return a snapshot of all state that affects future steps. The clock and RNG count if the code holds them."""
-        fields = (self._code, self._incarnations, sorted(self._timers.items()), self._durable_state())
+        """Return a snapshot of all state that affects future steps. The clock and RNG count if the instance refers to them."""
+        fields = (self._instance, self._incarnations, sorted(self._timers.items()), self._durable_state())
         return snapshot(fields, without=(self._out, self._plan.settings))
 
     def _create_code(self, factory: Any, **context_fields: Any) -> None:
         self._incarnations += 1
-        self._code, self._timers, self._out = None, {}, RecordingOutbox()
+        self._instance, self._timers, self._out = None, {}, RecordingOutbox()
         self.clock = TimerClock((self._incarnations - 1) * INCARNATION_OFFSET_NS)
         rng = SeededRng(stream(self._plan.seed, "dice", f"{self.name}/{self._incarnations}"))
         context = Context(
             self.address, self._plan.node_ids, self.clock, rng, settings=self._plan.settings, **context_fields
         )
         try:
-            self._code = factory(context)
+            self._instance = factory(context)
         except Exception as error:  # noqa: BLE001  # any exception in a factory is a finding
             self._note("crash", self._record_finding(error))
 
     def _handle(self, move: Move | None, handler: str, *arguments: Any) -> None:
         """Call a handler and apply its effects, up to the crash if there is one."""
-        if self._code is None:
+        if self._instance is None:
             return
-        out, reason, last_sync = self._out, "", move.crash_in_sync if move else 0
+        out, reason, crash_at_sync = self._out, "", move.crash_in_sync if move else 0
         try:
-            getattr(self._code, handler)(*arguments, out)
+            getattr(self._instance, handler)(*arguments, out)
         except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
-            reason, last_sync = self._record_finding(error), 1
+            reason, crash_at_sync = self._record_finding(error), 1
         effects, out.effects = out.effects, []
         syncs = [index for index, effect in enumerate(effects) if effect.name == "sync"]
-        for effect in effects[: syncs[last_sync - 1]] if 0 < last_sync <= len(syncs) else effects:
-            if out is self._out:
+        for effect in effects[: syncs[crash_at_sync - 1]] if 0 < crash_at_sync <= len(syncs) else effects:
+            if out is self._out:  # a crash replaces the outbox
                 self._apply_effect(effect, move)
-        if last_sync and out is self._out:
+        if crash_at_sync and out is self._out:
             self._crash(reason or "crash", restarts=move is not None)
 
     def _apply_effect(self, effect: Effect, move: Move | None) -> None:

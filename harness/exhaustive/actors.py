@@ -47,10 +47,10 @@ class NodeActor(Actor):
                 self._reaction.syncs += move is not None
 
     def _crash(self, reason: str, *, restarts: bool) -> None:
-        if self._code is not None:
+        if self._instance is not None:
             self._note("crash", reason)
         self._disk.crash()
-        self._code, self._timers = None, {}
+        self._instance, self._timers = None, {}
         if restarts:
             self._start_incarnation()
 

@@ -83,7 +83,7 @@ class _TimeModeChooser:
         plan = replace(plan, program=replace(plan.program, time=mode))
         try:
             with self.store.stream(plan) as history:
-                checked = MaelstromWorld(takes_offer=not self.is_forced, history=history).run(plan)
+                checked = MaelstromWorld(prefers_cooperative=not self.is_forced, history=history).run(plan)
         except UsageError as error:
             clear_running(self.store)
             if not isinstance(error, UncontrolledTime):

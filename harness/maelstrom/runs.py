@@ -61,7 +61,7 @@ def run_program(
     plan: Plan,
     *,
     trace: Literal["notes", "full"] = "notes",
-    takes_offer: bool = False,
+    prefers_cooperative: bool = False,
     history: HistoryBuilder | None = None,
 ) -> ProgramRun:
     """Run a plan up to the first protocol violation and check it. The options are passed to `run_plan` and the host.
@@ -77,7 +77,7 @@ def run_program(
             return []
         return [{"type": "topology", "topology": neighbors(settings.topology, context.peers)}]
 
-    host = ProgramHost(greetings, takes_offer=takes_offer)
+    host = ProgramHost(greetings, prefers_cooperative=prefers_cooperative)
     variant = Variant(
         nodes=host.node, client=workload.client, workloads={}, services=SERVICES, host=host, drops_late=True
     )

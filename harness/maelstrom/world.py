@@ -49,7 +49,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
     faults = frozenset(FAULTS) - {"rollback", *(kind.name for kind in disks.KINDS)}
 
     trace: Literal["notes", "full"] = "notes"
-    takes_offer: bool = False
+    prefers_cooperative: bool = False
     history: HistoryBuilder | None = None
 
     def why_unsupported(self, fault: str, /) -> str:
@@ -60,7 +60,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
     def run(self, plan: Plan, /) -> ProgramRun:
         # The simulator reports unknown kinds, with suggestions.
         self.check_faults(sorted(fault.fault for fault in plan.faults if fault.fault in FAULTS))
-        return run_program(plan, trace=self.trace, takes_offer=self.takes_offer, history=self.history)
+        return run_program(plan, trace=self.trace, prefers_cooperative=self.prefers_cooperative, history=self.history)
 
     @classmethod
     def save(cls, checked: ProgramRun, store: Path, name: str, /) -> Path:

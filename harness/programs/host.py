@@ -37,7 +37,7 @@ class ProgramHost:
 
     Args:
         greetings: Returns the requests that a node receives after `init`, on every start.
-        takes_offer: Whether to abort with `UncontrolledTime` if the program turns out to support cooperative time.
+        prefers_cooperative: Whether to abort with `UncontrolledTime` if the program turns out to support cooperative time.
 
     Attributes:
         starts: The number of processes started.
@@ -45,9 +45,9 @@ class ProgramHost:
     """
 
     def __init__(
-        self, greetings: Callable[[Context], Iterable[Mapping[str, Any]]], *, takes_offer: bool = False
+        self, greetings: Callable[[Context], Iterable[Mapping[str, Any]]], *, prefers_cooperative: bool = False
     ) -> None:
-        self._takes_offer = takes_offer
+        self._prefers_cooperative = prefers_cooperative
         self.starts = 0
         self.logs: dict[str, bytes] = {}
         self._greetings = greetings
@@ -78,11 +78,11 @@ class ProgramHost:
         """Create a new incarnation. Its process starts in `on_start`."""
         program, folder = self._program, self._root / context.id
         folder.mkdir(exist_ok=True)
-        takes_offer = self._takes_offer and program.time != "says"
+        prefers_cooperative = self._prefers_cooperative and program.time != "says"
         controller = self._controllers[context.id] = (
-            RealTime(context.clock, program.patience_s, self._pace, takes_offer=takes_offer)
+            RealTime(context.clock, program.patience_s, self._pace, prefers_cooperative=prefers_cooperative)
             if program.time == "real"
-            else VIRTUAL[program.time](context.clock, program.patience_s, takes_offer=takes_offer)
+            else VIRTUAL[program.time](context.clock, program.patience_s, prefers_cooperative=prefers_cooperative)
         )
         self.starts += 1
         launch = Launch(

@@ -53,8 +53,8 @@ class ProgramNode:
             elif name == "greet":
                 self._greet(out)
             else:
-                message_text = f"did not answer {self._greetings[0]['type']} within {GREETING_NS // SECOND} s: does it flush its output?"
-                raise Misbehaviour("not-started", message_text)
+                text = f"did not answer {self._greetings[0]['type']} within {GREETING_NS // SECOND} s: does it flush its output?"
+                raise Misbehaviour("not-started", text)
 
     @contextmanager
     def _report_violations(self, out: Outbox) -> Iterator[None]:
@@ -103,12 +103,10 @@ class ProgramNode:
         fields = body.fields
         if not self._greetings or fields.get("in_reply_to") in range(1, self._greeted + 1):
             return
-        request_type, number = self._greetings.popleft()["type"], self._greeted + 1
-        if (fields.get("type"), fields.get("in_reply_to")) != (f"{request_type}_ok", number):
-            message_text = (
-                f"answered {request_type} with {quoted(body.json)}, and not with {request_type}_ok in reply to {number}"
-            )
-            raise Misbehaviour("malformed-reply", message_text)
+        kind, number = self._greetings.popleft()["type"], self._greeted + 1
+        if (fields.get("type"), fields.get("in_reply_to")) != (f"{kind}_ok", number):
+            text = f"answered {kind} with {quoted(body.json)}, and not with {kind}_ok in reply to {number}"
+            raise Misbehaviour("malformed-reply", text)
         self._greeted = number
         out.cancel_timer("silence")
         out.set_timer("greet", 0)

@@ -13,7 +13,7 @@ POLL_INTERVAL_NS: Final = MS
 """The interval at which each program's output is polled."""
 
 LAG_MAX_NS: Final = 10 * MS
-"""The maximum lag that the simulator catches up on. More would give programs too little real time."""
+"""The most that virtual time may lag the system clock. Any excess is dropped, because catching up would starve the programs."""
 
 
 class Pace:
@@ -34,8 +34,8 @@ class Pace:
 class RealTime(TimeController):
     """Polls a program in real time. The run waits for its first output, because starting may be slow."""
 
-    def __init__(self, clock: Clock, timeout_s: float, pace: Pace, *, takes_offer: bool) -> None:
-        super().__init__(clock, timeout_s, takes_offer=takes_offer)
+    def __init__(self, clock: Clock, timeout_s: float, pace: Pace, *, prefers_cooperative: bool) -> None:
+        super().__init__(clock, timeout_s, prefers_cooperative=prefers_cooperative)
         self._pace, self._is_starting = pace, True
 
     def step(self, line: bytes) -> int:

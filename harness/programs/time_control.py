@@ -37,7 +37,7 @@ class TimeController(ABC):
     Args:
         clock: The node's clock.
         timeout_s: The real-time limit for one step.
-        takes_offer: Whether to switch to cooperative time if the program supports it.
+        prefers_cooperative: Whether to switch to cooperative time if the program supports it.
 
     Attributes:
         sent: The messages that the program has printed, each with its destination.
@@ -46,10 +46,10 @@ class TimeController(ABC):
     has_clock: ClassVar[bool] = False
     """Whether the program reads the time from the node's simulated clock."""
 
-    def __init__(self, clock: Clock, timeout_s: float, *, takes_offer: bool) -> None:
+    def __init__(self, clock: Clock, timeout_s: float, *, prefers_cooperative: bool) -> None:
         self.child = Child()
         self.sent: list[tuple[str, Body]] = []
-        self._clock, self._timeout_s, self._takes_offer = clock, timeout_s, takes_offer
+        self._clock, self._timeout_s, self._prefers_cooperative = clock, timeout_s, prefers_cooperative
 
     def start(self, launch: Launch) -> None:
         self.child.start(launch, {})
@@ -78,7 +78,7 @@ class TimeController(ABC):
             output, body = parse_output(line)
             if body is not None:
                 self.sent.append((output.dest, body))
-            elif self._takes_offer:
+            elif self._prefers_cooperative:
                 raise UncontrolledTime("it uses cooperative time", "says")
             else:
                 done = output

@@ -1,4 +1,4 @@
-"""The short notation (`histories.event_notation`) as a file format, for histories written by hand."""
+"""One event per line, such as `0 invoke put x: 1`, for histories written by hand."""
 
 from __future__ import annotations
 

@@ -124,7 +124,7 @@ SESSIONS: Final = (
     ),
     _session(
         id="session.monotonic-writes.weak",
-        description="a session's writes are ordered in session order",
+        description="the global write order respects each session's order",
         axioms=("return-value", "monotonic-writes-weak"),
         source=f"{VIOTTI}, 3.3",
     ),
@@ -327,7 +327,7 @@ REGISTERS: Final = (
 ISOLATION: Final = (
     _isolation(
         id="isolation.read-uncommitted",
-        description="transactions write in one order",
+        description="write-write dependencies have no cycle (no G0)",
         refuted_by=("G0",),
         cost="O(n) for n operations",
         source=f"{ADYA}, PL-1",
@@ -396,7 +396,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.snapshot.parallel",
-        description="causal, and of two transactions that write the same key one saw the other",
+        description="causal, and if two transactions write the same key, one sees the other",
         axioms=("no-conflict",),
         implies=("isolation.causal", "isolation.update-atomic", "isolation.consistent-view"),
         refuted_by=("G-single-session",),
@@ -413,7 +413,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.snapshot",
-        description="a transaction reads from a snapshot, and of two concurrent ones that write the same key one aborts",
+        description="a transaction reads from a snapshot, and if two concurrent ones write the same key, one aborts",
         axioms=("prefix", "no-conflict"),
         implies=("isolation.consistent-view",),
         refuted_by=("G-nonadjacent",),

@@ -131,7 +131,7 @@ ANOMALIES: Final[Mapping[str, AnomalyKind]] = {
         AnomalyKind("non-monotonic-read", "t reads from u, then reads a key as it was before u", "a transaction goes back in time"),
         AnomalyKind("fractured-read", "t reads from u, and reads another key of u as it was before", "a transaction sees half of another"),
         AnomalyKind("lost-update", "two transactions read the same version of x, and both write x", "an update is overwritten by one that had not seen it"),
-        AnomalyKind("G-single", "cycle with one rw", "a transaction sees another's effects and misses them, too"),
+        AnomalyKind("G-single", "a dependency cycle with exactly one anti-dependency (rw) edge", "a transaction sees some of another's effects but misses others (read skew)"),
         AnomalyKind("long-fork", "two readers order two writers in opposite ways", "two observers disagree about what came first"),
         AnomalyKind("G-nonadjacent", "cycle whose rw edges are never adjacent", "no assignment of snapshots explains the reads"),
         AnomalyKind("G2-item", "cycle with rw edges", "transactions miss each other's effects"),

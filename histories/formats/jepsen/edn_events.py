@@ -120,7 +120,7 @@ class _EventReader:
 
     def is_between_events(self) -> bool:
         """Return whether the parser is between two events."""
-        return self._reader.is_between
+        return self._reader.between_forms
 
     def count(self, lines: int, _events: int) -> None:
         """Advance past the lines that the fast path has read."""
@@ -130,7 +130,7 @@ class _EventReader:
     def take(self, piece: bytes, line: int) -> None:
         """Add the events that end in `piece`. A malformed one is skipped if reading is lenient."""
         self._next_line = line + piece.endswith(b"\n")
-        if not self._reader.is_inside:
+        if not self._reader.in_form:
             self._event_line = line
         elif self._draft.lenient and piece[:1] in b"{#":  # a new event starts, so the previous one is incomplete
             self._skip_or_raise(MalformedHistory("the event is incomplete"), self._event_line)
@@ -142,14 +142,14 @@ class _EventReader:
             return
         for form in forms:
             self._add(form, line)
-        self._event_bytes = 0 if forms or not self._reader.is_inside else self._event_bytes + len(piece)
+        self._event_bytes = 0 if forms or not self._reader.in_form else self._event_bytes + len(piece)
         if self._event_bytes > self._draft.limits.line_bytes_max:
             raise self._draft.limits.exceeded("line_bytes_max", "an event has more bytes", line=self._event_line)
 
     def _forms(self, text: str) -> list[Any]:
         """Return the forms that end in `text`. Plain forms take a faster path through the Rust core and a JSON decoder."""
         if (
-            self._reader.is_between
+            self._reader.between_forms
             and self._draft.limits.depth_max >= _PLAIN_DEPTH
             and (plain := edn_as_json(text)) is not None
         ):

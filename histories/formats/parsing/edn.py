@@ -98,19 +98,19 @@ class EdnReader:
         self.tags: set[str] = set()
 
     @property
-    def is_inside(self) -> bool:
+    def in_form(self) -> bool:
         """Whether a form is incomplete."""
         return len(self._stack) > 1 or bool(self._string)
 
     @property
-    def is_between(self) -> bool:
+    def between_forms(self) -> bool:
         """Whether the parser is between two top-level forms."""
-        return not (self._enclosed or self.is_inside or self._is_finished)
+        return not (self._enclosed or self.in_form or self._is_finished)
 
     @property
     def is_open(self) -> bool:
         """Whether a form or the enclosing collection is incomplete."""
-        return self.is_inside or bool(self._enclosure)
+        return self.in_form or bool(self._enclosure)
 
     def feed(self, text: str) -> list[Any]:
         """Return the forms completed by `text`. A chunk must not end inside a word, a comment or an escape.

@@ -61,7 +61,7 @@ def test_what_was_sent_before_the_first_event_or_came_after_the_last_is_no_way()
         @25 n3 deliver m2 n1 append_entries
     """
     assert story(ElectionSafety().check(trace(text))).endswith(
-        "In between, no message from n1 reached n3, directly or indirectly."
+        "Between the events listed, no message from n1 reached n3, directly or indirectly."
     )
 
 

@@ -91,7 +91,7 @@ impl Object for Container {
         1
     }
 
-    /// Peeks and empty results change nothing, and elements outside the core are independent of it.
+    /// Peeks and empty results change nothing, and other elements do not affect the counterexample `core`.
     fn is_independent(&self, operations: &Operations, each: usize, core: &[u32]) -> bool {
         let element =
             |each: usize| if operations.kind[each] == ADD { operations.first[each] } else { operations.result[each] };

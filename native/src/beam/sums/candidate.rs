@@ -9,7 +9,7 @@ const READ_BONUS: i64 = 2_000;
 const REJECTION_BONUS: i64 = 300;
 /// Maximum number of unused pending updates that a candidate remembers.
 const SPARE_MAX: usize = 64;
-/// The trail link before the first update.
+/// The parent of the first update in the trail, the linked list of the updates that candidates have applied.
 pub const START: u32 = u32::MAX;
 /// The `idle_updates` count of a candidate that can no longer satisfy some read.
 const DEAD: u32 = u32::MAX;
@@ -25,9 +25,9 @@ pub struct SumsCandidate {
     pub invoked: u32,
     /// The accumulated cost of all moves.
     pub cost: i64,
-    /// The distance to the nearest open read when it last decreased, or NEVER if there was no read.
+    /// The smallest recent difference between `sums` and an open read's result, or NEVER if there was no read.
     pub read_distance: i64,
-    /// The number of updates since then that were applied while a read was due.
+    /// The number of updates applied since `read_distance` last decreased, while a read had to complete next.
     pub idle_updates: u32,
     /// The position of the last update in the trail.
     pub trail: u32,
@@ -40,8 +40,8 @@ impl SumsCandidate {
         first
     }
 
-    /// Collects one (kind, update) per kind, with at most `pending_max` pending ones last. Returns how many are not
-    /// pending.
+    /// Collects one (kind, update) pair for each kind of update: first the completed ones, then at most `pending_max`
+    /// pending ones. Returns the number of completed ones.
     pub fn updates(&self, ledger: &SumsLedger, pending_max: usize, output: &mut Vec<(u32, u32)>) -> usize {
         let add = |operations: &[u32], limit: usize, output: &mut Vec<(u32, u32)>| {
             for (kind, each) in operations.iter().filter_map(|&each| Some((ledger.kind(each)?, each))) {
