@@ -27,6 +27,7 @@ from .assessment import Assessment, Question
 from .assumptions import allow_for_omissions, possible_initial_values, with_initial_value
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import make_self_contained
+from .coverage import coverage_of
 from .inference import InferenceResult, infer
 from .linearizability import Linearizable
 from .linearizability.conditions import check_condition
@@ -96,8 +97,12 @@ class _Assessor:
 
     def __init__(self, history: History, question: Question, *, is_part: bool = False) -> None:
         _require_clients(history)
+        if question.settle_ns is not None and not is_part:
+            from .convergence.final_reads import mark_settled_reads  # noqa: PLC0415  # rarely needed
+
+            history = mark_settled_reads(history, question.settle_ns)
         self.question, self.recorded, self.is_part = question, history, is_part
-        self.inferred = infer(history, question.model)
+        self.inferred = infer(history, question.model, actions=question.actions)
         self.history = (
             self.inferred.history if self.inferred.history is history else _with_inference_notes(self.inferred)
         )
@@ -109,6 +114,8 @@ class _Assessor:
             steps_max=question.steps_max,
         )
         self.assessment = Assessment(question=question, about=self.inferred, models=self.models)
+        if not is_part:
+            self.assessment.coverage = coverage_of(history).with_entries(self.inferred.coverage)
 
     def _read_write_problem(self) -> str:
         """Return why the read/write checkers do not apply, or "" if they do.
@@ -301,7 +308,7 @@ def _with_inference_notes(inferred: InferenceResult) -> History:
     """Return the normalized history, with notes on how it was interpreted."""
     history = inferred.history
     notes = tuple(dict.fromkeys((*history.notes, *inferred.notes)))
-    return History(history.columns, header=history.header, notes=notes, path=history.path, lines=history.lines)
+    return history.replace(notes=notes)
 
 
 def _size(verdict: Verdict) -> float:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from ..histories.coverage import Coverage
 from ..histories.errors import UsageError, no_such
 from ..specs.consistency.lattice import family
 from ..specs.model import Model
 from ..specs.objects.registry import model_named
 from .consistency import LINEARIZABLE, ConsistencyCheck, ModelVerdict
+from .coverage import with_coverage
 from .inference import InferenceResult
 from .linearizability.conditions import CONDITIONS
 from .reads_from.relation import Outside
@@ -33,6 +36,10 @@ class Question:
         outside: What may explain values that no recorded operation wrote: `nothing`, `start` (an unknown initial
             state) or `anything` (also clients that were not recorded).
         frontier: Whether to also find the weakest violated and the strongest satisfied consistency models.
+        actions: The standard name of each recorded action, where it is not detected: `{"addFirst": "push-front"}`.
+        accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
+        settle_ns: The time that the system needs to converge. Reads that begin this long after the last heal and the
+            last write count as final.
     """
 
     model: Model[Any] | str | None = None
@@ -45,6 +52,9 @@ class Question:
     assumed_initial: bool = False
     outside: Outside = "nothing"
     frontier: bool = False
+    actions: Mapping[str, str] = field(default_factory=dict, hash=False)
+    accept: Collection[str] = ()
+    settle_ns: int | None = None
 
     def __post_init__(self) -> None:
         _ = self.ids
@@ -73,6 +83,7 @@ class Assessment:
         own: The verdict of the workload's checker or of a linearizability variant, if one decided the question.
         contradiction: A description of two verdicts that contradict each other, or "" if all agree.
         interrupted: Whether the user interrupted the check after all requested models were decided.
+        coverage: How each part of the input was treated before it reached a checker.
     """
 
     question: Question
@@ -81,10 +92,17 @@ class Assessment:
     own: Verdict | None = None
     contradiction: str = ""
     interrupted: bool = False
+    coverage: Coverage = field(default_factory=Coverage)
 
     @property
     def model_verdicts(self) -> list[ModelVerdict]:
         """The verdict on each requested model with its source, or only `own` if that is set."""
+        return [
+            ModelVerdict(with_coverage(verdict, self.coverage, accept=self.question.accept), implied_by)
+            for verdict, implied_by in self._checker_verdicts()
+        ]
+
+    def _checker_verdicts(self) -> list[ModelVerdict]:
         if self.contradiction:
             return [ModelVerdict(self._contradicted(name), "") for name in self.question.ids]
         if self.own is not None:

@@ -20,7 +20,7 @@ from .verdict import Refuted, Undecided, Verdict
 def with_initial_value(history: History, initial: Value | Missing) -> History:
     """Return the same history with `initial` as the initial value of its objects."""
     header = msgspec.structs.replace(history.header, initial=initial)
-    return History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
+    return history.replace(header=header)
 
 
 def possible_initial_values(verdict: Refuted, model: Model[Any] | None, history: History) -> list[Value]:

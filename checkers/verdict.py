@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, NoReturn, Protocol, TypeAlias
 
 from ..aliases import renamed_parameters
+from ..histories.coverage import Coverage
 from ..histories.event import Operation
 from ..histories.evidence import Evidence
 from ..histories.history import History
@@ -38,6 +39,7 @@ class Finding:
         operations: The number of operations checked.
         evidence: Counts and bounds that support the verdict. All values are JSON values.
         notes: Caveats for interpreting the verdict, such as assumptions and skipped lines.
+        coverage: How each part of the input was treated.
     """
 
     checker: str = ""
@@ -47,6 +49,7 @@ class Finding:
     operations: int = 0
     evidence: Mapping[str, Any] = field(default_factory=dict)
     notes: tuple[str, ...] = ()
+    coverage: Coverage = field(default_factory=Coverage, compare=False)
 
     def __bool__(self) -> NoReturn:
         raise TypeError("a verdict is not a bool: match it against Upheld, Refuted and Undecided")
@@ -338,6 +341,7 @@ def describe(verdict: Verdict) -> dict[str, Value]:
     data["anomaly"] = _describe_anomaly(verdict.anomaly) if isinstance(verdict, Refuted) else None
     data["evidence"] = thaw(verdict.evidence)
     data["notes"] = list(verdict.notes)
+    data["coverage"] = verdict.coverage.to_json()
     return data
 
 

@@ -13,6 +13,8 @@ from .options import (
     ConsistencyOption,
     ExcerptOption,
     ModelOption,
+    parse_nanoseconds,
+    parse_pairs,
     parse_seconds,
     parse_size,
 )
@@ -39,10 +41,23 @@ def check(
         Option(metavar="strict|durable|local|set", help="Check strict, durable, local or set linearizability."),
     ] = None,
     reading: Reading,
+    actions: Annotated[
+        str | None, Option(metavar="NAME=ACTION,...", help="Standard names of actions, such as addFirst=push-front.")
+    ] = None,
+    accept: Annotated[
+        str | None, Option(metavar="NAME,...|all", help="Decide although these parts of the input are not checked.")
+    ] = None,
+    settle: Annotated[
+        str | None,
+        Option(metavar="DURATION", help="Treat reads that begin this long after the last heal and write as final."),
+    ] = None,
     steps: Annotated[int | None, Option(min=1, metavar="N", help="Stop a search after N steps.")] = None,
     memory: Annotated[str | None, Option(metavar="SIZE", help="Memory limit for a search, such as 4G.")] = None,
     timeout: Annotated[str | None, Option(metavar="DURATION", help="Time limit for each history, such as 90s.")] = None,
     excerpt: ExcerptOption = False,
+    details: Annotated[
+        bool, Option("--details", help="Show how the input was interpreted, and all consistency models.")
+    ] = False,
     follow: Annotated[
         bool, Option("--follow", help="Keep checking as the file grows, until it is refuted or --timeout expires.")
     ] = False,
@@ -66,8 +81,11 @@ def check(
         assumed_initial=reading.assumes_initial,
         outside="anything" if excerpt else reading.outside,
         frontier=consistency is not None or model is None,
+        actions=parse_pairs(actions, "--actions", "NAME=ACTION", "addFirst=push-front"),
+        accept=tuple(name.strip() for name in (accept or "").split(",") if name.strip()),
+        settle_ns=parse_nanoseconds(settle, "--settle"),
     )
-    session = _Session(output, reading, question, ["--model", model] if model and ":" in model else [])
+    session = _Session(output, reading, question, ["--model", model] if model and ":" in model else [], details=details)
     if follow:
         session.follow(histories)
         return session.end()
@@ -90,6 +108,7 @@ class _Session:
     errors: list[dict[str, Any]] = field(default_factory=list)
     interrupted: bool = False
     is_batch: bool = False
+    details: bool = False
 
     @property
     def done(self) -> int:

@@ -113,3 +113,11 @@ def json_value(text: str) -> Value:
         return freeze(json.loads(text))
     except (ValueError, RecursionError):
         return text
+
+
+def parse_pairs(text: str | None, option: str, form: str, example: str) -> dict[str, str]:
+    """Parse a list such as `a=1,b=2`, or raise `UsageError` with the `form` of a pair and an `example`."""
+    parts = [part.partition("=") for part in (text or "").split(",") if part.strip()]
+    if not all(name.strip() and value.strip() for name, _, value in parts):
+        raise UsageError(f"{option}: {text!r} is not a list of {form} pairs; use a value such as {example}")
+    return {name.strip(): value.strip() for name, _, value in parts}

@@ -7,8 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast
 
-from ..histories.errors import UsageError
-from .options import json_value, name_completer, parse_nanoseconds
+from .options import json_value, name_completer, parse_nanoseconds, parse_pairs
 from .output import one_of
 from .parameters import Option
 
@@ -57,6 +56,14 @@ class Reading:
             "--columns",
             metavar="process=NAME,...",
             help="Column names of a table, if they are not detected.",
+        ),
+    ] = None
+    outcomes: Annotated[
+        str | None,
+        Option(
+            "--outcomes",
+            metavar="WORD=ok|fail|info|absent,...",
+            help="Meaning of status and error words, if they are not detected.",
         ),
     ] = None
     encoding: Annotated[
@@ -111,6 +118,7 @@ class Reading:
             failed_cas=cast("Any", self.failed_cas),
             nil_read=cast("Any", self.nil_read),
             columns=parse_columns(self.columns),
+            outcomes=parse_pairs(self.outcomes, "--outcomes", "WORD=OUTCOME", "ErrBusy=fail,418=info"),
             encoding=self.encoding,
             dates=cast("Any", self.dates),
             order=cast("Any", self.order),
@@ -129,12 +137,7 @@ class Reading:
 
 def parse_columns(text: str | None) -> dict[str, str]:
     """Parse `process=worker,action=verb` into column names by role, or raise `UsageError`."""
-    parts = [part.partition("=") for part in (text or "").split(",") if part.strip()]
-    if not all(role.strip() and name.strip() for role, _, name in parts):
-        raise UsageError(
-            f"--columns: {text!r} is not a list of ROLE=COLUMN pairs; use a value such as process=worker,action=verb"
-        )
-    return {role.strip(): name.strip() for role, _, name in parts}
+    return parse_pairs(text, "--columns", "ROLE=COLUMN", "process=worker,action=verb")
 
 
 def expand_path(path: str) -> Sequence[str]:

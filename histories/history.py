@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Final, overload
+from typing import TYPE_CHECKING, Any, Final, TypeVar, overload
 
 import numpy as np
 import numpy.typing as npt
@@ -15,6 +15,7 @@ from .columnar.columns import ABSENT, CODES, KINDS, NO_TIME, Columns
 from .columnar.pages import Page
 from .columnar.pairing import Pairing, nil_reads, operations, pair, times_go_back
 from .columnar.real_time import keeps_own_order, ranks, real_time_positions
+from .coverage import NO_COVERAGE, Coverage, CoverageEntry
 from .event import Event, Missing, Operation, Process
 from .header import EMPTY_HEADER, Header, NilRead, Order
 from .values import Value, identity
@@ -36,6 +37,8 @@ __all__ = (
     "Order",
 )
 
+H = TypeVar("H", bound="History")
+
 BACKWARD_TIMES_NOTE: Final = (
     "timestamps go backward, but the line order is used as real-time order. If this file joins the logs of several "
     "clients, pass --order time"
@@ -51,6 +54,7 @@ class History(Sequence[Event]):
         notes: Remarks from reading the history, such as skipped lines.
         lines: The source line of each event, by index; empty if the history did not come from a file.
         path: The source file, or None.
+        coverage: What was interpreted or set aside while the history was read.
     """
 
     def __init__(
@@ -61,8 +65,33 @@ class History(Sequence[Event]):
         notes: Sequence[str] = (),
         path: str | None = None,
         lines: Sequence[int] = (),
+        coverage: Coverage = NO_COVERAGE,
     ) -> None:
         self.columns, self.header, self.notes, self.path, self.lines = columns, header, tuple(notes), path, lines
+        self.coverage = coverage
+
+    def replace(
+        self,
+        *,
+        columns: Columns | None = None,
+        header: Header | None = None,
+        notes: Sequence[str] | None = None,
+        entries: Iterable[CoverageEntry] = (),
+    ) -> History:
+        """Return a history from the same source with other columns, header or notes, and more coverage entries."""
+        return History(
+            self.columns if columns is None else columns,
+            header=self.header if header is None else header,
+            notes=self.notes if notes is None else notes,
+            path=self.path,
+            lines=self.lines,
+            coverage=self.coverage.with_entries(entries),
+        )
+
+    def _copy_as(self, cls: type[H], columns: Columns) -> H:
+        return cls(
+            columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines, coverage=self.coverage
+        )
 
     @classmethod
     def of_events(cls, events: Iterable[Event], *, header: Header = EMPTY_HEADER, notes: Sequence[str] = ()) -> History:
@@ -99,7 +128,9 @@ class History(Sequence[Event]):
         Raises:
             MalformedHistory: The events cannot be paired.
         """
-        history = cls(draft.finish(), header=header, notes=draft.notes, path=path, lines=draft.lines)
+        columns = draft.finish()
+        coverage = NO_COVERAGE.with_entries(draft.coverage)
+        history = cls(columns, header=header, notes=draft.notes, path=path, lines=draft.lines, coverage=coverage)
         history.pairing  # noqa: B018  # raise pairing errors now, while the file is known
         return history
 
@@ -140,9 +171,7 @@ class History(Sequence[Event]):
         return self._select(np.sort(np.fromiter(rows, dtype=np.int64)))
 
     def _select(self, selection: Any) -> History:
-        return type(self)(
-            self.columns.take(selection), header=self.header, notes=self.notes, path=self.path, lines=self.lines
-        )
+        return self._copy_as(type(self), self.columns.take(selection))
 
     # --- selecting events
 
@@ -239,7 +268,7 @@ class History(Sequence[Event]):
 
         If the header orders by time, this is one of the orders in which the events may have happened.
         """
-        return _AsTimed(self.columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines)
+        return self._copy_as(_AsTimed, self.columns)
 
     def pinned(self) -> History:
         """Return the history with its real-time order fixed, so that subhistories inherit it.
@@ -248,7 +277,7 @@ class History(Sequence[Event]):
         """
         if self.header.order == "lines":
             return self
-        history = _Pinned(self.columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines)
+        history = self._copy_as(_Pinned, self.columns)
         history.pinned_positions = self._positions
         return history
 
@@ -319,9 +348,7 @@ class _Pinned(History):
         return super()._positions if self.pinned_positions is None else self.pinned_positions
 
     def _select(self, selection: Any) -> History:
-        part = _Pinned(
-            self.columns.take(selection), header=self.header, notes=self.notes, path=self.path, lines=self.lines
-        )
+        part = self._copy_as(_Pinned, self.columns.take(selection))
         part.pinned_positions = self._positions[selection]
         return part
 

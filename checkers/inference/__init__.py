@@ -1,5 +1,6 @@
 """Model inference: determine what a history is about, and normalize it for the checkers."""
 
-from .interpretation import InferenceResult, infer
+from .interpretation import infer
+from .result import InferenceResult
 
 __all__ = ["InferenceResult", "infer"]

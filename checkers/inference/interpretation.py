@@ -5,7 +5,8 @@ The model comes from the caller, or else from the header, or else from the opera
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any, Final
 
 import msgspec
@@ -15,13 +16,13 @@ from ...specs.model import Model, model_name
 from ...specs.objects.base import BuiltinModel
 from ...specs.objects.counter import Counter
 from ...specs.objects.registry import MODELS, model_named
-from ..verdict import Checker
 from .counters import infer_counter
 from .hints import find_type_mismatch, note_type_confusion, suggest_omitting
 from .locks import ACTIONS as LOCK_ACTIONS
 from .locks import infer_lock
 from .names import known_actions, with_observed_initial, with_standard_names
 from .requests import normalize
+from .result import InferenceResult
 from .revision import Unclear
 from .shapes import NOTHING, Shapes
 from .transactions import (
@@ -35,42 +36,23 @@ from .transactions import (
     normalize_steps,
     step_names,
 )
+from .versions import infer_versioned
 from .workloads import WRITE_SET_NAME, KnownWorkload, guess_workload, log, long_forks, match_workload
 
 REGISTER_ACTIONS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"})
 """The actions of objects that hold a single value per key."""
 
 
-@dataclass(frozen=True, kw_only=True)
-class InferenceResult:
-    """A normalized history, with the model or checker that applies to it.
-
-    Attributes:
-        history: The same events, with keys, arguments and results in the form that the checkers expect.
-        model: The model for linearizability, or None if there is none.
-        checker: The workload checker that replaces linearizability, or None.
-        name: The name of the model or workload, for output.
-        notes: The interpretations that were made. Show them with every verdict that depends on them.
-        problem: Why the history cannot be checked and what to do, or "". A problem makes the verdict undecided.
-        is_register_history: Whether it only reads and writes registers, as the weaker consistency models require.
-    """
-
-    history: History
-    model: Model[Any] | None = None
-    checker: Checker | None = None
-    name: str = ""
-    notes: tuple[str, ...] = ()
-    problem: str = ""
-    is_register_history: bool = False
-
-
-def infer(history: History, model: Model[Any] | str | None = None) -> InferenceResult:
+def infer(
+    history: History, model: Model[Any] | str | None = None, *, actions: Mapping[str, str] | None = None
+) -> InferenceResult:
     """Determine the model or workload of a history, and normalize the history for its checkers.
 
     Args:
         history: The recorded history.
         model: The model, if the user chose one; otherwise the header or the operations determine it. A user's own
             model receives the history unchanged, as does a built-in one that sets `takes_raw_history`.
+        actions: The standard name of each recorded action that the user has mapped.
 
     Raises:
         UsageError: There is no model with the given name.
@@ -84,6 +66,9 @@ def infer(history: History, model: Model[Any] | str | None = None) -> InferenceR
         )
     requested = model if header_model is None else header_model
     resolved = model_named(requested) if isinstance(requested, str) else requested
+    del actions
+    if (versioned := infer_versioned(history, resolved)) is not None:
+        return versioned
     is_builtin = type(resolved) in MODELS.values()
     if resolved is not None and (not is_builtin or (isinstance(resolved, BuiltinModel) and resolved.takes_raw_history)):
         return InferenceResult(history=history, model=resolved, name=model_name(resolved))
@@ -170,7 +155,7 @@ def _infer_locks(history: History, requested: Model[Any] | None, notes: tuple[st
             return InferenceResult(history=history, name="mutex", problem=str(unclear))
         model, notes = (mutex, (*notes, note)) if requested is None else (requested, notes)
     header = msgspec.structs.replace(history.header, model=model_name(model))  # so that an excerpt gets the same model
-    history = History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
+    history = history.replace(header=header)
     return InferenceResult(history=history, model=model, name=model_name(model), notes=notes)
 
 

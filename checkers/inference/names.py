@@ -101,7 +101,7 @@ def with_standard_names(history: History, model_actions: Collection[str]) -> tup
     action = np.where(columns.is_client(), new_codes[columns.action], columns.action)
     columns = msgspec.structs.replace(columns, actions=tuple(actions), action=action)
     notes = tuple(f"{action} is treated as {name}" for action, name in names.items() if action != name)
-    renamed = History(columns, header=history.header, notes=history.notes, path=history.path, lines=history.lines)
+    renamed = history.replace(columns=columns)
     return renamed, notes
 
 
@@ -113,5 +113,5 @@ def with_observed_initial(history: History) -> tuple[History, tuple[str, ...]]:
     if len(initial_values) != 1 or initial_values[0] is None:
         return history, ()
     header = msgspec.structs.replace(history.header, initial=initial_values[0])
-    updated = History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
+    updated = history.replace(header=header)
     return updated, (f"registers start with {to_json(initial_values[0])}, the result of {INITIAL_READ}",)

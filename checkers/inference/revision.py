@@ -126,4 +126,4 @@ class Revision:
             return self._history
         old = self._history
         columns = msgspec.structs.replace(columns, key=key, value=value, values=tuple(self._values))
-        return History(columns, header=old.header, notes=old.notes, path=old.path, lines=old.lines)
+        return old.replace(columns=columns)

@@ -68,7 +68,7 @@ def as_transactions(history: History) -> History:
     actions = (*columns.actions, *({TRANSACTION} - {*columns.actions}))
     action = np.where(columns.is_client(), np.int32(actions.index(TRANSACTION)), columns.action)
     columns = msgspec.structs.replace(columns, actions=actions, action=action)
-    return History(columns, header=history.header, notes=history.notes, path=history.path, lines=history.lines)
+    return history.replace(columns=columns)
 
 
 def normalize_steps(history: History) -> History:

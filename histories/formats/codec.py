@@ -15,6 +15,7 @@ from ..columnar.builder import ColumnsBuilder
 from ..columnar.columns import NO_TIME, Columns, reorder, sort_order
 from ..columnar.native_table import NativeTable
 from ..columnar.pages import PageBuffer, Paged, PageList
+from ..coverage import CoverageEntry
 from ..errors import MalformedHistory
 from ..event import MISSING, NOTHING, Event, Kind, Missing, Process, fields_of, may_be_client
 from ..header import EMPTY_HEADER, Header
@@ -72,6 +73,7 @@ class PartialHistory:
     Attributes:
         header: The metadata given by the file or implied by its format.
         notes: Remarks for the user.
+        coverage: What was interpreted or set aside.
         lenient: Whether malformed lines are skipped with a note, instead of raising an error.
         failed_cas: Whether a failed cas is dropped, or observed with the result false.
         pairs: Whether client values are `[key value]` pairs; None to infer it from the events.
@@ -94,6 +96,7 @@ class PartialHistory:
         self.dates: DateOrder | None = None
         self.header: Header = EMPTY_HEADER
         self.notes: list[str] = []
+        self.coverage: list[CoverageEntry] = []
         self.pairs: bool | None = False
         self.anonymous, self.uses_index = False, True
         self.time_origin: int | None = None

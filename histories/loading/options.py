@@ -37,6 +37,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     failed_cas: FailedCas = "drop"
     nil_read: NilRead = "absent"
     columns: Mapping[str, str] = {}
+    outcomes: Mapping[str, str] = {}
     order: Order | None = None
     clock_error_ns: int | None = None
     encoding: str | None = None

@@ -1,0 +1,83 @@
+"""Attaching coverage to a verdict, and the rule by which unchecked input makes a verdict undecided."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
+from typing import Final
+
+import numpy as np
+
+from ..histories.columnar.columns import ABSENT, CODES, KINDS
+from ..histories.coverage import ACCEPT_ALL, Coverage, CoverageEntry, OutcomeCounts
+from ..histories.event import Kind
+from ..histories.fields import account_for_fields
+from ..histories.history import History
+from .verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, finding_fields
+
+NAMED_ENTRIES_MAX: Final = 5
+"""The number of unchecked entries that the reason of an undecided verdict describes."""
+
+
+def coverage_of(history: History) -> Coverage:
+    """Return the coverage of a history before interpretation: its operations, extra fields and reader's entries."""
+    return Coverage(operations=count_operations(history)).with_entries(
+        (*account_for_fields(history), *history.coverage)
+    )
+
+
+def count_operations(history: History) -> dict[str, OutcomeCounts]:
+    """Return the numbers of client operations by action and outcome."""
+    columns, pairing = history.columns, history.pairing
+    outcomes = np.where(pairing.completion == ABSENT, CODES[Kind.INFO], columns.kind[pairing.completion])
+    cells = columns.action[pairing.invocation].astype(np.int64) * len(KINDS) + outcomes
+    table = np.bincount(cells, minlength=len(columns.actions) * len(KINDS)).reshape(-1, len(KINDS)).tolist()
+    return {
+        action: OutcomeCounts(row[CODES[Kind.OK]], row[CODES[Kind.FAIL]], row[CODES[Kind.INFO]])
+        for action, row in sorted(zip(columns.actions, table, strict=True))
+        if any(row)
+    }
+
+
+def with_coverage(verdict: Verdict, coverage: Coverage, *, accept: Collection[str] = ()) -> Verdict:
+    """Return the verdict with `coverage`, updated by the verdict's own entries.
+
+    An upheld verdict becomes undecided if anything is unchecked. A refuted one becomes undecided only if an unchecked
+    part could change the meaning of an operation in its counterexample.
+
+    Args:
+        verdict: A checker's verdict.
+        coverage: The treatment of the input before it reached the checker.
+        accept: The names of the unchecked entries that the user accepts.
+    """
+    coverage = coverage.with_entries(verdict.coverage).accepting(accept)
+    match verdict:
+        case Upheld() if coverage.unchecked:
+            opening = "no violation was found, but part of the input was not checked and could change the verdict:"
+            return Undecided(_describe(opening, coverage.unchecked), **finding_fields(verdict, coverage=coverage))
+        case Refuted(anomaly) if entries := _ambiguous_in(anomaly, coverage.unchecked):
+            opening = "\n".join((*anomaly.explanation, "This is no violation if unchecked input explains it:"))
+            return Undecided(_describe(opening, entries), **finding_fields(verdict, coverage=coverage))
+    return replace(verdict, coverage=coverage)
+
+
+def add_entries(verdict: Verdict, entries: Iterable[CoverageEntry], *, accept: Collection[str] = ()) -> Verdict:
+    """Return the verdict with more coverage entries, under the rule of `with_coverage`."""
+    coverage = verdict.coverage.with_entries(entries)
+    return with_coverage(replace(verdict, coverage=coverage), coverage, accept=accept)
+
+
+def _ambiguous_in(anomaly: Anomaly, entries: Sequence[CoverageEntry]) -> list[CoverageEntry]:
+    events = {index for each in anomaly.operations for index in (each.invocation, each.completion)}
+    return [entry for entry in entries if not events.isdisjoint(entry.ambiguous_events)]
+
+
+def _describe(opening: str, entries: Sequence[CoverageEntry]) -> str:
+    named, omitted = entries[:NAMED_ENTRIES_MAX], len(entries) - NAMED_ENTRIES_MAX
+    lines = [opening, *(f"  {entry}" for entry in named)]
+    lines += [f"  and {omitted} more; see --details"] if omitted > 0 else []
+    names = ACCEPT_ALL if omitted > 0 else ",".join(entry.name for entry in named)
+    return "\n".join(
+        (*lines, f"To decide without {'it' if len(entries) == 1 else 'them'}, pass --accept {shlex.quote(names)}")
+    )

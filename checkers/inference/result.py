@@ -1,0 +1,36 @@
+"""The result of interpreting a history."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from ...histories.coverage import CoverageEntry
+from ...histories.history import History
+from ...specs.model import Model
+from ..verdict import Checker
+
+
+@dataclass(frozen=True, kw_only=True)
+class InferenceResult:
+    """A normalized history, with the model or checker that applies to it.
+
+    Attributes:
+        history: The same events, with keys, arguments and results in the form that the checkers expect.
+        model: The model for linearizability, or None if there is none.
+        checker: The workload checker that replaces linearizability, or None.
+        name: The name of the model or workload, for output.
+        notes: The interpretations that were made. Show them with every verdict that depends on them.
+        coverage: Each decision, and each part of the input that the interpretation used or set aside.
+        problem: Why the history cannot be checked and what to do, or "". A problem makes the verdict undecided.
+        is_register_history: Whether it only reads and writes registers, as the weaker consistency models require.
+    """
+
+    history: History
+    model: Model[Any] | None = None
+    checker: Checker | None = None
+    name: str = ""
+    notes: tuple[str, ...] = ()
+    coverage: tuple[CoverageEntry, ...] = ()
+    problem: str = ""
+    is_register_history: bool = False

@@ -1,0 +1,118 @@
+"""Coverage: an account of everything that a verdict was given, and of how each part was treated.
+
+Readers, the interpretation step, checkers and worlds add entries. An entry that is `unchecked` could change the verdict,
+so it turns upheld into undecided (see `checkers/coverage.py`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from typing import Any, Final, Literal, TypeAlias
+
+import msgspec
+
+__all__ = ["ACCEPT_ALL", "NO_COVERAGE", "Coverage", "CoverageEntry", "OutcomeCounts", "Treatment"]
+
+Treatment: TypeAlias = Literal["checked", "interpreted", "ignored", "unchecked", "accepted"]
+
+ACCEPT_ALL: Final = "all"
+"""The name that accepts every unchecked entry."""
+
+
+class CoverageEntry(msgspec.Struct, frozen=True, kw_only=True):
+    """One part of the input, and how it was treated.
+
+    Attributes:
+        kind: What the part is: `field`, `outcome`, `action`, `value`, `model`, `initial`, `operation`, `line`, `fault`,
+            `node` or `run`.
+        name: Its name, as the input spells it if it has one. `--accept` takes this name.
+        treatment: `checked` if it was checked as recorded; `interpreted` if it was given a meaning and then checked;
+            `ignored` if it was set aside and cannot change the verdict; `unchecked` if it was set aside and could;
+            `accepted` if it is unchecked and the user allowed that.
+        reason: What was decided and why, as a phrase that follows the name, such as `treated as indeterminate`.
+        count: The number of operations, lines or faults concerned, or 0 if they were not counted.
+        line: The line of the first one in the file, or None.
+        remedy: How to override the decision or to have the part checked, such as `pass --outcomes 418=ok`.
+        ambiguous_events: The indices of the events whose meaning an unchecked part could change, as an expiry time
+            changes that of a write. A counterexample that contains one of them does not refute.
+    """
+
+    kind: str
+    name: str
+    treatment: Treatment
+    reason: str = ""
+    count: int = 0
+    line: int | None = None
+    remedy: str = ""
+    ambiguous_events: Collection[int] = ()
+
+    def __str__(self) -> str:
+        """Format as `outcome 418 (2 times, first on line 7): treated as indeterminate; pass --outcomes 418=ok`."""
+        line = "" if self.line is None else f"{'first on ' * (self.count > 1)}line {self.line}"
+        where = ", ".join(filter(None, (f"{self.count:,} times" if self.count > 1 else "", line)))
+        text = "; ".join(filter(None, (self.reason, self.remedy)))
+        return f"{self.kind} {self.name}{where and f' ({where})'}{text and ': '}{text}"
+
+    def to_json(self) -> dict[str, Any]:
+        """Return the entry as a JSON object."""
+        return {name: getattr(self, name) for name in self.__struct_fields__ if name != "ambiguous_events"}
+
+
+class OutcomeCounts(msgspec.Struct, frozen=True):
+    """Numbers of operations by outcome. An operation without a completion counts as `info`."""
+
+    ok: int = 0
+    fail: int = 0
+    info: int = 0
+
+    def __str__(self) -> str:
+        return f"{self.ok:,} ok, {self.fail:,} fail, {self.info:,} info"
+
+
+class Coverage(msgspec.Struct, frozen=True):
+    """What a verdict covers.
+
+    Attributes:
+        entries: The treatment of each part of the input. No two have the same kind and name.
+        operations: The numbers of client operations, by action as recorded.
+    """
+
+    entries: tuple[CoverageEntry, ...] = ()
+    operations: Mapping[str, OutcomeCounts] = {}
+
+    def __iter__(self) -> Iterator[CoverageEntry]:
+        return iter(self.entries)
+
+    @property
+    def totals(self) -> OutcomeCounts:
+        """The numbers of operations of all actions."""
+        return OutcomeCounts(*map(sum, zip(*map(msgspec.structs.astuple, self.operations.values()), strict=True)))
+
+    @property
+    def unchecked(self) -> tuple[CoverageEntry, ...]:
+        """The entries that were set aside, could change the verdict, and were not accepted."""
+        return tuple(entry for entry in self.entries if entry.treatment == "unchecked")
+
+    def with_entries(self, entries: Iterable[CoverageEntry]) -> Coverage:
+        """Return the coverage with more entries. Each replaces an earlier one of the same kind and name."""
+        by_name = {(entry.kind, entry.name): entry for entry in (*self.entries, *entries)}
+        return Coverage(tuple(by_name.values()), self.operations)
+
+    def accepting(self, names: Collection[str]) -> Coverage:
+        """Return the coverage in which the unchecked entries with these names, or all for `all`, are accepted."""
+        return self.with_entries(
+            msgspec.structs.replace(entry, treatment="accepted")
+            for entry in self.unchecked
+            if entry.name in names or ACCEPT_ALL in names
+        )
+
+    def to_json(self) -> dict[str, Any]:
+        """Return the coverage as a JSON object."""
+        return {
+            "operations": {action: msgspec.structs.asdict(counts) for action, counts in self.operations.items()},
+            "entries": [entry.to_json() for entry in self.entries],
+        }
+
+
+NO_COVERAGE: Final = Coverage()
+"""The coverage of a verdict or history for which nothing was recorded."""
