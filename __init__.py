@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from .harness.system import Budget, Experiment, System, Variant
     from .harness.threads import Stressed, StressResult, exercise, stress
     from .harness.workloads import AddsAndReads, GetsAndPuts
+    from .histories.coverage import Coverage, CoverageEntry
     from .histories.errors import MalformedHistory, NondeterministicRun, UpheldError, UsageError
     from .histories.event import MISSING, Event, Kind, Operation
     from .histories.evidence import Evidence
@@ -55,6 +56,8 @@ __all__ = [
     "Claim",
     "Consistent",
     "Context",
+    "Coverage",
+    "CoverageEntry",
     "Derived",
     "Error",
     "Event",
@@ -133,6 +136,7 @@ _MODULES = {
     "harness.system": ("Budget", "Experiment", "System", "Variant"),
     "harness.simulator.run": ("Run", "run_plan"),
     "harness.workloads": ("AddsAndReads", "GetsAndPuts"),
+    "histories.coverage": ("Coverage", "CoverageEntry"),
     "histories.errors": ("MalformedHistory", "NondeterministicRun", "UpheldError", "UsageError"),
     "histories.event": ("MISSING", "Event", "Kind", "Operation"),
     "histories.evidence": ("Evidence",),

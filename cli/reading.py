@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast
 
+from ..histories.errors import UsageError
 from .options import json_value, name_completer, parse_nanoseconds, parse_pairs
 from .output import one_of
 from .parameters import Option
@@ -41,6 +42,10 @@ class Reading:
             metavar="JSON",
             help="Initial value of every register or key, or `unknown`. Default: absent.",
         ),
+    ] = None
+    initial_by_key: Annotated[
+        str | None,
+        Option("--initial-by-key", metavar="JSON", help="""Initial values of single keys, such as '{"x": 1}'."""),
     ] = None
     failed_cas: Annotated[
         str,
@@ -115,6 +120,7 @@ class Reading:
             format=self.format,
             lenient=self.lenient,
             initial=json_value(self.initial) if self.initial and self.assumes_initial else MISSING,
+            initial_by_key=_parse_initial_by_key(self.initial_by_key),
             failed_cas=cast("Any", self.failed_cas),
             nil_read=cast("Any", self.nil_read),
             columns=parse_columns(self.columns),
@@ -133,6 +139,15 @@ class Reading:
             MalformedHistory: The content is not a valid history.
         """
         return self.options().read(path)
+
+
+def _parse_initial_by_key(text: str | None) -> Mapping[str, Any]:
+    values = {} if text is None else json_value(text)
+    if not isinstance(values, Mapping):
+        raise UsageError(
+            f"""--initial-by-key: {text!r} is not a JSON object; use a value such as '{{"x": 1, "7": 2}}'"""
+        )
+    return values
 
 
 def parse_columns(text: str | None) -> dict[str, str]:

@@ -28,6 +28,7 @@ def read_history(
     format: str | None = None,  # noqa: A002  # the same word as on the command line
     lenient: bool = False,
     initial: Value | Missing = MISSING,
+    initial_by_key: Mapping[Any, Any] | None = None,
     failed_cas: FailedCas = "drop",
     nil_read: NilRead = "absent",
     columns: Mapping[str, str] | None = None,
@@ -44,6 +45,7 @@ def read_history(
         format: The format's name. By default it is detected from the content.
         lenient: Skip malformed lines and completions without an invocation, and list them in the history's notes.
         initial: The initial value of every key. It overrides the file's header.
+        initial_by_key: The initial values of single keys, such as `{"x": 1}`. They override `initial`.
         failed_cas: `drop` ignores a failed cas. `observe` treats it as an ok with the result false, meaning that
             the current value differed from the expected one.
         nil_read: `absent` treats an ok read of null as observing absence. `unknown` treats it as observing nothing.
@@ -63,6 +65,7 @@ def read_history(
         format=format,
         lenient=lenient,
         initial=initial,
+        initial_by_key=initial_by_key or {},
         failed_cas=failed_cas,
         nil_read=nil_read,
         columns=columns or {},

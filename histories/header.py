@@ -7,7 +7,7 @@ from typing import Final, Literal, TypeAlias
 import msgspec
 
 from .event import MISSING, NOTHING, Missing
-from .values import Map, Value
+from .values import Map, Value, to_json
 
 NilRead: TypeAlias = Literal["absent", "unknown"]
 Order: TypeAlias = Literal["lines", "time"]
@@ -23,6 +23,7 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
         seed: The random seed of the run.
         model: The model to check it against.
         initial: The initial value of every key; MISSING means absent.
+        initial_by_key: The initial values that differ from `initial`, by the name of the key (see `key_name`).
         order: The source of real-time order: `lines`, or `time` (sort by time, with invocations first on ties).
         clocks: The number of clocks that recorded the times.
         clock_error_ns: With `time` order, the maximum clock skew; each interval is widened by it on both sides. None
@@ -38,6 +39,7 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
     model: str | None = None
     seed: int | None = None
     initial: Value | Missing = MISSING
+    initial_by_key: Map = NOTHING
     order: Order = "lines"
     clocks: int = 1
     clock_error_ns: int | None = None
@@ -57,3 +59,8 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
 
 
 EMPTY_HEADER: Final = Header()
+
+
+def key_name(key: Value) -> str:
+    """Return the name of a key in `initial_by_key`: a string as it is, and any other key as JSON."""
+    return key if isinstance(key, str) else to_json(key)

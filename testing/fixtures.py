@@ -134,6 +134,7 @@ class CheckHistory:
         *,
         consistency: str = LINEARIZABLE,
         by: Checker | None = None,
+        **options: Any,
     ) -> None:
         """Check a history, and fail the test unless every verdict is upheld.
 
@@ -143,16 +144,17 @@ class CheckHistory:
                 inferred from its actions.
             consistency: Comma-separated ids or families of consistency models.
             by: A checker to use instead of those of the consistency models.
+            **options: Further fields of a `Question`, such as `accept`, `actions` or `settle_ns`.
         """
         try:
             loaded, path = _load_history(history)
-            verdicts = [by.check(loaded)] if by else list(_verdicts(loaded, model, consistency))
+            verdicts = [by.check(loaded)] if by else list(_verdicts(loaded, model, consistency, **options))
         except UpheldError as error:
             raise pytest.fail.Exception(f"upheld: {error}") from None
         failed = [verdict for verdict in verdicts if not isinstance(verdict, Upheld)]
         if failed:
             path = path or self._write(loaded)
-            command_lines = [] if by else _recheck_lines(path, model, consistency)
+            command_lines = [] if by or options else _recheck_lines(path, model, consistency)
             pytest.fail(
                 "\n".join(
                     [render_text(render_verdict(str(path), describe(verdict)) for verdict in failed), *command_lines]
@@ -177,9 +179,9 @@ def _load_history(history: History | Run | Recorder | Path | str) -> tuple[Histo
     return read_history(history), Path(history).absolute()
 
 
-def _verdicts(history: History, model: Model[Any] | str | None, consistency: str) -> Sequence[Verdict]:
+def _verdicts(history: History, model: Model[Any] | str | None, consistency: str, **options: Any) -> Sequence[Verdict]:
     requested = None if consistency == LINEARIZABLE else consistency
-    return assess(history, model=model, consistency=requested).verdicts
+    return assess(history, model=model, consistency=requested, **options).verdicts
 
 
 def _recheck_lines(path: Path, model: Model[Any] | str | None, consistency: str) -> list[str]:

@@ -26,7 +26,7 @@ def infer_from_columns(history: History, outside: Outside) -> ReadsFrom | None:
     columns, pairing = history.columns, history.pairing
     begins, ends = pairing.invocation, pairing.completion
     is_read, is_write, is_delete = (columns.has_action(actions)[begins] for actions in (READS, WRITES, DELETES))
-    if not np.all(is_read | is_write | is_delete):
+    if history.header.initial_by_key or not np.all(is_read | is_write | is_delete):
         return None
     values = columns.values
     null = next((code for code, value in enumerate(values) if value is None), len(values))

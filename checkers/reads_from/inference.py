@@ -11,6 +11,7 @@ import numpy as np
 from ...histories.columnar.columns import ABSENT, CODES, Table
 from ...histories.errors import MalformedHistory
 from ...histories.event import Kind, Missing, Operation
+from ...histories.header import key_name
 from ...histories.history import History
 from ...histories.values import Value, to_json
 from .columns import infer_from_columns
@@ -227,7 +228,7 @@ class _Inference:
         finals, intermediates = self.writers.get(written, []), self.overwriters.get(written, [])
         candidates = finals if self.outside != "nothing" else dict.fromkeys((*finals, *intermediates))
         others = [each for each in candidates if each != number]
-        is_initial = self.outside == "nothing" and value == self.initial
+        is_initial = self.outside == "nothing" and value == self._initial_of(key)
         if len(others) + is_initial > 1:
             raise self._ambiguous(number, written, others)
         if is_initial:
@@ -242,6 +243,11 @@ class _Inference:
             return INITIAL
         self.read_anomalies.append(self._classify(number, key, value))
         return None
+
+    def _initial_of(self, key: int) -> int:
+        by_key = self.history.header.initial_by_key
+        name = key_name(self._value(key)) if by_key else ""
+        return self.table.code(by_key[name]) if name in by_key else self.initial
 
     def _classify(self, number: int, key: int, value: int) -> tuple[ReadAnomalyKind, int, int, int, int | None]:
         """Classify a read that matches no final write of another transaction."""

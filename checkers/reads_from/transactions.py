@@ -30,6 +30,8 @@ def infer_from_transactions(history: History, outside: Outside) -> ReadsFrom | N
     columns, pairing = history.columns, history.pairing
     if history.header.nil_read == "unknown" or [columns.actions[each] for each in _invoked_actions(history)] != ["txn"]:
         return None
+    if history.header.initial_by_key:
+        return None
     begins, ends = pairing.invocation, pairing.completion
     kind = np.where(ends == ABSENT, CODES[Kind.INFO], columns.kind[ends])
     is_ok = kind == CODES[Kind.OK]

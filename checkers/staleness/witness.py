@@ -14,6 +14,7 @@ import numpy.typing as npt
 from msgspec.structs import replace
 
 from ...histories.event import Kind, Missing, Operation
+from ...histories.header import key_name
 from ...histories.history import History
 from ...histories.values import Value, identity
 from ..reads_from.relation import READS, WRITES
@@ -290,7 +291,8 @@ def _initial_value(history: History, key: Value, initial_values: Iterable[tuple[
     for register, value in initial_values:
         if identity(register) == identity(key):
             return value
-    return None if isinstance(history.header.initial, Missing) else history.header.initial
+    initial = history.header.initial_by_key.get(key_name(key), history.header.initial)
+    return None if isinstance(initial, Missing) else initial
 
 
 def _check_complete(order: Entries, operations: Mapping[int, Operation]) -> None:

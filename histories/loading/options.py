@@ -17,11 +17,11 @@ from ..formats.codec import FailedCas, PartialHistory, ignored_lines_note
 from ..formats.parsing.dates import DateOrder
 from ..formats.registry import CODECS, detect_format, empty_file_error, find_format, is_history
 from ..formats.tables.frames import add_frame
-from ..header import EMPTY_HEADER, Header, NilRead, Order
+from ..header import EMPTY_HEADER, Header, NilRead, Order, key_name
 from ..history import History
 from ..io.encodings import validate_encoding
 from ..io.sources import DEFAULT_LIMITS, Limits, Source, open_source
-from ..values import Value
+from ..values import Map, Value, freeze
 from .spilling import SpillingHistory
 
 D = TypeVar("D", bound=PartialHistory)
@@ -34,6 +34,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     format: str | None = None
     lenient: bool = False
     initial: Value | Missing = MISSING
+    initial_by_key: Mapping[Any, Any] = {}
     failed_cas: FailedCas = "drop"
     nil_read: NilRead = "absent"
     columns: Mapping[str, str] = {}
@@ -107,6 +108,8 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
 
     def _overrides(self) -> dict[str, Any]:
         overrides: dict[str, Any] = {} if isinstance(self.initial, Missing) else {"initial": self.initial}
+        by_key = Map({key_name(freeze(key)): freeze(value) for key, value in self.initial_by_key.items()})
+        overrides |= {"initial_by_key": by_key} if by_key else {}
         overrides |= {"nil_read": self.nil_read} if self.nil_read != "absent" else {}
         overrides |= {"order": self.order} if self.order is not None else {}
         overrides |= {"clock_error_ns": self.clock_error_ns} if self.clock_error_ns is not None else {}

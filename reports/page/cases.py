@@ -16,6 +16,7 @@ from ...claims.results import ClaimResult
 from ...harness.plan import write_plan
 from ...histories.event import echoes_argument
 from ...histories.values import to_json
+from ..coverage import list_coverage, summarize_coverage
 from ..findings import describe_variant
 from ..inputs import ReportInput
 from ..text import counted, variant_label
@@ -153,6 +154,8 @@ def _verdict(
         "order": _format_order(anomaly.get("order", []), item),
         "graph": list(_graph(anomaly.get("graph", []), item)),
         "notes": described["notes"],
+        "coverage_summary": summarize_coverage(described),
+        "coverage": list_coverage(described),
     }
 
 

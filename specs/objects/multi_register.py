@@ -14,6 +14,7 @@ from ...histories.columnar.columns import ABSENT, CODES
 from ...histories.columnar.pairing import operations
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import MISSING, Kind, Missing, Operation
+from ...histories.header import key_name
 from ...histories.history import History
 from ...histories.values import Value, identities, identity, same, to_json
 from ..anomaly_scripts import READ_ANOMALIES, AnomalyScript, ScriptContext
@@ -113,6 +114,12 @@ class MultiRegister(BuiltinModel):
 
     def initial(self) -> Registers:
         return Registers()
+
+    def state_with(self, values: Mapping[str, Value]) -> Registers:
+        """Return the state in which the history's registers hold `values`, which are given by the name of the key."""
+        keys = {identity(key): key for _, _, steps in self._transactions or () for _, key, _ in steps}.values()
+        writes = tuple(("w", key, values[key_name(key)]) for key in keys if key_name(key) in values)
+        return next(self.step(self.initial(), Call("txn", None, writes)))[0]
 
     def validate(self, call: Call) -> None:
         """Check the transaction's format, unless `for_history` already did."""

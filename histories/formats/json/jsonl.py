@@ -196,9 +196,13 @@ def add_header(fields: dict[str, Any], draft: PartialHistory) -> None:
             )
     if "initial" in fields:
         standard["initial"] = frozen_field(fields, "initial", depth_max)
+    if "initial_by_key" in fields:
+        standard["initial_by_key"] = frozen_field(fields, "initial_by_key", depth_max)
+        if not isinstance(standard["initial_by_key"], Map):
+            raise MalformedHistory("not an object", field="initial_by_key", hint='Use a value such as {"x": 1, "y": 2}')
     extra = {
         name: frozen_field(fields, name, depth_max)
         for name in fields
-        if name not in {*_HEADER_TYPES, "initial", "upheld"}
+        if name not in {*_HEADER_TYPES, "initial", "initial_by_key", "upheld"}
     }
     draft.header = Header(**standard, extra=Map(extra))

@@ -1,0 +1,128 @@
+"""How a verdict depends on the initial state, which most files do not record.
+
+If only the assumed initial state causes a violation, the verdict says so and names the option that changes it. If
+another violation remains for every initial state, that one is reported instead.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Any, Final, Protocol
+
+from ..histories.coverage import CoverageEntry
+from ..histories.errors import UpheldError
+from ..histories.event import MISSING, Missing
+from ..histories.history import History
+from ..histories.values import Value, to_json
+from ..specs.model import Model
+from .assumptions import EXPLAINED_BY_INITIAL_STATE, possible_initial_values, with_initial_value
+from .reads_from.relation import Outside
+from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, verdict_name
+
+INITIAL_VALUES_MAX: Final = 3
+"""Maximum number of alternative initial values to try for a refuted history."""
+
+_OPTIONS: Final = "pass --initial VALUE, --initial-by-key '{\"KEY\": VALUE}' or --initial unknown"
+
+
+class Recheck(Protocol):
+    """Checks a history for the same property again, with a small step limit."""
+
+    def __call__(self, history: History, outside: Outside, *, explains: bool = False) -> Verdict: ...
+
+
+def is_start_assumed(history: History, outside: Outside) -> bool:
+    """Return whether the initial state is a default. It is known if upheld itself ran the system."""
+    header = history.header
+    is_given = not isinstance(header.initial, Missing) or bool(header.initial_by_key)
+    return outside == "nothing" and not is_given and header.system is None and header.seed is None
+
+
+def describe_start(history: History, outside: Outside) -> CoverageEntry:
+    """Return the coverage entry for the initial state."""
+    header = history.header
+    if outside != "nothing":
+        reason = "each object starts with one unknown value"
+    elif isinstance(header.initial, Missing):
+        reason = "each object starts absent or empty"
+    else:
+        reason = f"each object starts with {to_json(header.initial)}"
+    reason += f", except for {len(header.initial_by_key):,} given by key" if header.initial_by_key else ""
+    remedy = f"to change this, {_OPTIONS}" if is_start_assumed(history, outside) else ""
+    return CoverageEntry(kind="initial", name="state", treatment="interpreted", reason=reason, remedy=remedy)
+
+
+def account_for_start(verdict: Refuted, history: History, model: Model[Any] | None, recheck: Recheck) -> Refuted:
+    """Return the refutation to report for a history whose initial state is assumed."""
+    attempt = _without_errors(recheck)
+    if not _depends_on_start(verdict, attempt):
+        return verdict
+    for value in possible_initial_values(verdict, model, history)[:INITIAL_VALUES_MAX]:
+        parts = _counterexample_first(verdict, history)
+        if all(_allows(attempt(with_initial_value(part, value), "nothing"), part is history) for part in parts):
+            return _with_note(verdict, _reversal(f"with --initial {_shell_word(value)}", "upheld"))
+    match attempt(history, "start", explains=True):
+        case Refuted() as other:
+            first = verdict.anomaly.explanation[0].rstrip(".:")
+            note = f"this violation holds for every initial value. Another depends on it, and --initial may explain it: {first}"
+            return _with_note(replace(other, notes=verdict.notes, coverage=verdict.coverage), note)
+        case Upheld():
+            return _with_note(
+                verdict, f"{_reversal('with --initial unknown', 'upheld')}; to give the values, pass --initial-by-key"
+            )
+    return _with_note(verdict, f"this violation assumes that each object starts absent or empty; if not, {_OPTIONS}")
+
+
+def note_given_start(verdict: Verdict, history: History, recheck: Recheck) -> Verdict:
+    """Return the verdict, with a note if it would be reversed without the user's `--initial`."""
+    if isinstance(verdict, Undecided):
+        return verdict
+    other = _without_errors(recheck)(with_initial_value(history, MISSING), "nothing")
+    is_reversed = not isinstance(other, Undecided | type(verdict))
+    notes = (_reversal("without --initial", verdict_name(other)),) if is_reversed else ()
+    return replace(verdict, notes=(*verdict.notes, *notes))
+
+
+def _depends_on_start(verdict: Refuted, recheck: Recheck) -> bool:
+    """Return whether another initial state may explain the counterexample."""
+    anomaly = verdict.anomaly
+    if anomaly.history is None:
+        return anomaly.kind in EXPLAINED_BY_INITIAL_STATE
+    other = recheck(anomaly.history, "start")
+    return _allows(other, is_whole=False) or (
+        isinstance(other, Undecided) and anomaly.kind in EXPLAINED_BY_INITIAL_STATE
+    )
+
+
+def _counterexample_first(verdict: Refuted, history: History) -> Iterator[History]:
+    if verdict.anomaly.history is not None:
+        yield verdict.anomaly.history
+    yield history
+
+
+def _allows(verdict: Verdict, is_whole: bool) -> bool:
+    return isinstance(verdict, Upheld) or (not is_whole and is_vacuous(verdict))
+
+
+def _without_errors(recheck: Recheck) -> Recheck:
+    def attempt(history: History, outside: Outside, *, explains: bool = False) -> Verdict:
+        try:
+            return recheck(history, outside, explains=explains)
+        except UpheldError as error:  # an invalid initial value for this model: a queue holds [7], not 7
+            return Undecided(str(error))
+
+    return attempt
+
+
+def _reversal(option: str, verdict: str) -> str:
+    return f"this depends on the initial value: {option} the verdict would be {verdict}"
+
+
+def _shell_word(value: Value) -> str:
+    return shlex.quote(to_json(value))
+
+
+def _with_note(verdict: Refuted, note: str) -> Refuted:
+    return replace(verdict, notes=(note, *verdict.notes))

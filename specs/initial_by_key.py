@@ -1,0 +1,75 @@
+"""A model adapter that gives each key its own initial value."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from enum import Enum
+from typing import Any, Final
+
+from ..histories.errors import UsageError
+from ..histories.header import key_name
+from ..histories.values import Value
+from .model import Call, Model, get_with_initial, is_cell, model_name
+
+_SHARED_MEMBERS: Final = frozenset(
+    {"acknowledgements", "actions", "appends", "by_process", "puts", "shard", "shows", "steps_tell", "validate"}
+)
+"""The optional members that do not depend on the initial state. The monitors and order repair need others."""
+
+
+class _Start(Enum):
+    STATE = "the initial state of the key"
+
+
+class InitialByKey:
+    """A model whose objects start with the given values. It is checked by the general search.
+
+    Args:
+        model: The model for keys without a value of their own, already set up for the history.
+        values: The initial values, by the name of the key.
+        unconfigured: The same model without any initial value.
+
+    Raises:
+        UsageError: The model defines its own initial state.
+    """
+
+    def __init__(self, model: Model[Any], values: Mapping[str, Value], unconfigured: Model[Any]) -> None:
+        self._model, self.name = model, model_name(model)
+        self._default = model, model.initial()
+        self._by_key: dict[str, tuple[Model[Any], Any]] = {}
+        if state_with := getattr(model, "state_with", None):  # one state holds all keys
+            self._default = model, state_with(values)
+        elif is_cell(model):
+            self._by_key = {name: (model, value) for name, value in values.items()}
+        elif with_initial := get_with_initial(unconfigured):
+            models = {name: with_initial(value) for name, value in values.items()}
+            self._by_key = {name: (each, each.initial()) for name, each in models.items()}
+        else:
+            raise UsageError(f"the model {self.name} defines its own initial state; omit --initial-by-key")
+
+    def __getattr__(self, name: str) -> Any:
+        if name in _SHARED_MEMBERS or name == "is_pure":
+            return getattr(self._model, name)
+        if name in {"accepts", "explain"} and hasattr(self._model, name):
+            return self._forward(name)
+        raise AttributeError(name)
+
+    def initial(self) -> Any:
+        """Return a placeholder. The first call shows which key it stands for."""
+        return _Start.STATE
+
+    def step(self, state: Any, call: Call) -> Iterable[tuple[Any, Value]]:
+        """Yield every possible next state with its result."""
+        model, state = self._resolve(state, call)
+        return model.step(state, call)
+
+    def _forward(self, name: str) -> Callable[..., Any]:
+        def forwarded(state: Any, call: Call, *more: Any) -> Any:
+            model, state = self._resolve(state, call)
+            return getattr(model, name)(state, call, *more)
+
+        return forwarded
+
+    def _resolve(self, state: Any, call: Call) -> tuple[Model[Any], Any]:
+        model, start = self._by_key.get(key_name(call.key), self._default)
+        return model, start if state is _Start.STATE else state
