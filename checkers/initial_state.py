@@ -61,7 +61,9 @@ def account_for_start(verdict: Refuted, history: History, model: Model[Any] | No
         return verdict
     for value in possible_initial_values(verdict, model, history)[:INITIAL_VALUES_MAX]:
         parts = _counterexample_first(verdict, history)
-        if all(_allows(attempt(with_initial_value(part, value), "nothing"), part is history) for part in parts):
+        if all(
+            _allows(attempt(with_initial_value(part, value), "nothing"), is_whole=part is history) for part in parts
+        ):
             return _with_note(verdict, _reversal(f"with --initial {_shell_word(value)}", "upheld"))
     match attempt(history, "start", explains=True):
         case Refuted() as other:
@@ -102,7 +104,7 @@ def _counterexample_first(verdict: Refuted, history: History) -> Iterator[Histor
     yield history
 
 
-def _allows(verdict: Verdict, is_whole: bool) -> bool:
+def _allows(verdict: Verdict, *, is_whole: bool) -> bool:
     return isinstance(verdict, Upheld) or (not is_whole and is_vacuous(verdict))
 
 
