@@ -17,6 +17,7 @@ from ..histories.event import PHASES, Operation
 from ..histories.history import History
 from ..specs.consistency.lattice import Contradiction
 from .minimal import minimal_history
+from .operation_table import find_table_rows, format_operation_table
 from .verdict import Anomaly, Refuted, Verdict
 
 CONTEXT_MAX: Final = 1024
@@ -24,6 +25,9 @@ CONTEXT_MAX: Final = 1024
 
 SHRINK_CONTEXT_MAX: Final = 64
 """Maximum size of a context that is shrunk. Shrinking takes quadratic time."""
+
+LISTED_MAX: Final = 12
+"""Maximum number of context operations that an explanation lists."""
 
 PartChecker: TypeAlias = "Callable[[History], Verdict]"
 
@@ -51,7 +55,12 @@ def make_self_contained(
         _subhistory(history, phases, anomaly.history.operations),
         _subhistory(history, phases, anomaly.operations),
     )
-    if is_refuted(displayed) and (len(displayed) == len(minimal) or is_refuted(minimal)):
+    is_shown = is_refuted(displayed)
+    if not is_shown and anomaly.beside:  # an operation that is only shown for context may hide the anomaly
+        essential = _subhistory(history, phases, (each for each in anomaly.operations if each not in anomaly.beside))
+        is_shown = is_refuted(essential)
+        displayed = essential if is_shown else displayed
+    if is_shown and (len(displayed) == len(minimal) or is_refuted(minimal)):
         return replace(verdict, anomaly=replace(anomaly, history=minimal))
     context = _find_context(history, displayed, is_refuted)
     part = _subhistory(history, minimal, (*displayed.operations, *context))
@@ -104,10 +113,9 @@ def _examples_first(operations: Sequence[Operation]) -> list[Operation]:
 def _with_context(anomaly: Anomaly, context: Sequence[Operation], part: History) -> Anomaly:
     if not context:
         return replace(anomaly, history=part)
-    from .invariants.invariant import QUOTED_MAX, quote  # noqa: PLC0415  # slow to import, and most histories need none
-
-    quoted = [f"  {quote(operation)}" for operation in context[:QUOTED_MAX]]
-    more = [f"  and {len(context) - QUOTED_MAX} more"] if len(context) > QUOTED_MAX else []
-    explanation = (*anomaly.explanation, "Other operations that determine what these mean:", *quoted, *more)
+    first_number = len(find_table_rows(anomaly.explanation)) + 1
+    rows = format_operation_table(context[:LISTED_MAX], part, first_number=first_number)
+    more = [f"  and {len(context) - LISTED_MAX:,} more"] if len(context) > LISTED_MAX else []
+    explanation = (*anomaly.explanation, "Other operations that determine what these mean:", *rows, *more)
     operations = sorted((*anomaly.operations, *context), key=lambda operation: operation.invocation)
     return replace(anomaly, explanation=explanation, operations=tuple(operations), history=part)

@@ -16,6 +16,13 @@ _CONCLUSIONS: Final = {
     "cyclic-time": "So no order that respects real time explains all of these reads",
 }
 
+_SUMMARIES: Final = {
+    "cyclic-causality": "A read returned a write that causally depends on that read.",
+    "cyclic-past": "No order of the writes in the causal past of a session explains all of its reads.",
+    "cyclic-arbitration": "Reads disagree on the order of writes: no single order that respects causality explains them.",
+    "cyclic-time": "No order of the writes that respects causality and real time explains the reads.",
+}
+
 
 def involved_rows(relation: ReadsFrom, pattern: BadPattern) -> list[int]:
     """Return the transactions that suffice to exhibit the pattern."""
@@ -23,8 +30,8 @@ def involved_rows(relation: ReadsFrom, pattern: BadPattern) -> list[int]:
 
 
 def explain_pattern(relation: ReadsFrom, pattern: BadPattern) -> Anomaly:
-    """Return the anomaly for a bad pattern. Operations are named by the index of their invocation event."""
-    explainer = _Explainer(relation)
+    """Return the anomaly for a bad pattern."""
+    explainer = _Explainer(relation, involved_rows(relation, pattern))
     hops = [(hop, explainer.step(hop)) for hop in dict.fromkeys(pattern.steps)]
     conclusion = _CONCLUSIONS[pattern.kind] if pattern.read < 0 else explainer.overwritten(pattern)
     lines = [*dict.fromkeys(reason for _, reason in hops), conclusion]
@@ -32,10 +39,20 @@ def explain_pattern(relation: ReadsFrom, pattern: BadPattern) -> Anomaly:
         hops.append(
             (Hop(int(relation.reads[pattern.read, 0]), pattern.seen[0].before, "rw"), conclusion.removeprefix("So "))
         )
-    return explainer.anomaly(pattern.kind, involved_rows(relation, pattern), lines, hops)
+    return explainer.anomaly(pattern.kind, explainer.summary(pattern), lines, hops)
 
 
 class _Explainer(Explainer):
+    def summary(self, pattern: BadPattern) -> str:
+        if pattern.read < 0:
+            return _SUMMARIES[pattern.kind]
+        reader, _, source = self.relation.reads[pattern.read].tolist()
+        value = "the initial value" if source == INITIAL else "an overwritten value"
+        return (
+            f"{self.request(reader)} returned {value}{self.key(pattern.read)}, "
+            f"although {self.request(pattern.seen[0].before)} is in its causal past."
+        )
+
     def step(self, step: Hop) -> str:
         before, after = self.name(step.before), self.name(step.after)
         match step.kind:

@@ -11,7 +11,16 @@ from ...histories.history import History
 from ...histories.values import Map, to_json
 from ...specs.objects.bank import account_name
 from ..verdict import Anomaly
-from .invariant import Invariant, RelatedOperations, ScanResult, completed, malformed, require_integer, result_of
+from .invariant import (
+    Invariant,
+    RelatedOperations,
+    ScanResult,
+    completed,
+    format_share,
+    malformed,
+    require_integer,
+    result_of,
+)
 
 TRANSFERS_MAX: Final = 6
 """The maximum number of transfers listed in an explanation. The latest ones are shown."""
@@ -83,6 +92,23 @@ class Bank(Invariant):
         evidence = {"reads": len(reads), "reads_of_all": full_reads, "total": expected}
         notes = ("the expected total is taken from the first read",) if first is not None else ()
         return ScanResult(checked=full_reads - (first is not None), evidence=evidence, notes=notes)
+
+    def extent(self, history: History, anomaly: Anomaly) -> str:
+        """Count the reads with a wrong total, or those with a negative balance."""
+        reads = [(each, _balances(each, history)) for each in completed(history, self.read)]
+        if anomaly.kind == "negative-balance":
+            count = sum(min(balances.values(), default=0) < 0 for _, balances in reads)
+            return format_share(count, len(reads), "read", "has a negative balance", "have a negative balance")
+        if anomaly.kind != "wrong-total":
+            return ""
+        declared, expected = self._declared_accounts(history), self._expected_total(history)
+        accounts = set(declared) if declared is not None else self._observed_accounts(history, reads)
+        totals = [sum(balances.values()) for _, balances in reads if accounts <= balances.keys()]
+        expected = totals[0] if expected is None else expected
+        rest = f"a total other than {expected}"
+        return format_share(
+            len(totals) - totals.count(expected), len(totals), "full read", f"has {rest}", f"have {rest}"
+        )
 
     def _explain_wrong_total(
         self,

@@ -11,7 +11,7 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ..grouping import by_key
 from ..verdict import Anomaly
-from .invariant import Invariant, ScanResult, endpoints, key_suffix, require_integer, result_of
+from .invariant import Invariant, ScanResult, endpoints, format_share, key_suffix, require_integer, result_of
 
 # --- sets of integers stored as ranges, used for subset sums
 
@@ -92,11 +92,7 @@ class Counter(Invariant):
 
     def scan(self, history: History) -> ScanResult:
         checked, inexact = 0, 0
-        actions = {*self.adds, *self.subtracts, self.read}
-        operations = [
-            each for each in history.operations if each.action in actions and self._is_relevant(each, history)
-        ]
-        for key_operations in by_key(operations).values():
+        for key_operations in self._by_counter(history):
             for bounds in self._read_bounds(key_operations, history):
                 checked += 1
                 value, sums = self._value(bounds.read, history), bounds.sums()
@@ -112,6 +108,21 @@ class Counter(Invariant):
             else f"too many sums are possible: {inexact} reads were only checked against the minimum and maximum"
         )
         return ScanResult(checked=checked, undecided_reason=undecided_reason, evidence=evidence)
+
+    def extent(self, history: History, anomaly: Anomaly) -> str:  # noqa: ARG002
+        """Count the reads that return an impossible sum."""
+        is_wrong = [
+            self._value(bounds.read, history) not in bounds.sums()
+            for operations in self._by_counter(history)
+            for bounds in self._read_bounds(operations, history)
+        ]
+        return format_share(sum(is_wrong), len(is_wrong), "read", "is wrong", "are wrong")
+
+    def _by_counter(self, history: History) -> Iterable[Sequence[Operation]]:
+        actions = {*self.adds, *self.subtracts, self.read}
+        return by_key(
+            [each for each in history.operations if each.action in actions and self._is_relevant(each, history)]
+        ).values()
 
     def _is_relevant(self, operation: Operation, history: History) -> bool:
         if operation.action != self.read:

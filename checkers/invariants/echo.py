@@ -5,9 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import ClassVar
 
+from ...histories.event import Operation
 from ...histories.history import History
-from ...histories.values import Map, same, to_json
-from .invariant import Invariant, ScanResult, completed, result_of
+from ...histories.values import Map, Value, same, to_json
+from ..verdict import Anomaly
+from .invariant import Invariant, ScanResult, completed, format_share, result_of
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -29,9 +31,18 @@ class Echo(Invariant):
     def scan(self, history: History) -> ScanResult:
         echoes = completed(history, self.echo)
         for checked, operation in enumerate(echoes, start=1):
-            echoed = result_of(operation, history, "result")
-            echoed = echoed["echo"] if isinstance(echoed, Map) and "echo" in echoed else echoed
-            if not same(echoed, operation.argument):
+            if not same(echoed := _echoed(operation, history), operation.argument):
                 headline = f"{to_json(operation.argument)} was echoed as {to_json(echoed)}:"
                 return ScanResult(anomaly=self.violation("wrong-echo", headline, operation), checked=checked)
         return ScanResult(checked=len(echoes))
+
+    def extent(self, history: History, anomaly: Anomaly) -> str:  # noqa: ARG002
+        """Count the wrong responses."""
+        echoes = completed(history, self.echo)
+        count = sum(not same(_echoed(each, history), each.argument) for each in echoes)
+        return format_share(count, len(echoes), "response", "is wrong", "are wrong")
+
+
+def _echoed(operation: Operation, history: History) -> Value:
+    result = result_of(operation, history, "result")
+    return result["echo"] if isinstance(result, Map) and "echo" in result else result

@@ -8,6 +8,7 @@ from typing import ClassVar
 from ...histories.event import Kind
 from ...histories.history import History
 from ..convergence.quiescence import Quiescence
+from ..verdict import Anomaly
 from .counter import Counter
 from .invariant import ScanResult
 
@@ -34,3 +35,9 @@ class FinalSums(Counter):
         ):
             return ScanResult(undecided_reason=undecided_reason)
         return super().scan(history.without(read for read in reads if not quiescence.is_final(read)))
+
+    def extent(self, history: History, anomaly: Anomaly) -> str:
+        """Count the final reads that return an impossible sum."""
+        quiescence = Quiescence(history)
+        earlier = (each for each in history.operations if each.action == self.read and not quiescence.is_final(each))
+        return super().extent(history.without(earlier), anomaly).replace(" read", " final read", 1)

@@ -2,20 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Any, ClassVar, Final, Literal
+from typing import Any, ClassVar, Literal
 
 from ...histories.event import Operation
-from ...histories.event_notation import render_event
 from ...histories.history import History
 from ...histories.values import identity, to_json
+from ..fault_listing import format_faults
 from ..grouping import by_key, by_session
 from ..verdict import Anomaly
-from .invariant import Invariant, ScanResult, completed, quote, result_of, with_largest_before
-
-FAULTS_MAX: Final = 6
-"""The maximum number of faults listed in an explanation."""
+from .invariant import Invariant, ScanResult, completed, format_share, quote, result_of, with_largest_before
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -54,6 +50,13 @@ class UniqueIds(Invariant):
                 return ScanResult(anomaly=anomaly, checked=checked)
         return ScanResult(checked=checked, evidence={"identifiers": len(issued)})
 
+    def extent(self, history: History, anomaly: Anomaly) -> str:
+        """Count the requests that returned an identifier again."""
+        issued = completed(history, self.generate)
+        count = len(issued) - len({identity((each.key, result_of(each, history, "identifier"))) for each in issued})
+        is_duplicate = anomaly.kind == "duplicate-id"
+        return format_share(count * is_duplicate, len(issued), "issued identifier", "is a duplicate", "are duplicates")
+
     def _find_duplicate(self, issued: list[Operation], history: History) -> Anomaly | None:
         first: dict[Any, Operation] = {}
         for operation in issued:
@@ -61,7 +64,7 @@ class UniqueIds(Invariant):
             if earlier is not operation:
                 headline = f"{to_json(operation.result)} was issued twice:"
                 return self.violation(
-                    "duplicate-id", headline, earlier, operation, more=_faults_between(earlier, operation, history)
+                    "duplicate-id", headline, earlier, operation, more=format_faults((earlier, operation), history)
                 )
         return None
 
@@ -77,14 +80,3 @@ class UniqueIds(Invariant):
                     headline = f"{to_json(operation.result)} was issued after {to_json(before.result)}:"
                     return self.violation("id-out-of-order", headline, before, operation)
         return None
-
-
-def _faults_between(one: Operation, other: Operation, history: History) -> Iterator[str]:
-    """Yield lines that list the faults between the invocation of `one` and the completion of `other`."""
-    first, last = one.invocation, other.completion or other.invocation
-    faults = [event for event in history.nemesis() if first < event.index < last]
-    if faults:
-        yield "Faults between them:"
-        yield from (f"  event {event.index}, {render_event(event)}" for event in faults[:FAULTS_MAX])
-    if len(faults) > FAULTS_MAX:
-        yield f"  and {len(faults) - FAULTS_MAX} more"

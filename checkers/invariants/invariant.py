@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Final
 
@@ -18,6 +19,7 @@ from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ..minimal import minimal_history, with_non_client_events
+from ..operation_table import find_table_rows, format_operation_table, format_places
 from ..verdict import Anomaly, Undecided, Verdict, conclude
 
 SHRINK_OPERATIONS_MAX: Final = 200
@@ -28,6 +30,9 @@ It also limits the source operations added to a counterexample, to keep it reada
 
 QUOTED_MAX: Final = 12
 """The maximum number of operations listed in an explanation. The first ones and the last are shown."""
+
+SOURCES_MAX: Final = 8
+"""If the other values of a counterexample come from more operations than this, an explanation only counts them."""
 
 
 @renamed_fields(doubt="undecided_reason", judged="checked")
@@ -107,7 +112,11 @@ class Invariant(ABC):
             "evidence": {"judged": result.checked, **result.evidence},
             "notes": (*history.remarks, *result.notes),
         }
-        anomaly = None if result.anomaly is None else self._shrink(history, result.anomaly)
+        anomaly = result.anomaly
+        if anomaly is not None:
+            with suppress(MalformedHistory):  # the scan stopped at the violation, before the malformed operation
+                details["evidence"] |= {"extent": extent} if (extent := self.extent(history, anomaly)) else {}
+            anomaly = self._locate(history, self._shrink(history, anomaly))
         vacuous = "" if result.checked else f"nothing was proven: the history has no {self.requires}"
         return conclude(anomaly, undecided_reason=result.undecided_reason, vacuous=vacuous, **details)
 
@@ -123,6 +132,35 @@ class Invariant(ABC):
         """Return whether `history` has an anomaly of the given kind."""
         anomaly = self.scan(history).anomaly
         return anomaly is not None and anomaly.kind == kind
+
+    def extent(self, history: History, anomaly: Anomaly) -> str:  # noqa: ARG002
+        """Return a sentence on how often the whole history violates the rule, or "" if that is not counted."""
+        return ""
+
+    def _locate(self, history: History, anomaly: Anomaly) -> Anomaly:
+        """Return `anomaly` with the places of its operations in `history`, and with the writes of the values shown."""
+        listed, lines = _listed(anomaly.operations, anomaly.beside), [*anomaly.explanation]
+        positions = find_table_rows(lines)
+        places = format_places([(each.invocation, each.completion) for each in listed], None)
+        if not listed or len(positions) != len(listed) or lines[-1] != self.rule:
+            return anomaly
+        if not all(lines[at].endswith(f"  {place}") for at, place in zip(positions, places, strict=True)):
+            return anomaly  # the checker has built its own table
+        known = {each.invocation for each in anomaly.operations}
+        sources = [
+            *{each.invocation: each for each in self.sources(history, listed) if each.invocation not in known}.values()
+        ]
+        writes = sources if len(sources) <= SOURCES_MAX else []
+        rows = format_operation_table([*listed, *writes], history, summary=lines[0])
+        for at, row in zip(positions, rows, strict=False):
+            lines[at] = row
+        end = next((at for at in range(positions[-1], len(lines)) if not lines[at].startswith(" ")), len(lines))
+        if writes:
+            lines[end:end] = ["The other values shown come from:", *rows[len(listed) :]]
+        elif sources:
+            lines.insert(end, f"The {len(sources):,} operations that wrote the other values are not listed.")
+        operations, beside = (*anomaly.operations, *writes), (*anomaly.beside, *writes)
+        return replace(anomaly, explanation=tuple(lines), operations=operations, beside=beside)
 
     def _shrink(self, history: History, anomaly: Anomaly) -> Anomaly:
         """Return `anomaly` with a minimal subhistory that still has an anomaly of its kind."""
@@ -168,17 +206,19 @@ class Invariant(ABC):
             beside: Related operations that help to explain the violation.
             more: Further lines, placed before the rule.
         """
-        quoted = [f"  {quote(operation)}" for operation in operations]
-        if len(quoted) > QUOTED_MAX:
-            quoted[QUOTED_MAX - 1 : -1] = [f"  and {len(quoted) - QUOTED_MAX} more"]
-        related = () if beside is None else beside.operations
-        listed = {operation.invocation for operation in operations}
-        return Anomaly(
-            kind,
-            (headline, *quoted, *(() if beside is None else beside.lines()), *more, self.rule),
-            operations=(*operations, *(each for each in related if each.invocation not in listed)),
-            beside=tuple(each for each in related if each.invocation not in listed),
+        essential = {each.invocation for each in operations}
+        related = tuple(
+            each for each in (() if beside is None else beside.operations) if each.invocation not in essential
         )
+        # The rows have event indices here. `check` replaces them with the places in the history.
+        rows = format_operation_table(_listed((*operations, *related), related), None, summary=headline)
+        count = len(rows) - len(related)
+        lines, related_rows = rows[:count], rows[count:]
+        if len(essential) > QUOTED_MAX:
+            lines.insert(-1, f"  and {len(essential) - QUOTED_MAX:,} more")
+        if beside is not None and related:
+            lines += [beside.headline, *related_rows, *([f"  {beside.more}"] if beside.more else [])]
+        return Anomaly(kind, (headline, *lines, *more, self.rule), operations=(*operations, *related), beside=related)
 
     breach = violation
 
@@ -197,12 +237,22 @@ class RelatedOperations:
     operations: Sequence[Operation]
     more: str = ""
 
-    def lines(self) -> Iterator[str]:
-        """Yield the lines for an explanation."""
-        yield self.headline
-        yield from (f"  {quote(operation)}" for operation in self.operations)
-        if self.more:
-            yield f"  {self.more}"
+
+def _listed(operations: Sequence[Operation], beside: Sequence[Operation]) -> list[Operation]:
+    """Return those of `operations` that get a row: the first ones and the last that are essential, then `beside`."""
+    related = {each.invocation for each in beside}
+    essential = [*{each.invocation: each for each in operations if each.invocation not in related}.values()]
+    del essential[QUOTED_MAX - 1 : -1]
+    return [*essential, *beside]
+
+
+def format_share(count: int, total: int, noun: str, singular: str, plural: str) -> str:
+    """Return a sentence on the extent of a violation, such as `3 of 120 reads are wrong.`, or "" if `count` is 0."""
+    return (
+        f"{count:,} of {total:,} {noun}{'' if total == 1 else 's'} {singular if count == 1 else plural}."
+        if count
+        else ""
+    )
 
 
 def quote(operation: Operation) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar, Final
 
@@ -71,6 +71,21 @@ class Logs(Invariant):
     def shows(self, history: History, kind: str) -> bool:
         """Return whether `history` has an anomaly of the given kind, even if it also has others."""
         return kind in self._find_anomalies(history, list(transactions(history)))[0]
+
+    def sources(self, history: History, operations: Sequence[Operation]) -> Iterable[Operation]:
+        """Return the sends of the values that `operations` polled."""
+        txns, invocations = list(transactions(history)), {each.invocation for each in operations}
+        polls = (each for each in txns if each.operation.invocation in invocations)
+        polled = {(value.key, identity(value.value)) for each in polls for value in each.polled}
+        return [
+            each.operation for each in txns if any((sent.key, identity(sent.value)) in polled for sent in each.sent)
+        ]
+
+    def extent(self, history: History, anomaly: Anomaly) -> str:  # noqa: ARG002
+        """Count the violations of each kind."""
+        _, counts = self._find_anomalies(history, list(transactions(history)))
+        found = (f"{counts[kind]:,} {kind}" for kind in KINDS if counts[kind] and kind not in self.allowed)
+        return f"Violations in the whole history: {', '.join(found)}."
 
     def _find_anomalies(
         self, history: History, txns: Sequence[LogTransaction]

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar, NamedTuple
 
-from ...histories.event import Operation
+from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Map, Value, identity, to_json
 from ..grouping import by_session
 from ..verdict import Anomaly
-from .invariant import Invariant, ScanResult, completed, quote, result_of, with_largest_before
+from .invariant import Invariant, ScanResult, completed, format_share, quote, result_of, with_largest_before
 
 
 class _VersionRead(NamedTuple):
@@ -56,6 +56,31 @@ class MonotonicKeys(Invariant):
                     return ScanResult(anomaly=anomaly, checked=checked)
         return ScanResult(checked=checked)
 
+    def sources(self, history: History, operations: Sequence[Operation]) -> Iterable[Operation]:
+        """Return the operations whose argument is a version that `operations` read."""
+        reads = [each for each in operations if each.action == self.read and each.outcome is Kind.OK]
+        versions = {
+            identity((key, seen.version)) for key, each in self._versions_by_key(reads, history) for seen in each
+        }
+        updates = (each for each in history.operations if each.action != self.read and each.outcome is not Kind.FAIL)
+        return [
+            each for each in updates if each.argument is not None and identity((each.key, each.argument)) in versions
+        ]
+
+    def extent(self, history: History, anomaly: Anomaly) -> str:  # noqa: ARG002
+        """Count the reads that return an older version than their session had seen."""
+        ranks = None if self.versions is None else {identity(each): rank for rank, each in enumerate(self.versions)}
+        reads, stale = completed(history, self.read), set[int]()
+        for session_reads in by_session(reads):
+            for _, sequence in self._versions_by_key(session_reads, history):
+                known = {
+                    seen.read.invocation: rank
+                    for seen in sequence
+                    if (rank := _version_rank(seen.version, ranks)) is not None
+                }
+                stale |= _older_reads([seen.read for seen in sequence if seen.read.invocation in known], known)
+        return format_share(len(stale), len(reads), "read", "is stale", "are stale")
+
     def _find_regression(
         self, key: Value, sequence: Sequence[_VersionRead], rank_by_read: Mapping[int, float | None]
     ) -> tuple[int, Anomaly | None]:
@@ -92,6 +117,12 @@ class MonotonicKeys(Invariant):
                     keys.setdefault(identity(key), key)
                     sequences.setdefault(identity(key), []).append(_VersionRead(version, read))
         return ((keys[name], sequence) for name, sequence in sequences.items())
+
+
+def _older_reads(reads: Sequence[Operation], ranks: Mapping[int, float]) -> set[int]:
+    """Return the invocation indices of the reads whose version has a lower rank than that of an earlier read."""
+    pairs = with_largest_before(reads, lambda read: ranks[read.invocation])
+    return {later.invocation for newer, later in pairs if ranks[later.invocation] < ranks[newer.invocation]}
 
 
 def _version_rank(version: Value, ranks: dict[Any, int] | None) -> float | None:

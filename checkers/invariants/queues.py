@@ -14,11 +14,13 @@ from ...histories.values import Value, identity, to_json
 from ..grouping import by_key, by_session, element_of
 from ..verdict import Anomaly
 from .invariant import (
+    QUOTED_MAX,
     Invariant,
     ScanResult,
     completion_position,
     endpoints,
     failed_attempts,
+    format_share,
     key_suffix,
     malformed,
     result_of,
@@ -64,6 +66,20 @@ class _QueueInvariant(Invariant):
             (identity(each.key), identity(element)) for each in dequeues for element in self._elements(each, history)
         }
         return [each for each in history.operations if each.action == self.enqueue and element_of(each) in dequeued]
+
+    def extent(self, history: History, anomaly: Anomaly) -> str:
+        """Count the dequeued elements that were never enqueued, or those that are duplicates."""
+        total = unexpected = duplicates = 0
+        for enqueues, dequeued, _ in self._queues(history):
+            attempts = Counter(identity(each.argument) for each in enqueues)
+            excess = Counter(identity(each.element) for each in dequeued) - attempts
+            total += len(dequeued)
+            unexpected += sum(count for name, count in excess.items() if name not in attempts)
+            duplicates += sum(count for name, count in excess.items() if name in attempts)
+        if anomaly.kind == "unexpected-element":
+            return format_share(unexpected, total, "dequeued element", "was never enqueued", "were never enqueued")
+        is_twice = anomaly.kind == "dequeued-twice"
+        return format_share(duplicates * is_twice, total, "dequeued element", "is a duplicate", "are duplicates")
 
     def _elements(self, operation: Operation, history: History) -> Sequence[Value]:
         if operation.outcome is not Kind.OK:
@@ -209,6 +225,20 @@ class TotalQueue(_QueueInvariant):
                 return ScanResult(anomaly=anomaly, checked=checked)
         return ScanResult(checked=checked, undecided_reason=undrained, evidence=dict(evidence))
 
+    def extent(self, history: History, anomaly: Anomaly) -> str:
+        """Count the acknowledged elements that are lost. Each pending dequeue may have taken one of the missing ones."""
+        if anomaly.kind != "lost-element":
+            return super().extent(history, anomaly)
+        acknowledged = missing = lost = 0
+        for enqueues, dequeued, dequeues in self._queues(history):
+            acknowledged += sum(each.outcome is Kind.OK for each in enqueues)
+            if self._find_drain(enqueues, dequeues, history) is not None:
+                count, pending = len(_unmatched_enqueues(enqueues, dequeued)), [e for e in dequeues if e.is_pending]
+                missing += count
+                lost += 0 if any(each.action == self.drain for each in pending) else max(count - len(pending), 0)
+        sentence = format_share(lost, acknowledged, "acknowledged element", "is lost", "are lost")
+        return sentence if lost == missing else f"At least {sentence}"
+
     def _find_drain(
         self, enqueues: Sequence[Operation], dequeues: Sequence[Operation], history: History
     ) -> Operation | None:
@@ -231,7 +261,8 @@ class TotalQueue(_QueueInvariant):
         listed = missing[: len(pending) + 1]
         if len(listed) <= len(pending) or any(each.action == self.drain for each in pending):
             return None
-        names = ", ".join(to_json(each.argument) for each in listed)
+        names = ", ".join(to_json(each.argument) for each in listed[:QUOTED_MAX])
+        names += f" and {len(listed) - QUOTED_MAX:,} more" if len(listed) > QUOTED_MAX else ""
         suffix = f", and pending dequeues account for only {len(pending)} of them" if pending else ""
         headline = f"The queue{key_suffix(drained)} was drained without returning {names}{suffix}:"
         return self.violation("lost-element", headline, *listed, *pending, drained)

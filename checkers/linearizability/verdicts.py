@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
@@ -11,10 +12,11 @@ from ...histories.columnar.pairing import operations
 from ...histories.history import History
 from ...histories.values import identity, to_json
 from ...specs.model import Model, get_explain, model_name
+from ..operation_table import format_call
 from ..reads_from.explain import format_assumptions, vacuity_reason
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .assumptions import Assumptions
-from .formatting import format_operations
+from .formatting import LINES_MAX, OperationListing, format_operations
 from .monitors import MonitorRun
 from .observed import count_informative_results, unread_notes
 from .prepare import Prepared, call_of
@@ -63,7 +65,13 @@ class VerdictBuilder:
 
     def refuted(self, anomaly: Anomaly, event: int, left_out: int) -> Refuted:
         """Return the verdict for a counterexample whose first impossible event is `event`."""
-        return Refuted(anomaly, **self.common, evidence=self._evidence(first_impossible_event=event, left_out=left_out))
+        evidence = self._evidence(first_impossible_event=event, left_out=left_out)
+        return Refuted(anomaly, **self.common, evidence=evidence | self._extent())
+
+    def _extent(self) -> dict[str, str]:
+        if self.monitor is not None and self.monitor.refuted is not None:
+            return extent_of(self.monitor.results[: self.monitor.object_count])
+        return extent_of(self.results, upheld_before=self.counts.get("shards", 0) - len(self.results))
 
     def decided(self) -> Verdict:
         """Return the verdict if every object has a linearization: upheld, unless it is vacuous or depends on an unproven assumption."""
@@ -111,6 +119,15 @@ class VerdictBuilder:
         return Witness(self.whole, orders or searched.values(), outside=self.assumptions.outside)
 
 
+def extent_of(results: Sequence[StrategyResult], *, upheld_before: int = 0) -> dict[str, str]:
+    """Return the evidence that says how many objects are refuted, or nothing if there is only one object."""
+    total = len(results) + max(upheld_before, 0)
+    refuted, undecided = sum(each.refuted for each in results), sum(not each.decided for each in results)
+    upheld = total - refuted - undecided
+    sentence = f"Checked {total:,} keys: {upheld:,} upheld, {refuted:,} refuted, {undecided:,} undecided."
+    return {"extent": sentence} if total > 1 and refuted else {}
+
+
 def refuted_by_rule(part: History, model: Model[Any], notes: tuple[str, ...], monitor: MonitorRun) -> Refuted:
     """Return a monitor's refutation of `part`, for cases in which the search cannot determine the allowed results."""
     opening = f"These results cannot all be correct: {monitor.rule or 'no order of the operations explains them'}."
@@ -120,11 +137,17 @@ def refuted_by_rule(part: History, model: Model[Any], notes: tuple[str, ...], mo
         (last,) = (each for each in shown if each.invocation == monitor.suspect)
         explain = get_explain(model)
         start = "" if explain is None else f"; initially, {explain(model.initial(), call_of(model, last))}"
-        remarks.append(f"These are all operations up to event {monitor.event}, at which {last} completes{start}")
-    elif len(shown) > SMALL_COUNTEREXAMPLE_MAX:
+        number = OperationListing(shown, model).numbers.get(last.invocation)
+        name = format_call(last) if number is None else f"operation {number}"
+        remarks.append(f"These are all operations on the object until {name} completed{start}.")
+    elif len(shown) > LINES_MAX:
         shown = monitor.core(with_writers=False).operations
-    anomaly = Anomaly("not-linearizable", (opening, *format_operations(shown, model), *remarks), part.operations, part)
-    return refuted_without_search(anomaly, model, monitor.method, notes, monitor.counts, monitor.event)
+        if omitted := len(part.operations) - len(shown):
+            remarks.append(f"Not listed: {omitted:,} more that wrote the values shown.")
+    explanation = (opening, *format_operations(shown, model, part), *remarks)
+    anomaly = Anomaly("not-linearizable", explanation, part.operations, part)
+    verdict = refuted_without_search(anomaly, model, monitor.method, notes, monitor.counts, monitor.event)
+    return replace(verdict, evidence={**verdict.evidence, **extent_of(monitor.results[: monitor.object_count])})
 
 
 def refuted_without_search(

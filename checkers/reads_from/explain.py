@@ -15,6 +15,7 @@ from ...histories.history import History
 from ...histories.values import Value, to_json
 from ..graphs import Edge
 from ..verdict import Anomaly, Undecided, Upheld, Verdict, finding_fields, undecided_on
+from .explain_listing import Listing, format_request
 from .relation import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, operations_at, restrict
 
 AnomalyFinder: TypeAlias = Callable[[ReadsFrom], Anomaly | None]
@@ -180,10 +181,11 @@ def rows_of(relation: ReadsFrom, hops: Sequence[Hop], read: int = -1) -> list[in
 
 
 class Explainer:
-    """Formats transactions, keys and sessions for explanations. Operations are named by invocation index."""
+    """Formats the transactions `rows`, their keys and their sessions. An operation is named by its number in the table."""
 
-    def __init__(self, relation: ReadsFrom) -> None:
-        self.relation = relation
+    def __init__(self, relation: ReadsFrom, rows: Sequence[int]) -> None:
+        self.relation, self._rows = relation, rows
+        self._listing = Listing(relation, operations_of(relation, rows))
 
     def node(self, row: int) -> Any:
         """Return the graph vertex of a transaction: its invocation index, or a label for an external write."""
@@ -193,7 +195,11 @@ class Explainer:
 
     def name(self, row: int) -> str:
         node = self.node(row)
-        return f"an external write ({node})" if isinstance(node, str) else f"#{node}"
+        return f"an external write ({node})" if isinstance(node, str) else self._listing.name(node)
+
+    def request(self, row: int) -> str:
+        """Describe a transaction without its number."""
+        return "an external write" if self.relation.numbers[row] < 0 else format_request(self.relation.operation(row))
 
     def key(self, read: int) -> str:
         """Return ` of key "x"` for a read, or an empty string if the history has no keys."""
@@ -211,18 +217,17 @@ class Explainer:
         """Describe a reads-from edge."""
         return f"{self.name(after)} read the value{self.key(read)} that {self.name(before)} wrote"
 
-    def introduction(self, rows: Sequence[int]) -> list[str]:
-        """Return the opening lines, which list the transactions and say why the indeterminate ones count."""
-        pending = (row for row in rows if self.relation.numbers[row] >= 0 and not self.relation.is_definite[row])
-        return [
-            *(f"#{each.invocation} is {each}" for each in operations_of(self.relation, rows)),
-            *(f"{self.name(row)} is indeterminate, but it took effect because its value was read" for row in pending),
+    def anomaly(self, kind: str, summary: str, lines: Iterable[str], hops: Iterable[tuple[Hop, str]] | None) -> Anomaly:
+        """Build an anomaly from its first sentence, the lines that follow the table, and its edges with their reasons."""
+        relation = self.relation
+        pending = (row for row in self._rows if relation.numbers[row] >= 0 and not relation.is_definite[row])
+        promotions = [
+            f"{self.name(row)} is indeterminate, but it took effect because its value was read" for row in pending
         ]
-
-    def anomaly(self, kind: str, rows: Sequence[int], lines: Iterable[str], hops: Iterable[tuple[Hop, str]]) -> Anomaly:
-        """Build an anomaly from its transactions, its explanation lines, and its edges with their reasons."""
-        edges = tuple(Edge(self.node(hop.before), self.node(hop.after), hop.kind, why) for hop, why in hops)
-        return Anomaly(kind, (*self.introduction(rows), *lines), operations_of(self.relation, rows), edges=edges)
+        edges = (
+            None if hops is None else [Edge(self.node(h.before), self.node(h.after), h.kind, why) for h, why in hops]
+        )
+        return self._listing.anomaly(kind, summary, (*promotions, *lines), edges)
 
 
 def unless_vacuous(relation: ReadsFrom, upheld: Upheld) -> Verdict:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ..reads_from.explain import Explainer, operations_of
+from ..reads_from.explain import Explainer
 from ..reads_from.relation import ReadsFrom
 from ..verdict import Anomaly
 from .scheduling import Deadlock, Dependency
@@ -17,12 +17,15 @@ def involved_rows(deadlock: Deadlock) -> list[int]:
 
 
 def explain_deadlock(relation: ReadsFrom, deadlock: Deadlock) -> Anomaly:
-    """Return the anomaly for a deadlock. Operations are named by the index of their invocation event."""
-    proof, explainer = deadlock.proof(), _Explainer(relation)
-    rows = sorted({row for each in proof for row in (*each.waits, *each.early)})
-    opening = "No order of these operations respects session order and explains all reads."
-    lines = (opening, *explainer.introduction(rows), *(line for each in proof for line in explainer.cycle(each)))
-    return Anomaly("no-single-order", lines, operations_of(relation, rows))
+    """Return the anomaly for a deadlock."""
+    proof = deadlock.proof()
+    waits = (row for each in proof for wait in each.waits.values() for row in (*wait.others, *wait.assumed))
+    rows = sorted({*waits, *(row for each in proof for row in (*each.waits, *each.early, *each.late))})
+    explainer = _Explainer(relation, rows)
+    summary = "No order of these operations respects session order and explains all reads."
+    return explainer.anomaly(
+        "no-single-order", summary, [line for each in proof for line in explainer.cycle(each)], None
+    )
 
 
 class _Explainer(Explainer):

@@ -116,20 +116,26 @@ def involved_rows(relation: ReadsFrom, proof: Proof) -> list[int]:
 
 
 def explain_view(relation: ReadsFrom, view: SessionView, proof: Proof) -> Anomaly:
-    """Return the anomaly for a view. Operations are named by the index of their invocation event."""
-    explainer = _Explainer(relation, view)
+    """Return the anomaly for a view."""
+    explainer = _Explainer(relation, involved_rows(relation, proof), view)
     lines = [explainer.link(link) for link in proof.links]
     last = proof.closing[-1]
     is_initial = last.kind == "rw"
     end = f"But {explainer.link(last)}" if is_initial else explainer.cycle(proof.closing)
     hops = [(link, explainer.link(link)) for link in dict.fromkeys((*proof.links, *proof.closing))]
     kind = "view-initial-read" if is_initial else "cyclic-view"
-    return explainer.anomaly(kind, involved_rows(relation, proof), (*lines, end), hops)
+    summary = f"No order of the writes explains the reads of session {explainer.reader}."
+    if is_initial:
+        summary = (
+            f"{explainer.request(last.before)} returned the initial value{explainer.key(last.read)}, "
+            f"although {explainer.request(last.after)} must come before it."
+        )
+    return explainer.anomaly(kind, summary, (*lines, end), hops)
 
 
 class _Explainer(Explainer):
-    def __init__(self, relation: ReadsFrom, view: SessionView) -> None:
-        super().__init__(relation)
+    def __init__(self, relation: ReadsFrom, rows: Sequence[int], view: SessionView) -> None:
+        super().__init__(relation, rows)
         self.reader = self.session(int(view.reader[0]))
 
     def link(self, link: Hop) -> str:

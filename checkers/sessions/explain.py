@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import chain
 from typing import Final
 
@@ -23,20 +24,20 @@ def involved_rows(relation: ReadsFrom, conflict: SessionConflict) -> list[int]:
 
 
 def explain_conflict(relation: ReadsFrom, conflict: SessionConflict, wanted: Guarantees) -> Anomaly:
-    """Return the anomaly for a conflict. Operations are named by the index of their invocation event."""
-    explainer = _Explainer(relation, wanted)
+    """Return the anomaly for a conflict."""
+    explainer = _Explainer(relation, involved_rows(relation, conflict), wanted)
     lines = [*dict.fromkeys(map(explainer.hop, chain(*conflict.seen, conflict.cycle))), explainer.end(conflict)]
     drawn = dict.fromkeys(conflict.cycle if conflict.initial < 0 else conflict.seen[0])
     hops = [(hop._replace(kind=_KINDS.get(hop.kind, "so")), explainer.hop(hop)) for hop in drawn]
     if conflict.initial >= 0:
         missed = Hop(int(relation.reads[conflict.initial, 0]), conflict.seen[0][0].before, "rw")
         hops.append((missed, explainer.missed(conflict).removeprefix("So ")))
-    return explainer.anomaly(KIND, involved_rows(relation, conflict), lines, hops)
+    return explainer.anomaly(KIND, explainer.summary(conflict), lines, hops)
 
 
 class _Explainer(Explainer):
-    def __init__(self, relation: ReadsFrom, wanted: Guarantees) -> None:
-        super().__init__(relation)
+    def __init__(self, relation: ReadsFrom, rows: Sequence[int], wanted: Guarantees) -> None:
+        super().__init__(relation, rows)
         self.wanted = wanted
 
     def hop(self, hop: Hop) -> str:
@@ -66,10 +67,21 @@ class _Explainer(Explainer):
     def _strong_clause(self, after: str, *, is_strong: bool) -> str:
         return f"a read that sees {after} also sees its predecessors, and " if is_strong else ""
 
-    def end(self, conflict: SessionConflict) -> str:
-        names = (
-            " and ".join(name.replace("-", " ") for name in self.wanted.names) or "atomic visibility of transactions"
+    @property
+    def _names(self) -> str:
+        return " and ".join(name.replace("-", " ") for name in self.wanted.names) or "atomic visibility of transactions"
+
+    def summary(self, conflict: SessionConflict) -> str:
+        if conflict.initial < 0:
+            return f"No order of the writes explains the reads under {self._names}."
+        reader = self.request(int(self.relation.reads[conflict.initial, 0]))
+        return (
+            f"{reader} returned the initial value{self.key(conflict.initial)}, but under {self._names} "
+            f"it must see {self.request(conflict.seen[0][0].before)}."
         )
+
+    def end(self, conflict: SessionConflict) -> str:
+        names = self._names
         if conflict.initial >= 0:
             return f"{self.missed(conflict)}: {names} cannot hold"
         return f"So each of these writes is ordered before itself: {names} cannot hold"

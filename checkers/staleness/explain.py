@@ -10,8 +10,9 @@ from typing import Final, Literal, TypeAlias
 import numpy as np
 
 from ...histories.event import Operation
-from ...histories.values import to_json
+from ..abbreviation import abbreviate
 from ..graphs import Edge
+from ..reads_from.explain_listing import Listing, format_request
 from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
 from ..runs.notes import milliseconds
 from ..verdict import Anomaly
@@ -27,20 +28,25 @@ EXPLAIN_WRITES_MAX: Final = 5
 
 @dataclass
 class ExplanationBuilder:
-    """Collects the lines, edges and operations of an explanation."""
+    """Collects the sentences, edges and operations of an explanation. The operations are numbered at the end."""
 
-    lines: list[str] = field(default_factory=list)
+    relation: ReadsFrom
+    sentences: list[tuple[str | Operation, ...]] = field(default_factory=list)
     edges: list[Edge] = field(default_factory=list)
-    operations: dict[int, Operation] = field(default_factory=dict)
+    operations: list[Operation] = field(default_factory=list)
 
-    def name(self, operation: Operation) -> str:
-        """Format an operation, and add it to the anomaly."""
-        self.operations[operation.invocation] = operation
-        return f"{operation} (event {operation.invocation})"
+    def add(self, *parts: str | Operation) -> None:
+        """Add a sentence. Each operation in it is listed, and named by its number."""
+        self.sentences.append(parts)
+        self.operations += [part for part in parts if isinstance(part, Operation)]
 
-    def anomaly(self, kind: str) -> Anomaly:
-        involved = tuple(self.operations[index] for index in sorted(self.operations))
-        return Anomaly(kind=kind, explanation=tuple(self.lines), operations=involved, edges=tuple(self.edges))
+    def anomaly(self, kind: str, summary: str) -> Anomaly:
+        listing = Listing(self.relation, self.operations)
+        lines = [
+            "".join(part if isinstance(part, str) else listing.name(part.invocation) for part in parts)
+            for parts in self.sentences
+        ]
+        return listing.anomaly(kind, summary, lines, self.edges)
 
 
 def _explain_promotion(builder: ExplanationBuilder, relation: ReadsFrom, transaction: int) -> None:
@@ -51,7 +57,7 @@ def _explain_promotion(builder: ExplanationBuilder, relation: ReadsFrom, transac
         if relation.is_definite[each]:
             while each != transaction:
                 read, source = relation.operation(each), relation.operation(source_of[each])
-                builder.lines.append(f"{builder.name(source)} took effect, because {builder.name(read)} read its value")
+                builder.add(source, " took effect, because ", read, " read its value")
                 each = source_of[each]  # noqa: PLW2901  # walk the path backward
             return
         for reader in relation.reads[relation.reads[:, 2] == each, 0].tolist():
@@ -62,45 +68,41 @@ def _explain_promotion(builder: ExplanationBuilder, relation: ReadsFrom, transac
 
 def explain_future_read(relation: ReadsFrom, reader: int, writer: int) -> Anomaly:
     """Explain a read that completed before its write was invoked."""
-    builder, read, write = ExplanationBuilder(), relation.operation(reader), relation.operation(writer)
-    builder.lines += [
-        f"{builder.name(read)} returned the value that {builder.name(write)} wrote",
-        f"The read completed at event {read.completion}, before the write was invoked at event {write.invocation}",
-        "So it returned a value from the future",
-    ]
+    builder, read, write = ExplanationBuilder(relation), relation.operation(reader), relation.operation(writer)
+    builder.add(read, " returned the value that ", write, " wrote, but completed before ", write, " was invoked")
     _explain_promotion(builder, relation, reader)
     builder.edges += [
         Edge(write.invocation, read.invocation, "wr", "was read"),
         Edge(read.invocation, write.invocation, "rb", "completed before the other was invoked"),
     ]
-    return builder.anomaly("future-read")
+    return builder.anomaly(
+        "future-read", f"{format_request(read)} returned a value from the future: {format_request(write)} began later."
+    )
 
 
 def explain_stale_read(relation: ReadsFrom, reader: int, source: int, overwriter: int) -> Anomaly:
     """Explain a read of a value that was overwritten before the read was invoked."""
-    builder, read, later = ExplanationBuilder(), relation.operation(reader), relation.operation(overwriter)
+    builder, read, later = ExplanationBuilder(relation), relation.operation(reader), relation.operation(overwriter)
     if source == INITIAL:
-        builder.lines.append(f"{builder.name(read)} returned the initial value")
+        builder.add(read, " returned the initial value")
         first = INITIAL
     else:
         write = relation.operation(source)
-        builder.lines += [
-            f"{builder.name(read)} returned the value that {builder.name(write)} wrote",
-            f"That write completed at event {write.completion}, before {builder.name(later)} was invoked",
-        ]
+        builder.add(read, " returned the value that ", write, " wrote")
+        builder.add(write, " completed before ", later, " was invoked")
         first = write.invocation
         builder.edges.append(Edge(first, later.invocation, "rb", "completed before the other was invoked"))
-    builder.lines += [
-        f"{builder.name(later)} completed at event {later.completion}, before the read was invoked",
-        "So the read returned an overwritten value",
-    ]
+    builder.add(later, " completed before ", read, " was invoked")
     _explain_promotion(builder, relation, reader)
     builder.edges += [
         Edge(later.invocation, read.invocation, "rb", "completed before the other was invoked"),
         Edge(read.invocation, later.invocation, "rw", "returned the value that the other overwrote"),
         Edge(first, read.invocation, "wr", "was read"),
     ]
-    return builder.anomaly("stale-read")
+    value = "the initial value" if source == INITIAL else "an overwritten value"
+    return builder.anomaly(
+        "stale-read", f"{format_request(read)} returned {value} after {format_request(later)} had completed."
+    )
 
 
 @dataclass(frozen=True, eq=False)
@@ -124,21 +126,24 @@ class ZoneOverlap:
     def anomaly(self) -> Anomaly:
         """Return the anomaly, which explains both constraints and their contradiction."""
         one, other = self.proof.clusters
-        builder = ExplanationBuilder()
+        builder = ExplanationBuilder(self.relation)
         kinds = {self._before(builder, one, other), self._before(builder, other, one)}
-        builder.lines.append("These two orders contradict each other")
+        builder.add("These two orders contradict each other")
+        values = " and ".join(_name(self.relation, int(self.proof.register.write[each])) for each in (one, other))
+        tolerance = "" if self.measure == "k" else f", even if reads may be {milliseconds(self.bound)} out of date"
+        summary = f"Neither order of {values} explains the reads{tolerance}."
         if self.measure != "t":
-            return builder.anomaly("zone-overlap")
+            return builder.anomaly("zone-overlap", summary)
         order = ("overwritten-initial-read", "overwritten-read", "cyclic-arbitration")
-        return builder.anomaly(next(kind for kind in order if kind in kinds))
+        return builder.anomaly(next(kind for kind in order if kind in kinds), summary)
 
     def _before(self, builder: ExplanationBuilder, one: int, other: int) -> str:
         """Explain why cluster `one` precedes `other`, and return the anomaly kind for t-visibility."""
         register = self.proof.register
         first, second = int(register.write[one]), int(register.write[other])
-        conclusion = f"{self._value(builder, first)} comes before {self._value(builder, second)}"
+        conclusion = (*self._value(first), " comes before ", *self._value(second))
         if first == INITIAL:
-            builder.lines.append(conclusion)
+            builder.add(*conclusion)
             builder.edges.append(Edge(INITIAL, self._node(second), "conflict", "is the initial value"))
             return "overwritten-initial-read"
         end = int((register.ended if self.measure == "t" else register.first_end)[one])
@@ -149,7 +154,7 @@ class ZoneOverlap:
         if self.measure != "k" and not is_write:
             how = f"completed {milliseconds(int(self.spans.began[later]) - end)} (more than {milliseconds(self.bound)}) before"
         before, after = self.relation.operation(earlier), self.relation.operation(later)
-        builder.lines += [f"{builder.name(before)} {how} {builder.name(after)} was invoked", f"So {conclusion}"]
+        builder.add(before, f" {how} ", after, " was invoked, so ", *conclusion)
         builder.edges.append(Edge(before.invocation, after.invocation, "rb", f"{how} the other was invoked"))
         if earlier != first:
             builder.edges.append(Edge(self._node(first), before.invocation, "wr", "was read"))
@@ -168,46 +173,41 @@ class ZoneOverlap:
         is_recorded = transaction != INITIAL and self.relation.numbers[transaction] >= 0
         return self.relation.operation(transaction).invocation if is_recorded else min(INITIAL, -1 - transaction)
 
-    def _value(self, builder: ExplanationBuilder, transaction: int) -> str:
-        if transaction == INITIAL:
-            return "the initial value"
-        if self.relation.numbers[transaction] < 0:
-            return to_json(external_value(self.relation, transaction))
-        return f"the value of {builder.name(self.relation.operation(transaction))}"
+    def _value(self, transaction: int) -> tuple[str | Operation, ...]:
+        if transaction == INITIAL or self.relation.numbers[transaction] < 0:
+            return (_name(self.relation, transaction),)
+        return "the value of ", self.relation.operation(transaction)
 
 
 def explain_no_order(relation: ReadsFrom, register: Clusters, k: int) -> Anomaly:
     """Explain a set of clusters that has no k-atomic order."""
-    builder = ExplanationBuilder()
-    for number in range(len(relation)):
-        if relation.numbers[number] >= 0:
-            builder.name(relation.operation(number))
+    builder = ExplanationBuilder(relation)
+    recorded = [relation.operation(number) for number in np.flatnonzero(relation.numbers >= 0).tolist()]
+    builder.operations += recorded
     names = [_name(relation, int(write)) for write in register.write]
     orders = list(_orders(register)) if len(register) <= EXPLAIN_WRITES_MAX else []
     for order in orders:
         stale, newer = _find_stale_cluster(register, order, k)
         values = ", ".join(names[each] for each in order)
         newer_values = " and ".join(names[each] for each in newer)
-        builder.lines.append(
+        builder.add(
             f"In the order {values}: a read of {names[stale]} was invoked after operations on the newer {newer_values} completed"
         )
-    builder.lines.append(
-        f"So in every order of the values that real time allows, some read returns none of the last {k}"
-        if orders
-        else f"No order of these {len(names)} values lets every read return one of the last {k}"
-    )
+    if orders:
+        builder.add(f"So in every order of the values that real time allows, some read returns none of the last {k}")
     for reader, _, source in relation.reads.tolist():
         if source != INITIAL and relation.numbers[source] >= 0:
             ends = relation.operation(source).invocation, relation.operation(reader).invocation
             builder.edges.append(Edge(*ends, "wr", "was read"))
-    recorded = [relation.operation(number) for number in np.flatnonzero(relation.numbers >= 0).tolist()]
     builder.edges += [
         Edge(before.invocation, after.invocation, "rb", "completed before the other was invoked")
         for before in recorded
         for after in recorded
         if before.precedes(after)
     ]
-    return builder.anomaly("zone-overlap")
+    return builder.anomaly(
+        "zone-overlap", f"No order of these {len(names)} values lets every read return one of the last {k}."
+    )
 
 
 def _name(relation: ReadsFrom, write: int) -> str:
@@ -215,8 +215,8 @@ def _name(relation: ReadsFrom, write: int) -> str:
     if write == INITIAL:
         return "the initial value"
     if relation.numbers[write] < 0:
-        return to_json(external_value(relation, write))
-    return to_json(access_of(relation.operation(write)).written[0])
+        return abbreviate(external_value(relation, write))
+    return abbreviate(access_of(relation.operation(write)).written[0])
 
 
 def _orders(register: Clusters) -> Iterator[tuple[int, ...]]:

@@ -47,9 +47,10 @@ def test_a_counter_example_holds_what_tells_what_the_history_is_about():
     reads = "1 invoke read\n1 ok read [2]\n1 invoke read\n1 ok read [1,2]\n"
     verdict = assess(parse(writes + reads)).verdict
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.explanation[-2:] == (
+    assert verdict.anomaly.explanation[-3:] == (
         "Other operations that determine what these mean:",
-        "  events 6 to 7, process 1: read() -> [1,2]",
+        "  4. process 1  read() -> [1,2]  events 6-7",
+        "Showing 4 of 4 operations (4 ok, 0 fail, 0 info).",
     )
     assert isinstance(assess(verdict.anomaly.history).verdict, Refuted)
 

@@ -50,10 +50,10 @@ def test_litmus(text, words) -> None:
 def test_the_story_goes_round_the_circle() -> None:
     assert decide(litmus("wx1 ry0 | wy1 rx0"), BOTH)["sequential"].anomaly.explanation[5:] == (
         "None of these can come first:",
-        "  #2 comes after #0 in session 0",
-        "  #0 comes after #6, which read the initial value that #0 overwrites",
-        "  #6 comes after #4 in session 1",
-        "  #4 comes after #2, which read the initial value that #4 overwrites",
+        "  operation 2 comes after operation 1 in session 0",
+        "  operation 1 comes after operation 4, which read the initial value that operation 1 overwrites",
+        "  operation 4 comes after operation 3 in session 1",
+        "  operation 3 comes after operation 2, which read the initial value that operation 3 overwrites",
     )
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any, NamedTuple
 
 import msgspec
@@ -22,6 +23,8 @@ from ..prepare import Prepared, call_of, result_of, signature_of
 from ..result import StrategyResult
 from ..search.backend import Backend
 from ..transitions import START
+from .background import find_background
+from .forced import Forced, Unseen
 from .prefix import Part
 from .shrink import Counterexample, Shrinker
 from .text import describe_counterexample
@@ -50,29 +53,24 @@ class Whole(NamedTuple):
     history: History
     on_object: npt.NDArray[np.bool_] | None = None
 
-    def count_invoked(self, event: int) -> tuple[int, int | None]:
-        """Return how many operations were invoked before this completion event, in total and on the refuted object."""
+    def count_invoked(self, event: int) -> int:
+        """Return how many operations were invoked before this completion event."""
         columns, pairing = self.history.columns, self.history.pairing
         (at,) = np.flatnonzero((pairing.completion != ABSENT) & (columns.index[pairing.completion] == event))
-        is_invoked = pairing.began <= pairing.ended[at]
-        on_object = None if self.on_object is None else int(np.count_nonzero(is_invoked & self.on_object))
-        return int(np.count_nonzero(is_invoked)), on_object
+        return int(np.count_nonzero(pairing.began <= pairing.ended[at]))
 
-    def unseen_until(self, example: Counterexample) -> int:
-        """Return the last completion time of a relevant update that was not searched with `example`, or -1 if none."""
-        searched = {part.operation.invocation for part in example.prefix.parts}
-        unseen = [part.operation for part in example.parts if example.prefix.includes(part) and not example.is_anchored]
-        ends = [each.ended or -1 for each in unseen if each.invocation not in searched and each.action not in READS]
-        if self.on_object is not None:
-            is_update = ~self.history.columns.has_action(READS)[self.history.pairing.invocation]
-            pairing = self.history.pairing.take(
-                self.on_object & is_update & (self.history.pairing.began <= example.prefix.position)
-            )
-            considered = [part.operation.invocation for part in example.parts]
-            ends.append(
-                int(pairing.ended[~np.isin(self.history.columns.index[pairing.invocation], considered)].max(initial=-1))
-            )
-        return max(ends, default=-1)
+    def unseen(self, example: Counterexample) -> Unseen:
+        """Return the updates of the object before the violation that are not among the operations of `example.parts`."""
+        if self.on_object is None:
+            return Unseen()
+        columns, pairing = self.history.columns, self.history.pairing
+        pairing = pairing.take(self.on_object & (pairing.began <= example.prefix.position))
+        is_failed = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == CODES[Kind.FAIL])
+        is_considered = np.isin(
+            columns.index[pairing.invocation], [part.operation.invocation for part in example.parts]
+        )
+        ends = pairing.ended[~columns.has_action(READS)[pairing.invocation] & ~is_failed & ~is_considered]
+        return Unseen(int(ends.max(initial=-1)), int(np.count_nonzero(ends == ABSENT)))
 
 
 def explanations(
@@ -87,7 +85,7 @@ def explanations(
 
     `starts` maps the index of a subhistory to its possible initial state codes, if they differ from the model's.
     """
-    first: tuple[int, Shrinker] | None = None
+    first: tuple[int, Shrinker, bool] | None = None
     for position, at in sorted(_bounds(case, results)):
         if first is not None and first[0] <= position:
             break
@@ -95,16 +93,17 @@ def explanations(
         shrinker = Shrinker(parts_of(history, case, at), case.signatures, backend, results[at], start_states)
         impossible = shrinker.first_impossible(position)
         if first is None or impossible < first[0]:
-            first = impossible, shrinker
+            first = impossible, shrinker, at in starts
     assert first is not None, "nothing is refuted"
-    position, shrinker = first
+    position, shrinker, is_assumed = first
     smallest = shrinker.shrink(position)
     if smallest.is_anchored:
         part = smallest.prefix.subhistory([*smallest.others, smallest.last])
         confirm_anchored_counterexample([*map(backend.transitions.state, smallest.starts)], part, case.signatures)
-    yield _build_explanation(history, case, smallest, backend, whole, shrinker.order(smallest))
+    build = partial(_build_explanation, history, case, backend, whole, is_assumed=is_assumed)
+    yield build(smallest, shrinker.order(smallest))
     everything = shrinker.unshrink(smallest)
-    yield _build_explanation(history, case, everything, backend, whole, shrinker.order(everything))
+    yield build(everything, shrinker.order(everything))
 
 
 def _bounds(case: Prepared, results: Sequence[StrategyResult]) -> list[tuple[int, int]]:
@@ -134,31 +133,31 @@ def parts_of(history: History, case: Prepared, at: int) -> list[Part]:
 def _build_explanation(
     history: History,
     case: Prepared,
-    example: Counterexample,
     backend: Backend,
     whole: Whole,
+    example: Counterexample,
     order: tuple[Operation, ...],
+    *,
+    is_assumed: bool,
 ) -> Explanation:
-    operations = tuple(part.operation for part in example.selected)
     position, event = example.prefix.failures_until, example.event.operation.completion
     assert event is not None
-    invoked, here = whole.count_invoked(event)
-    shown = sum(part.began_by(position) for part in example.selected)
-    left_out = invoked - shown
-    here = (sum(part.began_by(position) for part in example.parts) if here is None else here) - shown
-    later = len(whole.history.pairing) - invoked - (len(example.selected) - shown)
+    forced = Forced(example, case.signatures, backend, whole.unseen(example), is_assumed=is_assumed)
+    background = find_background(example, case.signatures, backend, forced)
+    rejected = _find_rejected_write(whole.history, case.model, example)
+    operations = {part.operation.invocation: part.operation for part in example.selected}
+    related = (*(part.operation for part in background.parts), *(() if rejected is None else (rejected,)))
+    beside = tuple(each for each in related if each.invocation not in operations)
     anomaly = Anomaly(
         kind="not-linearizable",
-        explanation=(
-            *describe_counterexample(history, case.signatures, example, backend, whole.unseen_until(example)),
-            *_rejected_write_lines(whole.history, case.model, example),
-            *_remarks(example, here=here, elsewhere=left_out - here, later=later),
-        ),
-        operations=operations,
+        explanation=describe_counterexample(history, case.model, example, forced, background, rejected),
+        operations=tuple(sorted((*operations.values(), *beside), key=lambda each: each.began)),
         history=_excerpt(history, example),
+        beside=beside,
         order=order,
     )
-    return Explanation(anomaly, event, left_out)
+    shown = sum(part.began_by(position) for part in example.selected)
+    return Explanation(anomaly, event, whole.count_invoked(event) - shown)
 
 
 def _excerpt(history: History, example: Counterexample) -> History:
@@ -181,51 +180,18 @@ def _excerpt(history: History, example: Counterexample) -> History:
     )
 
 
-def _rejected_write_lines(history: History, model: Model[Any], example: Counterexample) -> Iterator[str]:
-    """Yield a line about a rejected attempt to write the value that was read, if no other operation wrote it."""
+def _find_rejected_write(history: History, model: Model[Any], example: Counterexample) -> Operation | None:
+    """Return a rejected attempt to write the value that was read, if no other operation wrote it."""
     last = example.last.operation
     call, result = call_of(model, last), result_of(history, model, last)
     if isinstance(result, Missing) or example.sources or get_puts(model) is None:
-        return
+        return None
     values_read, pairing = {*map(identity, shown_by(model, call, result))}, history.pairing
+    if not values_read:
+        return None
     false_codes = [code for code, value in enumerate(history.columns.values) if value is False]
-    is_rejected = np.isin(history.columns.value[pairing.completion], false_codes)
-    for each in (
-        operations_of(history.columns, pairing.take(is_rejected & (pairing.completion != ABSENT)))
-        if values_read
-        else ()
-    ):
+    is_rejected = np.isin(history.columns.value[pairing.completion], false_codes) & (pairing.completion != ABSENT)
+    for each in operations_of(history.columns, pairing.take(is_rejected)):
         if each.key == last.key and values_read.intersection(map(identity, put_by(model, call_of(model, each)))):
-            yield f"The attempt to write that value was rejected: {each}"
-            return
-
-
-def _remarks(example: Counterexample, *, here: int, elsewhere: int, later: int) -> list[str]:
-    remarks = []
-    if here > example.pending_removed:
-        remarks.append(irrelevant_remark(here - example.pending_removed))
-    if example.pending_removed:
-        pending = (
-            "1 pending operation that does"
-            if example.pending_removed == 1
-            else f"{example.pending_removed} pending operations that do"
-        )
-        remarks.append(f"Left out: {pending} not explain it either")
-    if elsewhere and remarks:
-        remarks[-1] += f", and {elsewhere} on other objects"
-    elif elsewhere:
-        remarks.append(f"Left out: {_count(elsewhere)} on other objects")
-    if later and remarks:
-        remarks[-1] += f"; also {later} invoked after the violation"
-    if not example.minimal:
-        remarks.append("The counterexample may not be minimal: shrinking reached its step limit")
-    return remarks
-
-
-def irrelevant_remark(count: int) -> str:
-    """Return the line that counts the irrelevant operations that were omitted."""
-    return f"Left out: {_count(count)} that {'makes' if count == 1 else 'make'} no difference"
-
-
-def _count(number: int) -> str:
-    return "1 operation" if number == 1 else f"{number} operations"
+            return each
+    return None

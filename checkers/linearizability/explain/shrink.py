@@ -25,6 +25,7 @@ from typing import Final, TypeAlias
 import msgspec
 
 from ....histories.event import Kind, Operation, Process
+from ....specs.objects.mutex import Mutex
 from ...minimal import without_chunks
 from ..prepare import SignatureTable
 from ..result import StrategyResult
@@ -33,7 +34,7 @@ from ..subhistory import Subhistory
 from ..transitions import START
 from .allowed import AllowedResults, ResultFinder
 from .prefix import Part, Prefix
-from .writers import group_by_value, writers
+from .writers import WriterIndex, group_by_value
 
 STEPS_MAX: Final = 200_000
 """Step limit for shrinking one counterexample. It is raised if the refutation itself took many steps."""
@@ -76,6 +77,7 @@ class Counterexample(msgspec.Struct, frozen=True):
         minimal: Whether no single operation can be removed. False if shrinking reached its step limit.
         is_anchored: Whether the search started from an operation that determines the state.
         starts: The codes of the states from which it was searched.
+        writers: The index of `parts` by the values that they write.
     """
 
     parts: Sequence[Part]
@@ -89,6 +91,7 @@ class Counterexample(msgspec.Struct, frozen=True):
     minimal: bool
     is_anchored: bool
     starts: Sequence[int]
+    writers: WriterIndex
 
     @property
     def others(self) -> list[Part]:
@@ -160,8 +163,11 @@ class Shrinker:
                 failures_until=position,
             )
             last = self._ended_at(prefix.position)
-        sources = writers(self._signatures, last, self._all, prefix)
-        required = {self._anchor, *(part.operation.invocation for part in sources)}
+        index = WriterIndex(self._signatures, self._all)
+        sources = index.writers(last, prefix)
+        # A lock is free before its anchor, as it is initially. Keeping the anchor would name a former holder.
+        anchor = None if isinstance(self._signatures.model, Mutex) and [*self._starts] == [*START] else self._anchor
+        required = {anchor, *(part.operation.invocation for part in sources)}
         others = [part for part in prefix.parts if part is not last]
         rest = [part for part in others if part.operation.invocation not in required]
         needed = [part for part in others if part.operation.invocation in required]
@@ -202,6 +208,7 @@ class Shrinker:
             minimal=self._remaining > 0,
             is_anchored=self._anchor is not None,
             starts=self._starts,
+            writers=index,
         )
 
     def _ended_at(self, position: int) -> Part:

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import takewhile
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, cast
 
-from ....histories.event import MISSING, Kind, Missing, Operation
+from ....histories.event import Kind, Missing, Operation
 from ....histories.history import History
-from ....histories.values import Value, identity, same, to_json
+from ....histories.values import Value, identity, same
 from ....specs.model import (
     Model,
     acknowledgements,
@@ -21,25 +20,28 @@ from ....specs.model import (
     put_by,
     shown_by,
 )
-from ..assumptions import UNSEEN
-from ..formatting import NAMES_MAX, format_operations, join_names
-from ..prepare import SignatureTable, call_of, result_of
-from ..search.backend import Backend
+from ...abbreviation import escape
+from ..formatting import NAMES_MAX, OperationListing, join_names
+from ..prepare import call_of, result_of
 from .allowed import AllowedResults, is_informative_value
-from .pending import PendingEffect, allowed_for_last, pending_effects
+from .background import Background
+from .commentary import format_conclusions, format_omissions, format_row_remarks
+from .forced import Forced
 from .prefix import Part
+from .results import differences, first_differences, format_reason, format_results, format_value, join_alternatives
 from .shrink import Counterexample
 
 SOURCES_MAX: Final = 12
 """Maximum number of elements of a result, and of their writers, that are listed."""
 
-TEXT_MAX: Final = 200
-"""Maximum length in characters of a result that is printed in full."""
+PRESENT_MAX: Final = 6
+"""If a result lacks an element, the maximum number of writers of its other elements that are listed."""
 
 CALL_MAX: Final = 30
 """Maximum length of an argument list that a sentence repeats. A longer call is identified by its process."""
 
 AGAIN: Final = " again"
+INITIAL_VALUE: Final = ", the initial value"
 
 PARTICIPLES: Final[Mapping[str, str]] = {
     "acquire": "acquired",
@@ -56,19 +58,48 @@ PARTICIPLES: Final[Mapping[str, str]] = {
 
 
 def describe_counterexample(
-    history: History, signatures: SignatureTable, example: Counterexample, backend: Backend, unseen_until: int
-) -> Sequence[str]:
-    """Return the summary sentence, the counterexample's operations in invocation order, and any conclusion.
+    history: History,
+    model: Model[Any],
+    example: Counterexample,
+    forced: Forced,
+    background: Background,
+    rejected: Operation | None,
+) -> tuple[str, ...]:
+    """Return the summary sentence, the table of operations, and any conclusion.
 
-    Operations up to position `unseen_until` were not searched. They may allow other results, but not the actual one.
+    The summary names the allowed results only if the operations that are not listed allow no others.
+
+    Args:
+        history: The searched history.
+        model: Its model.
+        example: The counterexample.
+        forced: The statements that hold for the whole history.
+        background: Further operations to list.
+        rejected: A rejected attempt to write the value that was read, which is listed too.
     """
-    text = _Text(history, signatures.model, example)
-    lines = text.lines(pending_effects(example, signatures, backend))
-    if example.allowed_results is not None and (
-        unseen_until < 0 or text.determines_state(text.predecessor(), unseen_until)
-    ):
-        return _capitalize(text.expectation(example.allowed_results)), *lines
-    return _capitalize(text.format_impossible()), *lines, *text.reason(allowed_for_last(example, signatures, backend))
+    text, allowed, unseen = _Text(history, model, example), example.allowed_results, forced.unseen
+    pending_omitted = example.pending_removed + unseen.pending
+    is_determined = not pending_omitted and (
+        unseen.until < 0 or text.determines_state(text.predecessor(), unseen.until)
+    )
+    if allowed is not None and (is_determined or forced.confirms(allowed)):
+        summary, reason = text.expectation(forced.narrowed(allowed, background.parts)), []
+    else:
+        by_listed = forced.allowed_by_listed()
+        summary, reason = text.format_impossible(by_listed), [*text.reason(by_listed)]
+    folded = text.folded_writers()
+    operations = {part.operation.invocation: part.operation for part in (*example.selected, *background.parts)}
+    operations |= {} if rejected is None else {rejected.invocation: rejected}
+    listing = OperationListing([each for index, each in operations.items() if index not in folded], model)
+    remarks = format_row_remarks(model, example, forced, background)
+    return (
+        _capitalize(summary),
+        *([f"  {len(folded):,} operations that wrote what was read, and"] if folded else []),
+        *listing.lines(history, remarks, summary=" ".join((*text.focus, summary))),
+        *reason,
+        *format_conclusions(history, model, example, background, rejected, listing.numbers),
+        *format_omissions(example, background, forced.count_pending(operations) if pending_omitted else 0),
+    )
 
 
 def _capitalize(sentence: str) -> str:
@@ -82,19 +113,25 @@ class _Text:
         self.last = example.last.operation
         self.result = result_of(history, model, self.last)
         self.others = [part for part in example.selected if part is not example.last]
+        self.focus: list[str] = []
+        """The elements in which the result differs from the allowed ones, as JSON."""
 
-    def lines(self, pending: Iterable[PendingEffect]) -> list[str]:
-        """Return the operation lines. Long lists of writers are folded, entirely so if the violation is a missing element."""
+    def folded_writers(self) -> set[int]:
+        """Return the writers that get no row: most of a long list, and all of it if the violation is a missing element."""
         sources = self.example.sources
         hidden = sources[:-NAMES_MAX] if len(sources) > SOURCES_MAX else ()
-        hidden = sources if len(sources) > NAMES_MAX and self.lacks(self.predecessor()) else hidden
-        folded = {part.operation.invocation for part in hidden}
-        folded &= {part.operation.invocation for part in self.others if part.operation.outcome is not Kind.FAIL}
-        lines = [f"  {len(folded)} operations that wrote what was read, and"] if folded else []
-        shown = [part.operation for part in self.example.selected if part.operation.invocation not in folded]
-        return lines + format_operations(
-            shown, self.model, {each.part.operation.invocation: self.effect(each) for each in pending}
-        )
+        hidden = sources if len(sources) > PRESENT_MAX and self.lacks(self.predecessor()) else hidden
+        in_question = {*self.focus}
+        return {
+            part.operation.invocation
+            for part in hidden
+            if part.operation.outcome is not Kind.FAIL and format_value(part.operation.argument) not in in_question
+        }
+
+    def focus_on_difference(self, allowed: Sequence[Any]) -> None:
+        """Keep visible the parts of a long result that distinguish it from the allowed ones."""
+        lacking, extra = differences(allowed, self.result)
+        self.focus = [*lacking[-1:], *extra[:1]] or first_differences(allowed, self.result)
 
     def lacks(self, operation: Operation | None) -> bool:
         """Return whether the result is a list that lacks an element added by `operation`."""
@@ -103,18 +140,6 @@ class _Text:
         shown = [*map(identity, shown_by(self.model, call_of(self.model, self.last), self.result))]
         put = map(identity, put_by(self.model, call_of(self.model, operation)))
         return shown == [*map(identity, self.result)] and any(each not in shown for each in put)
-
-    def effect(self, effect: PendingEffect) -> str:
-        """Describe what a pending operation must or may have done."""
-        allowed_results, usual = (
-            effect.allowed_results,
-            acknowledgements(self.model).get(effect.part.operation.action, MISSING),
-        )
-        results = [] if allowed_results is None else _format_results(each.value for each in allowed_results.results)
-        returned = (
-            f", and returned {_join_alternatives(results)}" if results and results != [_format_value(usual)] else ""
-        )
-        return f"it {'must' if effect.is_needed else 'may'} have taken effect{returned}"
 
     def opening(self) -> str:
         """Return an opening such as `After write(7) returned, `."""
@@ -127,38 +152,39 @@ class _Text:
             [each.value for each in allowed_results.results],
             f"{self.opening()}{self.format_call(self.last)}",
         )
-        lacking, _ = _differences(allowed, self.result)
+        lacking, _ = differences(allowed, self.result)
+        self.focus_on_difference(allowed)
         if lacking and isinstance(self.result, tuple) and len(self.result) > SOURCES_MAX:
-            return f"{opening} must show {lacking[-1]}; it returned {len(self.result)} elements without it."
+            return f"{opening} must show {lacking[-1]}; it returned {len(self.result):,} elements without it."
         if not allowed:
-            must = f"is not possible{_format_reason(allowed_results)}"
+            must = f"is not possible{format_reason(allowed_results)}"
         else:
-            results = _format_results(allowed)
-            why = _format_reason(allowed_results) if any(isinstance(each, bool) for each in allowed) else ""
+            results = format_results(allowed, self.focus)
+            why = format_reason(allowed_results) if any(isinstance(each, bool) for each in allowed) else ""
             overlapping = self.format_overlaps(self.predecessor()) if len(results) > 1 else ""
-            must = f"must return {self.bound(allowed) or _join_alternatives(results)}{overlapping}{why}"
+            must = f"must return {self.bound(allowed) or join_alternatives(results)}{overlapping}{why}"
         return f"{opening} {must}; it {self.format_return(self.last, whole=True)}{self.origin(self.result)}."
 
     def reason(self, allowed_results: AllowedResults | None) -> Iterator[str]:
         """Yield a line on why the listed operations rule out the result, if that is not obvious."""
-        if allowed_results is None or self.origin(self.result):
+        if allowed_results is None or self.origin(self.result) not in {"", INITIAL_VALUE}:
             return
         allowed = [each.value for each in allowed_results.results]
-        lacking, extra = _differences(allowed, self.result)
+        lacking, extra = differences(allowed, self.result)
         if lacking or extra:
             shown = (
                 f"{verb} show {join_names(elements)}"
                 for verb, elements in (("must", lacking), ("cannot", extra))
                 if elements
             )
-            yield f"Given these operations, it {', and '.join(shown)}"
-        elif isinstance(self.result, bool) or not is_cell(self.model):
+            yield f"Given only these operations, it {', and '.join(shown)}."
+        else:
             must = (
-                f"must return {self.bound(allowed) or _join_alternatives(_format_results(allowed))}"
+                f"must return {self.bound(allowed) or join_alternatives(format_results(allowed, self.focus))}"
                 if allowed
                 else "is not possible"
             )
-            yield f"Given these operations, it {must}{_format_reason(allowed_results)}"
+            yield f"Given only these operations, it {must}{format_reason(allowed_results)}."
 
     def determines_state(self, operation: Operation | None, since: int) -> bool:
         """Return whether `operation` was invoked after position `since` and determines the state by itself."""
@@ -168,10 +194,11 @@ class _Text:
         result = cast("Value", result_of(self.history, self.model, operation))
         return bool([*state_after(call_of(self.model, operation), result)])
 
-    def format_impossible(self) -> str:
+    def format_impossible(self, by_listed: AllowedResults | None) -> str:
         """Return the sentence that says the result is impossible, for cases in which the allowed results are unknown."""
+        self.focus_on_difference([] if by_listed is None else [each.value for each in by_listed.results])
         origin, returned = self.origin(self.result), self.format_return(self.last, whole=True)
-        if origin not in {"", AGAIN}:
+        if origin not in {"", AGAIN, INITIAL_VALUE}:
             return f"{self.format_call(self.last)} {returned}{origin}."
         what = f"{returned.removeprefix('returned')}{origin}"
         return f"{self.opening()}{self.format_call(self.last)} cannot return{what}, but it did."
@@ -196,12 +223,12 @@ class _Text:
     def format_return(self, operation: Operation, *, whole: bool = False) -> str:
         """Return `returned` and the result, omitting an acknowledgment and, unless `whole`, an echo of the argument."""
         result = result_of(self.history, self.model, operation)
-        is_long = len(_format_value(result)) > CALL_MAX and isinstance(operation.argument, tuple)
+        is_long = len(format_value(result)) > CALL_MAX and isinstance(operation.argument, tuple)
         repeats = not whole and isinstance(result, tuple) and (is_long or same(result, operation.argument))
         if isinstance(result, Missing) or repeats:
             return "returned"  # a transaction's result repeats its argument
         is_acknowledgment = result is None and operation.action in acknowledgements(self.model)
-        return "returned" if is_acknowledgment else f"returned {_format_value(result)}"
+        return "returned" if is_acknowledgment else f"returned {format_value(result, self.focus)}"
 
     def format_overlaps(self, after: Operation | None) -> str:
         """Name the concurrent operations that make several results possible."""
@@ -238,6 +265,8 @@ class _Text:
             return f" before {self.format_call(part.operation)} began"
         if self.was_taken(result):
             return AGAIN
+        if is_cell(self.model) and same(self.model.initial(), result):
+            return INITIAL_VALUE
         participles = [PARTICIPLES[action] for action in self.model.actions if action in PARTICIPLES]
         return f", which no operation had {participles[0] if len(participles) == 1 else 'written'}"
 
@@ -262,63 +291,9 @@ class _Text:
 
     def format_call(self, operation: Operation) -> str:
         """Format a call as `write(7)`, with its process if the model distinguishes processes."""
-        arguments = [_format_value(part) for part in (operation.key, operation.argument) if part is not None]
-        by = f" by process {operation.process}" if is_by_process(self.model) else ""
+        arguments = [format_value(part) for part in (operation.key, operation.argument) if part is not None]
+        process = escape(str(operation.process))
+        by = f" by process {process}" if is_by_process(self.model) else ""
         if isinstance(operation.argument, tuple) and sum(map(len, arguments)) > CALL_MAX:
-            return f"the {operation.action} of process {operation.process}"
+            return f"the {operation.action} of process {process}"
         return f"{operation.action}({', '.join(arguments)}){by}"
-
-
-def _format_reason(allowed_results: AllowedResults) -> str:
-    """Describe the object's state if no result shows it. A prefix or suffix that all reasons share is printed once."""
-    distinct = dict.fromkeys((*allowed_results.reasons, *(each.reason for each in allowed_results.results)))
-    reasons = [each.split(" ") for each in distinct if isinstance(each, str)]
-    if not 0 < len(reasons) <= NAMES_MAX or any(is_informative_value(each.value) for each in allowed_results.results):
-        return ""
-    opening = _common_prefix([each[:-1] for each in reasons])
-    closing = _common_prefix([each[: len(opening) : -1] for each in reasons])[::-1]
-    words = " ".join(
-        (
-            *opening,
-            _join_alternatives([" ".join(each[len(opening) : len(each) - len(closing)]) for each in reasons]),
-            *closing,
-        )
-    )
-    return f", since {words}" if len(reasons) == 1 or len(words) <= TEXT_MAX else ""
-
-
-def _common_prefix(sentences: Sequence[Sequence[str]]) -> list[str]:
-    """Return the longest common prefix of lists of words."""
-    return [words[0] for words in takewhile(lambda words: len({*words}) == 1, zip(*sentences, strict=False))]
-
-
-def _differences(allowed: Sequence[Any], result: Any) -> tuple[list[str], list[str]]:
-    """Return the elements that all allowed lists have and the result lacks, and those that only the result has."""
-    if not allowed or not all(isinstance(each, tuple) for each in (*allowed, result)):
-        return [], []
-    shown, others = {*map(identity, result)}, [{*map(identity, each)} for each in allowed]
-    lacking, extra = set.intersection(*others) - shown, shown.difference(*others)
-    return (
-        [_format_value(each) for each in allowed[0] if identity(each) in lacking],
-        [_format_value(each) for each in result if identity(each) in extra],
-    )
-
-
-def _format_results(results: Iterable[Any]) -> list[str]:
-    """Format the distinct results, sorted if they are integers."""
-    distinct = [*{identity(each): each for each in results}.values()]
-    return [*map(_format_value, sorted(distinct) if all(type(each) is int for each in distinct) else distinct)]
-
-
-def _format_value(value: Any) -> str:
-    if value is UNSEEN:
-        return "another value"
-    text = "nothing" if isinstance(value, Missing) else to_json(value)
-    return text if len(text) <= TEXT_MAX else f"{text[: TEXT_MAX // 2]} ... {text[-TEXT_MAX // 4 :]}"
-
-
-def _join_alternatives(names: Sequence[str]) -> str:
-    """Join names as `1`, `1 or 2`, or `1, 2 or one of 5 others`."""
-    others = len(names) - NAMES_MAX
-    shown = [*names[:NAMES_MAX], f"one of {others} others"] if others > 1 else names
-    return shown[0] if len(shown) == 1 else f"{', '.join(shown[:-1])} or {shown[-1]}"

@@ -2,54 +2,100 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
+from functools import partial
 from typing import Any
 
-from ....histories.event import Missing
+from ....histories.event import Kind, Missing
 from ....histories.values import identity
 from ....specs.model import append_actions, put_by, shown_by
 from ..prepare import SignatureTable
 from .prefix import Part, Prefix
 
 
-def writers(signatures: SignatureTable, last: Part, parts: Sequence[Part], prefix: Prefix) -> list[Part]:
-    """Return one writer for each value that `last` read, and transitively for the values that those writers read.
+class WriterIndex:
+    """The operations on one object, by the values that they write."""
 
-    Prefer the latest writer in the prefix, then one that failed, then one that was invoked later.
-    """
-    codes_by_value: dict[Hashable, list[int]] = {}
-    for code, signature in enumerate(signatures):
-        may_write = signature.call.action in signatures.model.actions and not signatures.pure[code]
-        for value in put_by(signatures.model, signature.call) if may_write else ():
-            codes_by_value.setdefault(identity(value), []).append(code)
-    by_signature: dict[int, list[Part]] = {}
-    for part in parts:
-        if part.operation is not last.operation:
-            by_signature.setdefault(part.signature, []).append(part)
-    appends = append_actions(signatures.model)
-    suffixes = {str(signature.call.argument) for signature in signatures if signature.call.action in appends} - {""}
-    lengths = sorted({*map(len, suffixes)})
-    chosen: dict[int, Part] = {}
-    worklist, seen = list(_values_read(signatures, last)), set[Hashable]()
-    while worklist:
-        if (value_read := worklist.pop()) in seen:
-            continue
-        seen.add(value_read)
-        pieces = (
-            [value_read[-size:] for size in lengths if value_read[-size:] in suffixes]
-            if isinstance(value_read, str)
-            else []
-        )
-        codes = [code for piece in pieces for code in codes_by_value[piece] if signatures[code].call.action in appends]
-        direct_writers = [part for code in codes_by_value.get(value_read, ()) for part in by_signature.get(code, ())]
-        candidates = direct_writers or [part for code in codes for part in by_signature.get(code, ())]
-        if candidates:
-            writer = max(candidates, key=lambda part: _nearness(part, prefix))
-            chosen[writer.operation.invocation] = writer
-            worklist += _values_read(signatures, writer)
-            if isinstance(value_read, str) and not direct_writers:
-                worklist.append(value_read.removesuffix(str(writer.operation.argument)))
-    return [chosen[invocation] for invocation in sorted(chosen)]
+    def __init__(self, signatures: SignatureTable, parts: Sequence[Part]) -> None:
+        self._signatures, self._appends = signatures, append_actions(signatures.model)
+        self._by_value: dict[Hashable, list[Part]] = {}
+        written: dict[int, list[Hashable]] = {}
+        for part in parts:
+            if part.signature not in written:
+                call = signatures[part.signature].call
+                may_write = call.action in signatures.model.actions and not signatures.pure[part.signature]
+                written[part.signature] = [*map(identity, put_by(signatures.model, call))] if may_write else []
+            for value in written[part.signature]:
+                self._by_value.setdefault(value, []).append(part)
+        suffixes = (part.operation.argument for part in parts if part.operation.action in self._appends)
+        self._lengths = sorted({len(str(suffix)) for suffix in suffixes} - {0})
+
+    def writers(self, last: Part, prefix: Prefix) -> list[Part]:
+        """Return one writer for each value that `last` read, and transitively for the values that those writers read.
+
+        Prefer the latest writer in the prefix, then one that failed, then one that was invoked later.
+        """
+
+        def choose(candidates: Iterable[Part]) -> Part | None:
+            others = (part for part in candidates if part.operation is not last.operation)
+            return max(others, key=lambda part: _nearness(part, prefix), default=None)
+
+        chosen: dict[int, Part] = {}
+        worklist, seen = _values_read(self._signatures, last), set[Hashable]()
+        while worklist:
+            if (value := worklist.pop()) not in seen:
+                seen.add(value)
+                writer, rest = self._find_writer(value, choose)
+                if writer is not None:
+                    chosen[writer.operation.invocation] = writer
+                    worklist += (*_values_read(self._signatures, writer), *rest)
+        return [chosen[invocation] for invocation in sorted(chosen)]
+
+    def earlier_writers(
+        self, readers: Sequence[Part], preferred: Collection[int], order: Sequence[Part] = ()
+    ) -> Iterator[Part]:
+        """Yield a writer that each reader can have seen for each value that it read, and then the writers' own sources.
+
+        Prefer the invocation indices in `preferred`, then the last writer before the reader in the linearization
+        `order`, then the latest writer.
+        """
+        positions = {part.operation.invocation: at for at, part in enumerate(order)}
+
+        def rank(reader: Part, writer: Part) -> tuple[bool, int, int]:
+            position = positions.get(writer.operation.invocation, -1)
+            is_before = position < positions.get(reader.operation.invocation, len(order))
+            return writer.operation.invocation in preferred, position if is_before else -1, writer.operation.began
+
+        def choose(reader: Part, candidates: Iterable[Part]) -> Part | None:
+            effective = (part for part in candidates if part.operation.outcome is not Kind.FAIL and part is not reader)
+            return max(
+                (part for part in effective if not reader.operation.precedes(part.operation)),
+                key=partial(rank, reader),
+                default=None,
+            )
+
+        worklist = [(value, reader) for reader in readers for value in _values_read(self._signatures, reader)]
+        seen = {reader.operation.invocation for reader in readers}
+        for value, reader in worklist:
+            writer, rest = self._find_writer(value, partial(choose, reader))
+            worklist += [(each, reader) for each in rest]
+            if writer is not None and writer.operation.invocation not in seen:
+                seen.add(writer.operation.invocation)
+                worklist += [(each, writer) for each in _values_read(self._signatures, writer)]
+                yield writer
+
+    def _find_writer(
+        self, value: Hashable, choose: Callable[[Iterable[Part]], Part | None]
+    ) -> tuple[Part | None, Sequence[str]]:
+        """Return a writer of `value`, or else an append of its end together with the rest of the value."""
+        writer = choose(self._by_value.get(value, ()))
+        if writer is None and isinstance(value, str) and (append := choose(self._appends_ending(value))) is not None:
+            return append, [value.removesuffix(str(append.operation.argument))] if append.operation.argument else []
+        return writer, ()
+
+    def _appends_ending(self, value: str) -> list[Part]:
+        candidates = (part for size in self._lengths for part in self._by_value.get(value[-size:], ()))
+        return [part for part in candidates if part.operation.action in self._appends]
 
 
 def group_by_value(signatures: SignatureTable, parts: Sequence[Part]) -> list[list[Part]]:
@@ -64,11 +110,11 @@ def group_by_value(signatures: SignatureTable, parts: Sequence[Part]) -> list[li
     return list(groups.values())
 
 
-def _values_read(signatures: SignatureTable, part: Part) -> set[Hashable]:
+def _values_read(signatures: SignatureTable, part: Part) -> list[Hashable]:
     signature: Any = signatures[part.signature]
     if isinstance(signature.result, Missing):
-        return set()
-    return set(map(identity, shown_by(signatures.model, signature.call, signature.result)))
+        return []
+    return [*dict.fromkeys(map(identity, shown_by(signatures.model, signature.call, signature.result)))]
 
 
 def _nearness(part: Part, prefix: Prefix) -> tuple[int, int]:

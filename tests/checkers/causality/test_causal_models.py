@@ -131,7 +131,7 @@ def test_an_unfinished_write_comes_after_what_its_session_did_before() -> None:
     text = before + UNFINISHED + "2 invoke read x:\n2 ok read x: 1\n2 invoke read y:\n2 ok read y: null\n"
     found = anomaly(parse(text), "causal.weak")
     assert found.kind == "overwritten-initial-read"
-    assert "#2 is indeterminate, but it took effect because its value was read" in found.explanation
+    assert "Operation 2 is indeterminate, but it took effect because its value was read." in found.explanation
 
 
 def test_a_write_that_nobody_finished_or_saw_is_none() -> None:
@@ -146,9 +146,9 @@ def test_a_read_in_real_time_returns_nothing_that_is_written_later() -> None:
     history = one_by_one("1 read x: 1", "0 write x: 1")
     assert set(refuted_by(history)) == {"causal.real-time"}
     assert anomaly(history, "causal.real-time").explanation[-3:] == (
-        "#0 completed before #2 was invoked",
-        '#0 read the value of key "x" that #2 wrote',
-        "So no order that respects real time explains all of these reads",
+        "Operation 1 completed before operation 2 was invoked.",
+        'Operation 1 read the value of key "x" that operation 2 wrote.',
+        "So no order that respects real time explains all of these reads.",
     )
 
 
@@ -173,7 +173,7 @@ def test_a_transaction_reads_one_state_of_its_past() -> None:
     torn = parse(f'{wrote}3 invoke txn [["r","x",null],["r","y",null]]\n3 ok txn [["r","x",1],["r","y",2]]')
     found = anomaly(torn, "causal.weak")
     assert found.kind == "cyclic-past"
-    assert found.explanation[-1] == "So no order of its causal past explains all of its reads"
+    assert found.explanation[-1] == "So no order of its causal past explains all of its reads."
     whole = parse(f'{wrote}3 invoke txn [["r","x",null],["r","y",null]]\n3 ok txn [["r","x",1],["r","y",1]]')
     upheld = verdict(whole, "causal.weak")
     assert isinstance(upheld, Upheld)

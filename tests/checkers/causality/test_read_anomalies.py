@@ -19,11 +19,11 @@ CASES = {
     "future": '0 invoke txn\n0 ok txn [["r","x",9],["w","x",9]]\n',
 }
 ENDS = {
-    "thin-air": "It is not the initial value of that key",
-    "aborted": 'process 1: read("x") -> 9 read 9 of key "x", which only the failed operation wrote',
-    "intermediate": 'process 1: read("x") -> 9 read that intermediate value',
-    "internal": "It had written a different value to that key, and a transaction must read its own writes",
-    "future": "The only write of that value comes later in the same transaction",
+    "thin-air": "It is not the initial value of that key.",
+    "aborted": "Operation 1 failed, so it had no effect.",
+    "intermediate": "Operation 1 wrote that value and then overwrote it.",
+    "internal": "It had written a different value to that key, and a transaction must read its own writes.",
+    "future": "The only write of that value comes later in the same transaction.",
 }
 
 
@@ -69,7 +69,7 @@ def test_of_two_initial_values_of_a_key_the_second_is_odd() -> None:
     text = "0 invoke read x:\n0 ok read x: 1\n1 invoke read x:\n1 ok read x: 2\n"
     anomaly = found(text, outside="start")
     assert anomaly.explanation[-1] == (
-        'The initial value must be 1, because process 0: read("x") -> 1 read it and no operation wrote it'
+        "The initial value must be 1, because operation 1 read it and no operation wrote it."
     )
     assert len(anomaly.operations) == 2
 

@@ -117,21 +117,18 @@ def test_a_cycle_is_told_by_the_reads_that_imply_it() -> None:
     verdict = views.decide(history_of(sessions("wx1", "wx2 rx1 rx2")), [PRAM])[PRAM]
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "cyclic-view"
-    because = (
-        "Session 1 must order {} before {}, because its read {} returned the value of key {} that {} wrote, "
-        "and {} comes before {}"
-    )
     assert verdict.anomaly.explanation == (
-        '#0 is process 0: write("x", 1)',
-        '#2 is process 1: write("x", 2)',
-        '#4 is process 1: read("x") -> 1',
-        '#6 is process 1: read("x") -> 2',
-        '#4 read the value of key "x" that #0 wrote',
-        "#6 comes after #4 in session 1",
-        "#4 comes after #2 in session 1",
-        because.format("#2", "#0", "#4", '"x"', "#0", "#2", "#4"),
-        because.format("#0", "#2", "#6", '"x"', "#2", "#0", "#6"),
-        "So no order is valid for session 1: #2 before #0, #0 before #2",
+        "No order of the writes explains the reads of session 1.",
+        '  1. process 0  key "x"  write(1) -> ok  events 0-1',
+        '  2. process 1  key "x"  write(2) -> ok  events 2-3',
+        '  3. process 1  key "x"  read() -> 1     events 4-5',
+        '  4. process 1  key "x"  read() -> 2     events 6-7',
+        'Operation 3 read the value of key "x" that operation 1 wrote.',
+        "Operation 4 comes after operation 3 in session 1.",
+        "Operation 3 comes after operation 2 in session 1.",
+        'Session 1 must order operation 2 before operation 1, because its read operation 3 returned the value of key "x" that operation 1 wrote, and operation 2 comes before operation 3.',
+        'Session 1 must order operation 1 before operation 2, because its read operation 4 returned the value of key "x" that operation 2 wrote, and operation 1 comes before operation 4.',
+        "So no order is valid for session 1: operation 2 before operation 1, operation 1 before operation 2.",
     )
     assert verdict.anomaly.graph is not None
     assert any(set(cycle) == {0, 2} for cycle in nx.simple_cycles(verdict.anomaly.graph))
@@ -141,7 +138,9 @@ def test_a_read_of_the_initial_value_is_told_by_the_write_before_it() -> None:
     verdict = views.decide(history_of(sessions("wz1 wx1 wy1", "wx2 rz0 ry1 rx2")), [MEMORY])[MEMORY]
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "view-initial-read"
-    assert verdict.anomaly.explanation[-1] == ('But #8 read the initial value of key "z", so it comes before #0')
+    assert verdict.anomaly.explanation[-1] == (
+        'But operation 5 read the initial value of key "z", so it comes before operation 1.'
+    )
     assert verdict.anomaly.graph is not None
     assert not nx.is_directed_acyclic_graph(verdict.anomaly.graph)
     assert all(told["reason"] for _, _, told in verdict.anomaly.graph.edges(data=True))

@@ -8,6 +8,7 @@ from typing import Any
 from hypothesis import strategies as st
 
 from upheld.checkers.invariants import Invariant
+from upheld.checkers.operation_table import format_places
 from upheld.checkers.verdict import Refuted, Verdict
 from upheld.histories.event import MISSING, Event, Kind, Operation
 from upheld.histories.history import History
@@ -64,7 +65,8 @@ def shows_its_evidence(checker: Invariant, verdict: Verdict, history: History) -
     assert isinstance(verdict, Refuted)
     anomaly = verdict.anomaly
     assert set(anomaly.operations) <= set(history.operations)
-    assert all(str(operation) in str(anomaly) for operation in anomaly.operations)
+    places = format_places([(each.invocation, each.completion) for each in anomaly.operations], None)
+    assert all(any(line.endswith(f"  {place}") for line in anomaly.explanation) for place in places)
     assert str(anomaly).endswith(checker.rule)
     smaller = anomaly.history
     assert smaller is not None, str(anomaly)
@@ -73,7 +75,7 @@ def shows_its_evidence(checker: Invariant, verdict: Verdict, history: History) -
     explaining = {*anomaly.beside, *checker.sources(history, smaller.operations)}
     assert explaining <= set(smaller.operations)
     for operation in set(smaller.operations) - explaining if len(smaller.operations) > 1 else ():
-        assert not checker.shows(smaller.without([operation]), anomaly.kind), render(smaller)
+        assert not checker.shows(smaller.without([operation, *anomaly.beside]), anomaly.kind), render(smaller)
 
 
 def ok(history: History, action: str) -> Sequence[Operation]:

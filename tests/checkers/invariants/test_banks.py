@@ -49,8 +49,8 @@ def test_without_a_total_reads_are_held_against_the_first() -> None:
     other = reads('{"a":1,"b":2}', '{"a":3}', '{"a":2,"b":2}', header=no_header)
     assert story(Bank().check(other)) == (
         "The first of these reads adds up to 3, but the second to 4:\n"
-        '  events 0 to 1, process 0: read() -> {"a":1,"b":2}\n'
-        '  events 4 to 5, process 0: read() -> {"a":2,"b":2}\n'
+        '  1. process 0  read() -> {"a":1,"b":2}  events 0-1\n'
+        '  2. process 0  read() -> {"a":2,"b":2}  events 4-5\n'
         "Transfers move money between accounts: the total is constant, and no account is overdrawn."
     )
 

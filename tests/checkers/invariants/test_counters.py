@@ -55,8 +55,8 @@ def test_the_story_needs_no_more_additions_than_prove_it() -> None:
     text = "".join(f"0 invoke add {delta}\n0 ok add\n" for delta in (1, 5, 2)) + "1 invoke read\n1 ok read 4\n"
     assert story(Counter().check(parse(text))) == (
         "A read returned 4, but must return 8:\n"
-        "  events 2 to 3, process 0: add(5)\n"
-        "  events 6 to 7, process 1: read() -> 4\n"
+        "  1. process 0  add(5) -> ok  events 2-3\n"
+        "  2. process 1  read() -> 4   events 6-7\n"
         "A read must count every addition that completed before it, and none that failed or began after it; others are optional."
     )
 

@@ -57,10 +57,10 @@ def test_two_reads_see_two_writes_in_the_same_order(text: str, expected: str) ->
 def test_the_story_shows_writes_and_reads() -> None:
     assert story(LongFork().check(history("w(x); w(y); r(x=1,y); r(x,y=1)"))) == (
         'One read saw the write of "x" but not of "y"; the other saw the write of "y" but not of "x":\n'
-        '  events 0 to 1, process 0: txn([["w","x",1]]) -> [["w","x",1]]\n'
-        '  events 2 to 3, process 1: txn([["w","y",1]]) -> [["w","y",1]]\n'
-        '  events 4 to 5, process 2: txn([["r","x",null],["r","y",null]]) -> [["r","x",1],["r","y",null]]\n'
-        '  events 6 to 7, process 3: txn([["r","x",null],["r","y",null]]) -> [["r","x",null],["r","y",1]]\n'
+        '  1. process 0  txn([["w","x",1]]) -> [["w","x",1]]                                   events 0-1\n'
+        '  2. process 1  txn([["w","y",1]]) -> [["w","y",1]]                                   events 2-3\n'
+        '  3. process 2  txn([["r","x",null],["r","y",null]]) -> [["r","x",1],["r","y",null]]  events 4-5\n'
+        '  4. process 3  txn([["r","x",null],["r","y",null]]) -> [["r","x",null],["r","y",1]]  events 6-7\n'
         "All reads must observe any two writes in the same order."
     )
 

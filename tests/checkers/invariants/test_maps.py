@@ -62,10 +62,10 @@ def test_answers_that_contradict_each_other_are_told_with_what_came_before_what(
     )
     assert story(GrowOnly().check(history)).splitlines() == [
         "These operations have no valid order:",
-        '  event 0, process 0: create(["a",1]) -> ?',
-        '  events 2 to 4, process 2: list() -> [["a",1]]',
-        '  event 1, process 1: create(["b",2]) -> ?',
-        '  events 3 to 5, process 3: list() -> [["b",2]]',
+        '  1. process 0  create(["a",1]) -> ?  event 0',
+        '  2. process 2  list() -> [["a",1]]   events 2-4',
+        '  3. process 1  create(["b",2]) -> ?  event 1',
+        '  4. process 3  list() -> [["b",2]]   events 3-5',
         "event 0 must precede event 2: the second returned the entry that the first created",
         "event 2 must precede event 1: the first did not return the entry that the second created",
         "event 1 must precede event 3: the second returned the entry that the first created",

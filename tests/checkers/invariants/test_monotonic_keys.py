@@ -61,8 +61,8 @@ def test_one_read_may_show_many_keys() -> None:
     text = '0 invoke read\n0 ok read {"x":3,"y":1}\n0 invoke read\n0 ok read {"x":2,"y":5}\n'
     assert story(MonotonicKeys().check(parse(text))) == (
         'This session read 3 of "x", and then the older version 2:\n'
-        '  events 0 to 1, process 0: read() -> {"x":3,"y":1}\n'
-        '  events 2 to 3, process 0: read() -> {"x":2,"y":5}\n'
+        '  1. process 0  read() -> {"x":3,"y":1}  events 0-1\n'
+        '  2. process 0  read() -> {"x":2,"y":5}  events 2-3\n'
         "A session that has seen a version of a key must not see an older one later."
     )
 

@@ -128,6 +128,7 @@ def test_several_anomalies_are_counted_and_the_gravest_is_told() -> None:
     verdict = Logs().check(history(SENT + "1 <0a,2c; 1 <2c"))
     assert outcome(verdict) == "lost-write"
     assert dict(verdict.evidence) == {
+        "extent": "Violations in the whole history: 1 lost-write, 1 int-poll-skip, 1 nonmonotonic-poll.",
         "judged": 3,
         "sent": 3,
         "lost-write": 1,
@@ -141,9 +142,12 @@ def test_several_anomalies_are_counted_and_the_gravest_is_told() -> None:
 def test_the_story_of_a_skip_shows_what_was_skipped() -> None:
     assert story(Logs().check(history(SENT + "1 <0a; 1 <2c; 2 <1b"))) == (
         "Polls of k returned offset 0 and then 2, skipping the value at offset 1:\n"
-        '  events 2 to 3, process 0: send([["send","k","b"]]) -> [["send","k",[1,"b"]]]\n'
-        '  events 6 to 7, process 1: poll([["poll"]]) -> [["poll",{"k":[[0,"a"]]}]]\n'
-        '  events 8 to 9, process 1: poll([["poll"]]) -> [["poll",{"k":[[2,"c"]]}]]\n'
+        '  1. process 0  send([["send","k","b"]]) -> [["send","k",[1,"b"]]]  events 2-3\n'
+        '  2. process 1  poll([["poll"]]) -> [["poll",{"k":[[0,"a"]]}]]      events 6-7\n'
+        '  3. process 1  poll([["poll"]]) -> [["poll",{"k":[[2,"c"]]}]]      events 8-9\n'
+        "The other values shown come from:\n"
+        '  4. process 0  send([["send","k","a"]]) -> [["send","k",[0,"a"]]]  events 0-1\n'
+        '  5. process 0  send([["send","k","c"]]) -> [["send","k",[2,"c"]]]  events 4-5\n'
         "A sent value must keep one offset, and consumers must see all offsets in order."
     )
 

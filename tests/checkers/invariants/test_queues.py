@@ -117,17 +117,17 @@ def test_what_became_of_elements_is_counted() -> None:
 def test_the_stories_show_who_put_in_and_who_took_out() -> None:
     assert story(Queue().check(history("+1; -1; -1"))) == (
         "1 was dequeued twice, but enqueued once:\n"
-        "  events 0 to 1, process 0: enqueue(1)\n"
-        "  events 2 to 3, process 1: dequeue() -> 1\n"
-        "  events 4 to 5, process 1: dequeue() -> 1\n"
+        "  1. process 0  enqueue(1) -> ok  events 0-1\n"
+        "  2. process 1  dequeue() -> 1    events 2-3\n"
+        "  3. process 1  dequeue() -> 1    events 4-5\n"
         "An element must be enqueued before it is dequeued, and is dequeued at most once."
     )
     assert story(TotalQueue().check(history("+1; +2; 2 invoke dequeue; 2 info dequeue; -"))) == (
         "The queue was drained without returning 1, 2, and pending dequeues account for only 1 of them:\n"
-        "  events 0 to 1, process 0: enqueue(1)\n"
-        "  events 2 to 3, process 0: enqueue(2)\n"
-        "  events 4 to 5, process 2: dequeue() -> ?\n"
-        "  events 6 to 7, process 1: dequeue() -> null\n"
+        "  1. process 0  enqueue(1) -> ok   events 0-1\n"
+        "  2. process 0  enqueue(2) -> ok   events 2-3\n"
+        "  3. process 2  dequeue() -> ?     events 4-5\n"
+        "  4. process 1  dequeue() -> null  events 6-7\n"
         "Every acknowledged element must be dequeued by the time the queue is drained."
     )
 

@@ -137,9 +137,9 @@ def test_fates_and_times_are_told() -> None:
 def test_the_story_tells_who_saw_it_and_who_does_not() -> None:
     assert story(SetFull().check(history("+1; n2 [1]; n1 []"))) == (
         "1 was in the set, but is missing from the last read at n1, which began later:\n"
-        "  events 0 to 1, process 0: add(1)\n"
-        "  events 2 to 3, process 1: read() -> [1]\n"
-        "  events 4 to 5, process 1: read() -> []\n"
+        "  1. process 0           add(1) -> ok   events 0-1\n"
+        "  2. process 1  node n2  read() -> [1]  events 2-3\n"
+        "  3. process 1  node n1  read() -> []   events 4-5\n"
         "An added element must stay in the set, appear once, and be visible at every node."
     )
 

@@ -58,8 +58,8 @@ def test_identifiers_of_two_generators_may_be_alike() -> None:
 def test_the_story_shows_both_requests() -> None:
     assert story(UniqueIds().check(given_out("7", "8", "7"))) == (
         "7 was issued twice:\n"
-        "  events 0 to 1, process 0: generate() -> 7\n"
-        "  events 4 to 5, process 0: generate() -> 7\n"
+        "  1. process 0  generate() -> 7  events 0-1\n"
+        "  2. process 0  generate() -> 7  events 4-5\n"
         "An identifier must be issued only once."
     )
 
@@ -100,5 +100,4 @@ def test_each_order_is_its_definition(history: History) -> None:
 def test_the_story_of_a_duplicate_tells_the_faults_between_the_two() -> None:
     text = "nemesis info pause; 0 invoke generate; 0 ok generate 7; nemesis info kill n1; 0 invoke generate; 0 ok generate 7"
     told = story(UniqueIds().check(parse(text.replace("; ", "\n"))))
-    assert "Faults between them:\n  event 3, nemesis info kill n1\n" in told
-    assert "pause" not in told
+    assert '  pause      event 0  (began earlier, and had not ended)\n  kill "n1"  event 3\n' in told

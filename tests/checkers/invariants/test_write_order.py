@@ -38,9 +38,9 @@ def test_the_story_names_what_shows_and_what_is_lacking() -> None:
     text = BOTH + "1 invoke read; 1 ok read [2]"
     assert story(WriteOrder().check(parse(text.replace("; ", "\n")))) == (
         "This read returned 2 but not 1, which was acknowledged before that write began:\n"
-        "  events 0 to 1, process 0: write(1)\n"
-        "  events 2 to 3, process 0: write(2)\n"
-        "  events 4 to 5, process 1: read() -> [2]\n"
+        "  1. process 0  write(1) -> ok  events 0-1\n"
+        "  2. process 0  write(2) -> ok  events 2-3\n"
+        "  3. process 1  read() -> [2]   events 4-5\n"
         "A read that sees a write must see every write that was acknowledged before it began."
     )
 

@@ -46,8 +46,8 @@ def test_a_stale_read_is_told_as_a_person_would_tell_it(engine: Engine) -> None:
     history = parse("0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read null")
     assert story(Linearizable(Register(), engine=engine).check(history)) == (
         "After write(7) returned, read() must return 7; it returned null.\n"
-        "  process 0: write(7) -> ok\n"
-        "  process 1: read() -> null"
+        "  1. process 0  write(7) -> ok  events 0-1\n"
+        "  2. process 1  read() -> null  events 2-3"
     )
 
 
@@ -87,7 +87,7 @@ def test_the_reason_may_lie_far_before_the_read_that_fails(engine: Engine) -> No
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.history is not None
     assert len(verdict.anomaly.history.operations) == 4
-    assert "on other objects" in " ".join(story(verdict).splitlines())
+    assert verdict.evidence["extent"] == "Checked 2 keys: 1 upheld, 1 refuted, 0 undecided."
 
 
 def test_a_counter_example_is_refuted_by_itself_and_possible_without_its_last_answer(engine: Engine) -> None:
@@ -178,9 +178,8 @@ def test_a_lock_that_two_hold_is_told_with_who_holds_it(engine: Engine) -> None:
     )
     assert story(Linearizable(Mutex(), engine=engine).check(history)) == (
         "After acquire() by process 1 returned, acquire() by process 2 is not possible; it returned.\n"
-        "  process 1: acquire() -> ok\n"
-        "  process 2: acquire() -> ok\n"
-        "Left out: 2 operations that make no difference"
+        "  1. process 1  acquire() -> ok  events 4-5\n"
+        "  2. process 2  acquire() -> ok  events 6-7"
     )
 
 

@@ -179,10 +179,10 @@ def test_in_a_long_history_the_operations_that_matter_are_found_wherever_they_ar
     story = str(verdict.anomaly).splitlines()
     assert story == [
         "After write(499) returned, read() must return 499; it returned 1000.",
-        "  process 0: write(1000) -> ok",
-        "  process 9: write(499) -> ok",
-        "  process 1: read() -> 1000",
-        "Left out: 999 operations that make no difference",
+        "  1. process 0  write(1000) -> ok  events 0-1",
+        "  2. process 9  write(499) -> ok   events 1998-1999",
+        "  3. process 1  read() -> 1000     events 2002-2003",
+        "Operation 2 wrote 499 after operation 1 wrote 1000, and completed before operation 3 was invoked.",
     ]
 
 

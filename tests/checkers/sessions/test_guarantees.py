@@ -165,11 +165,13 @@ def test_a_cycle_is_told_in_sentences_that_one_can_check() -> None:
     assert found.evidence["refuted"] == ["monotonic-reads", "monotonic-writes"]
     assert found.anomaly.kind == "session-guarantee-cycle"
     assert found.anomaly.explanation[-1] == (
-        'So #6 saw the write of #0 but read the initial value of key "x": '
-        "monotonic reads and monotonic writes cannot hold"
+        'So operation 4 saw the write of operation 1 but read the initial value of key "x": monotonic reads and monotonic writes cannot hold.'
     )
-    assert '#4 read the value of key "y" that #2 wrote' in found.anomaly.explanation
-    assert "in session 1 #6 follows #4: it sees every write that #4 saw (monotonic reads)" in found.anomaly.explanation
+    assert 'Operation 3 read the value of key "y" that operation 2 wrote.' in found.anomaly.explanation
+    follows = (
+        "In session 1 operation 4 follows operation 3: it sees every write that operation 3 saw (monotonic reads)."
+    )
+    assert follows in found.anomaly.explanation
 
 
 @pytest.mark.parametrize("of", [STALE, FLIP, OPPOSITE, LATE, BEHIND, HEARSAY, CIRCLE])

@@ -1,0 +1,144 @@
+"""The faults that an explanation lists: those during its operations, and earlier ones that had not ended.
+
+A history records the start and the end of a fault as separate events of a process that is not a client. Their names
+link them: `start-partition` and `stop-partition`, `start` and `stop`, `pause` and `resume`, `kill` and `start` in Jepsen;
+`crash` and `undo-crash` in upheld's own runs. `heal` ends everything but a permanent crash.
+
+Cost: one vectorized pass over the events, and then O(f) for f fault events.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Sequence
+from typing import Final
+
+import numpy as np
+
+from ..histories.columnar.columns import ABSENT, NO_TIME
+from ..histories.event import PHASES, Event, Missing, Operation
+from ..histories.history import History
+from .abbreviation import abbreviate, escape
+from .operation_table import align, format_places
+
+FAULTS_HEADING: Final = "Faults during these operations:"
+
+LISTED_MAX: Final = 6
+"""The maximum number of fault events that are listed between the operations. The first and the last ones are shown."""
+
+EARLIER_MAX: Final = 3
+"""The maximum number of earlier faults that are listed. The latest ones are shown."""
+
+_NOT_FAULTS: Final = frozenset({"retries"})
+_PERMANENT: Final = frozenset({"forsake"})
+_KILLS: Final = frozenset({"kill", "crash"})
+_STARTING: Final = frozenset({"start", "begin"})
+_ENDING: Final = frozenset({"stop", "undo", "end", "heal", "reset", "restore", "recover"})
+_ENDED_BY: Final = {"resume": ("pause",), "unpause": ("pause",), "restart": tuple(sorted(_KILLS))}
+
+
+def format_faults(operations: Sequence[Operation], history: History) -> list[str]:
+    """Return the lines on the faults from the first to the last of `operations`, or nothing if there were none."""
+    columns = history.columns
+    is_fault = ~columns.clients & np.array([each not in _NOT_FAULTS for each in columns.processes], dtype=np.bool_)
+    if not operations or not is_fault.any():
+        return []
+    rows = np.flatnonzero(is_fault[columns.process])
+    if history.header.order == "lines":
+        moments = columns.index[rows]
+        ends = [at for each in operations for at in (each.invocation, each.completion) if at is not None]
+    else:
+        rows = rows[columns.time[rows] != NO_TIME]
+        rows = rows[np.argsort(columns.time[rows], kind="stable")]
+        moments = columns.time[rows]
+        ends = [at for each in operations for at in (each.invoked_ns, each.completed_ns) if at is not None]
+    if not ends:
+        return []
+    active = _find_active(rows[moments < min(ends)].tolist(), history)[-EARLIER_MAX:]
+    between = rows[(moments >= min(ends)) & (moments <= max(ends))]
+    is_phase = np.array([each == PHASES for each in columns.processes])[columns.process[between]]
+    if not active and is_phase.all():
+        return []
+    during = _without_repeats(between[~is_phase | columns.has_action({"heal"})[between]].tolist(), history)
+    omitted = max(len(during) - LISTED_MAX, 0)
+    del during[LISTED_MAX // 2 : LISTED_MAX // 2 + omitted]
+    events = [columns.event(row) for row in (*active, *during)]
+    places = format_places([(event.index, None) for event in events], history)
+    remarks = ["  (began earlier, and had not ended)"] * len(active) + [""] * len(during)
+    lines = align(
+        [(_format_fault(e), place + remark) for e, place, remark in zip(events, places, remarks, strict=True)]
+    )
+    if omitted:
+        lines.insert(len(active) + LISTED_MAX // 2, f"  and {omitted:,} more")
+    return [FAULTS_HEADING, *lines]
+
+
+def without_faults(explanation: Sequence[str]) -> list[str]:
+    """Return an explanation without the lines that `format_faults` added."""
+    lines, is_inside = [], False
+    for line in explanation:
+        is_inside = line == FAULTS_HEADING or (is_inside and line.startswith(" "))
+        lines += [] if is_inside else [line]
+    return lines
+
+
+def _format_fault(event: Event) -> str:
+    value = "" if isinstance(event.value, Missing) or event.value is None else f" {abbreviate(event.value)}"
+    node = "" if event.node is None else f" on {event.node}"
+    return escape(f"{event.action}{node}") + value
+
+
+def _without_repeats(rows: Sequence[int], history: History) -> list[int]:
+    """Drop each event that the next one repeats or completes. Jepsen records both the request and the result of a fault."""
+    action, value, node, values = (
+        history.columns.action,
+        history.columns.value,
+        history.columns.node,
+        history.columns.values,
+    )
+
+    def is_repeated(row: int, following: int) -> bool:
+        says_no_more = value[row] in {ABSENT, value[following]} or values[value[row]] is None
+        return bool(says_no_more and action[row] == action[following] and node[row] == node[following])
+
+    return [row for at, row in enumerate(rows) if at + 1 == len(rows) or not is_repeated(row, rows[at + 1])]
+
+
+def _find_active(rows: Sequence[int], history: History) -> list[int]:
+    """Return the rows of the faults that these events started and did not end, in order."""
+    columns = history.columns
+    codes = columns.action[rows].tolist()
+    actions = {code: columns.actions[code].lower() for code in codes}
+    meanings = {code: _interpret(action, actions.values()) for code, action in actions.items()}
+    started: dict[str, list[int]] = {}
+    for row, code in zip(rows, codes, strict=True):
+        kind, ended = meanings[code]
+        if ended is None:
+            if columns.processes[columns.process[row]] != PHASES:
+                started.setdefault(kind, []).append(row)
+        elif actions[code].startswith("undo-") and len(same_kind := started.get(kind, [])) > 1:
+            targets = [each for each in same_kind if columns.value[each] == columns.value[row]] or same_kind[:1]
+            started[kind] = [each for each in same_kind if each not in targets]
+        else:
+            is_general = not ended or (not kind and not started.keys() & ended)
+            for each in started.keys() - _PERMANENT if is_general else ended:
+                started.pop(each, None)
+    position = {row: at for at, row in enumerate(rows)}
+    return _without_repeats(
+        sorted((row for each in started.values() for row in each), key=position.__getitem__), history
+    )
+
+
+def _interpret(action: str, actions: Collection[str]) -> tuple[str, tuple[str, ...] | None]:
+    """Return the kind of fault that an action is about, and the kinds that it ends: () for all, or None if it starts one."""
+    verb, *rest = re.split(r"[-_ ]", action, maxsplit=1)
+    kind = "".join(rest)
+    if verb in _ENDED_BY:
+        return verb, tuple(f"{each}{action.removeprefix(verb)}" for each in _ENDED_BY[verb])
+    if action == "start" and "stop" not in actions and _KILLS.intersection(actions):
+        return action, _ENDED_BY["restart"]
+    if verb in _ENDING and kind:
+        return kind, (kind, *(each for each in actions if re.split(r"[-_ ]", each)[-1] == kind))
+    if verb in _ENDING:
+        return "", () if verb == "heal" else ("",)
+    return (kind if verb in _STARTING else action), None
