@@ -143,6 +143,10 @@ class _Assessor:
             self.assessment.interrupted = True
         except Contradiction as contradiction:
             self.assessment.contradiction = str(contradiction)
+        if any(isinstance(each, Refuted) for each in (self.assessment.own, *self.models.found.values())):
+            from .closing import close_explanations  # noqa: PLC0415  # only a refutation needs it
+
+            close_explanations(self.assessment, self.recorded)
         return self.assessment
 
     def _decide(self) -> None:

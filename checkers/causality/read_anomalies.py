@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 import numpy as np
 
 from ...histories.event import Operation
-from ...histories.values import identity, to_json
+from ...histories.values import identity
+from ..abbreviation import abbreviate
 from ..reads_from.explain import attach_history
+from ..reads_from.explain_listing import Listing, format_request
 from ..reads_from.relation import INITIAL, ReadAnomaly, ReadAnomalyKind, ReadsFrom
 from ..verdict import Anomaly
-
-_Explanation: TypeAlias = tuple[tuple[Operation, ...], tuple[str, ...]]
 
 KINDS: Final[Mapping[ReadAnomalyKind, str]] = {
     "thin-air": "thin-air-read",
@@ -35,43 +35,45 @@ def find_read_anomaly(relation: ReadsFrom, *, ignore: Collection[ReadAnomalyKind
     if not candidates:
         return None
     read = min(candidates, key=lambda each: (int(relation.numbers[each.reader]), tuple(KINDS).index(each.kind)))
-    operations, lines = _explain(relation, read)
-    return attach_history(relation, Anomaly(KINDS[read.kind], lines, operations))
+    return attach_history(relation, _explain(relation, read))
 
 
-def _explain(relation: ReadsFrom, read: ReadAnomaly) -> _Explanation:
-    reader, writer, what = relation.operation(read.reader), read.writer, _format_value(read)
+def _explain(relation: ReadsFrom, read: ReadAnomaly) -> Anomaly:
+    reader, writer = relation.operation(read.reader), read.writer
+    opening = f"{format_request(reader)} read {_format_value(read)}"
     if read.kind == "thin-air":
-        return _explain_thin_air(relation, read)
+        return _explain_thin_air(relation, read, f"{opening}, which no operation in this history wrote.")
     assert writer is not None, f"a read anomaly of kind {read.kind} has a writer"
+    listing = Listing(relation, (writer, reader) if read.kind in {"aborted", "intermediate"} else (reader,))
     match read.kind:
         case "aborted":
-            failed = f"{writer} failed, so it had no effect"
-            return (writer, reader), (failed, f"{reader} read {what}, which only the failed operation wrote")
+            summary = f"{opening}, which only a failed operation wrote."
+            why = f"{listing.name(writer.invocation)} failed, so it had no effect"
         case "intermediate":
-            overwrote = f"{writer} wrote {what} and then overwrote it"
-            return (writer, reader), (overwrote, f"{reader} read that intermediate value")
+            summary = f"{opening}, an intermediate value of another transaction."
+            why = f"{listing.name(writer.invocation)} wrote that value and then overwrote it"
         case "future":
+            summary = f"{opening} before it wrote that value."
             why = "The only write of that value comes later in the same transaction"
         case "internal" if _wrote_before(reader, read):
+            summary = f"{opening}, which contradicts its own write."
             why = "It had written a different value to that key, and a transaction must read its own writes"
         case "internal":
+            summary = f"{opening}, which contradicts its own earlier read."
             why = "It had read a different value of that key, and reads within a transaction must be repeatable"
-    return (reader,), (f"{reader} read {what}", why)
+    return listing.anomaly(KINDS[read.kind], summary, [why])
 
 
-def _explain_thin_air(relation: ReadsFrom, read: ReadAnomaly) -> _Explanation:
-    reader = relation.operation(read.reader)
+def _explain_thin_air(relation: ReadsFrom, read: ReadAnomaly, summary: str) -> Anomaly:
+    reader, kind = relation.operation(read.reader), KINDS[read.kind]
     initial_values = [value for key, value in relation.initial_values if identity(key) == identity(read.key)]
-    lines = (f"{reader} read {_format_value(read)}", "No operation in this history wrote that value")
     if not initial_values:
-        initial = () if read.key is None else (" of that key",)
-        return (reader,), (*lines, "".join(("It is not the initial value", *initial)))
+        why = f"It is not the initial value{'' if read.key is None else ' of that key'}"
+        return Listing(relation, (reader,)).anomaly(kind, summary, [why])
     first = relation.operation(_first_initial_reader(relation, read))
-    return (first, reader), (
-        *lines,
-        f"The initial value must be {to_json(initial_values[0])}, because {first} read it and no operation wrote it",
-    )
+    listing = Listing(relation, (first, reader))
+    why = f"The initial value must be {abbreviate(initial_values[0])}, because {listing.name(first.invocation)} read it and no operation wrote it"
+    return listing.anomaly(kind, summary, [why])
 
 
 def _first_initial_reader(relation: ReadsFrom, read: ReadAnomaly) -> int:
@@ -95,5 +97,5 @@ def _wrote_before(reader: Operation, read: ReadAnomaly) -> bool:
 
 
 def _format_value(read: ReadAnomaly) -> str:
-    value = to_json(read.value)
-    return value if read.key is None else f"{value} of key {to_json(read.key)}"
+    value = abbreviate(read.value)
+    return value if read.key is None else f"{value} of key {abbreviate(read.key)}"

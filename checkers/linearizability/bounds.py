@@ -91,8 +91,8 @@ class OutOfBounds(NamedTuple):
         possibly = f"at most {self.change_toward}" if self.change_toward else "nothing"
         explanation = (
             opening,
-            *format_operations([*by_invocation.values()], model),
-            f"In between, {certainly}{possibly} can have been {verb_toward}",
+            *format_operations([*by_invocation.values()], model, history),
+            f"In between, {certainly}{possibly} can have been {verb_toward}.",
         )
         return Anomaly(
             "not-linearizable",

@@ -56,7 +56,7 @@ def check_set_linearizability(checker: Linearizable, history: History) -> Verdic
             opening = (
                 f"This operation is not possible, either alone or together with concurrent ones: {operations[stuck]}"
             )
-            explanation = (opening, *format_operations(shrunk.operations, case.model))
+            explanation = (opening, *format_operations(shrunk.operations, case.model, history))
             return Refuted(Anomaly("not-linearizable", explanation, shrunk.operations, shrunk), **common)
     return Upheld(**common, witness=tuple(witness), notes=history.remarks)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from ...checkers.fault_listing import without_faults
 from ...checkers.verdict import Anomaly
 from ...histories.event import Kind, Operation
 from ...histories.values import to_json
@@ -19,7 +20,7 @@ FAULTS_SHOWN_MAX: Final = 2
 
 def explain_with_faults(anomaly: Anomaly, faults: Sequence[InjectedFault]) -> tuple[str, ...]:
     """Return the explanation with the timeline appended, in at most `LINES_MAX` lines."""
-    lines = str(anomaly).splitlines()
+    lines = without_faults(str(anomaly).splitlines())  # the timeline has them, with their times
     operations = sorted((each for each in anomaly.operations if each not in anomaly.beside), key=_time_ns)
     mentioned = [each for each in operations if _call(each) in lines[0]]
     timeline = (
