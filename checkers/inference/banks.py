@@ -2,18 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
-from ...histories.columnar.columns import ABSENT
+from ...histories.event import Kind
 from ...histories.values import Map, Value, to_json
+from ...specs.objects.bank import Bank as BankModel
+from .decisions import interpreted
+from .fields import Field, account_for_fields, leaves, other_fields
 from .grammar import field, payload
-from .revision import Codes, Mask, Revision
-
-ACTIONS: Final = frozenset({"read", "transfer"})
+from .results import interpret_success
+from .view import OperationView
+from .workloads import KnownWorkload, StrongerReading
 
 WRAPPER_FIELDS_MAX: Final = 4
 """The most fields of a message that wraps balances. A larger object is the balances themselves."""
+
+QUOTED_ACCOUNTS_MAX: Final = 10
+"""The most accounts whose initial balances a note spells out."""
+
+_TRANSFER_FORM: Final = 'to override, record it as {"from":"a","to":"b","amount":5}'
 
 _FROM: Final = ("from", "source", "src", "debit", "sender")
 _TO: Final = ("to", "target", "destination", "dest", "dst", "credit", "receiver")
@@ -22,22 +30,58 @@ _ACCOUNT: Final = ("account", "id", "name")
 _BALANCE: Final = ("balance", "amount", "value")
 
 
-def normalize_bank(revision: Revision) -> Iterator[str]:
-    """Normalize transfers to `{"from": 0, "to": 1, "amount": 5}`, and reads to balances by account."""
-    transfers, reads = revision.has_action("transfer"), revision.has_action("read") & revision.is_ok
-    arguments = _normalize_column(revision, transfers, revision.argument, _normalize_transfer)
-    results = _normalize_column(revision, reads, revision.result, _normalize_balances)
-    if (changed := transfers & (arguments != revision.argument)).any():
-        yield f"transfers are interpreted as in {revision.example(changed)}"
-    if (changed := reads & (results != revision.result)).any():
-        yield f"balances are interpreted as in {revision.example(changed)}"
-    revision.argument, revision.result = arguments, results
+def interpret_bank(view: OperationView) -> None:
+    """Turn transfers into `{"from": 0, "to": 1, "amount": 5}`, and the results of reads into balances by account."""
+    transfers, reads = view.has_action("transfer"), view.has_action("read") & view.is_ok
+    recorded = view.distinct(view.argument[transfers])
+    if new := {
+        code: transfer for code, each in recorded.items() if (transfer := _normalize_transfer(each)) is not each
+    }:
+        decision = interpreted("argument", "treated as a source, a target and an amount", _TRANSFER_FORM)
+        view.apply(decision, transfers & view.among(view.argument, new), argument=view.translate(view.argument, new))
+    account_for_fields(view, transfers, "request", _fields_beside_transfer)
+    recorded = view.distinct(view.result[reads])
+    if new := {
+        code: balances for code, each in recorded.items() if (balances := _normalize_balances(each)) is not each
+    }:
+        rows = reads & view.among(view.result, new)
+        decision = interpreted("result", "treated as balances", 'to override, record them as {"a":10,"b":5}')
+        view.apply(decision, rows, result=view.translate(view.result, new))
+        account_for_fields(view, rows, "response", _fields_beside_balances)
+    interpret_success(view, "transfer")
 
 
-def _normalize_column(revision: Revision, rows: Mask, codes: Codes, normalize: Callable[[Value], Value]) -> Codes:
-    recorded = revision.distinct(codes[rows & (codes != ABSENT)])
-    normalized = {code: result for code, each in recorded if (result := normalize(each)) is not each}
-    return revision.substitute(codes, rows, codes, normalized) if normalized else codes
+def bank_workload(view: OperationView) -> KnownWorkload:
+    """Return the checks of a bank. Transfers can be checked only if the initial balances are known."""
+    from ..invariants import Bank  # noqa: PLC0415  # slow to import
+
+    note = "treated as a bank: the history has transfers"
+    if isinstance(view.header.initial, Map):
+        return KnownWorkload("bank", note, model=BankModel(), checker=Bank())
+    note += ". The initial balances are unknown, so only totals are compared; pass --initial to check each transfer"
+    reads, pairing = view.has_action("read") & view.is_ok, view.pairing
+    first_transfer = pairing.began[view.has_action("transfer") & ~view.has_outcome(Kind.FAIL)].min(initial=2**62)
+    match view.values_at(view.result, reads & (pairing.ended < first_transfer))[:1]:
+        case [Map() as first] if first and all(type(each) is int for each in first.values()):
+            option = f"--initial '{to_json(first)}'" if len(first) <= QUOTED_ACCOUNTS_MAX else "--initial"
+            stronger = StrongerReading(
+                "a linearizable bank that starts as the first read shows", BankModel(first), option
+            )
+            return KnownWorkload("bank", note, checker=Bank(), stronger=stronger)
+    return KnownWorkload("bank", note, checker=Bank())
+
+
+def _fields_beside_transfer(recorded: Value, _transfer: Value) -> Iterator[Field]:
+    return other_fields(recorded, _FROM, _TO, _AMOUNT)
+
+
+def _fields_beside_balances(recorded: Value, balances: Value) -> Iterator[Field]:
+    if isinstance(recorded, Map) and recorded != balances:
+        (inner,) = payload(recorded).values()
+        yield from leaves(recorded, lambda _, value: value is inner)
+        yield from _fields_beside_balances(inner, balances)
+    for row in recorded if isinstance(recorded, tuple) else ():
+        yield from other_fields(row, _ACCOUNT, _BALANCE)
 
 
 def _normalize_transfer(recorded: Value) -> Value:

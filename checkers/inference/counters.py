@@ -3,29 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final
-
-import numpy as np
+from typing import Final, Literal
 
 from ...histories.columnar.columns import ABSENT
 from ...histories.event import MISSING, Missing
-from ...histories.history import History
 from ...histories.values import Map, Value
 from ...specs.objects.configurable_counter import ConfigurableCounter, CounterAction
 from ...specs.objects.counter import Counter
+from .decisions import Decision, Unclear, checked, interpreted
+from .fields import account_for_fields
 from .grammar import KEY, VALUE, field, payload
 from .names import plain_name
-from .results import is_acknowledgement
-from .revision import Revision, Unclear
-from .shapes import NOTHING, Shapes
-from .workloads import KnownWorkload
+from .requests import KEY_FROM_ARGUMENT, envelope_fields
+from .results import set_aside_results
+from .view import NOTHING, OperationView
+from .workloads import Alternative, KnownWorkload
 
-READ_NAMES: Final = frozenset({"read", "get", "value", "count", "current", "total", "load", "fetch", "balance"})
+READ_NAMES: Final = frozenset(
+    {"read", "get", "value", "count", "current", "total", "load", "fetch", "balance", "sum", "int-value", "long-value"}
+)
 INCREMENT_NAMES: Final = frozenset(
-    {"add", "increment", "inc", "incr", "increase", "incrby", "increment-by", "deposit", "hit"}
+    {"add", "increment", "inc", "incr", "increase", "incrby", "incr-by", "increment-by", "deposit", "hit"}
 )
 DECREMENT_NAMES: Final = frozenset(
-    {"subtract", "sub", "decrement", "dec", "decr", "decrease", "decrby", "decrement-by", "withdraw"}
+    {"subtract", "sub", "decrement", "dec", "decr", "decrease", "decrby", "decr-by", "decrement-by", "withdraw"}
 )
 
 _AMBIGUOUS_NAMES: Final = frozenset({"add", "read", "get", "load", "fetch"})
@@ -35,63 +36,83 @@ _NAME_FIELDS: Final = (*KEY, "counter", "name", "id", "account")
 _AMOUNT_FIELDS: Final = (*VALUE, "by", "n", "count")
 
 
-def infer_counter(history: History, declared: Counter | None = None) -> tuple[History, KnownWorkload] | None:
-    """Return the normalized history and its workload, or None if the history is not about counters.
+def infer_counter(view: OperationView, declared: Counter | None = None) -> KnownWorkload | None:
+    """Interpret the operations of counters, or return None and change nothing if the history is about something else.
 
     Args:
-        history: The recorded history.
+        view: The operations.
         declared: The counter model that the user or the header selected, if any.
 
     Raises:
         Unclear: A result is ambiguous.
     """
-    meanings = parse_counter_actions(Shapes(history), is_declared=declared is not None)
-    if meanings is None:
+    meanings = _parse_actions(view, is_declared=declared is not None)
+    if meanings is None or not _extract_keys(view, meanings):
         return None
-    revision = Revision(history)
-    if not _extract_keys(revision, meanings):
-        return None
-    meanings = {action: _refine_by_results(revision, action, meaning) for action, meaning in meanings.items()}
-    normalized, note = revision.history(), "treated as a counter: clients increment and read a number"
+    with_sums = [action for action, meaning in meanings.items() if _returns_sums(view, action, meaning)]
+    may_shrink = any(meaning.sign < 0 for meaning in meanings.values()) or any(
+        isinstance(amount, int) and amount <= 0 for amount in view.distinct_arguments(*meanings)
+    )
+    is_before = {action: not may_shrink and 0 in view.distinct_results(action) for action in with_sums}
+    initial = MISSING if declared is None or not declared.initial() else declared.initial()
+
+    def counter(*, is_opposite: bool) -> ConfigurableCounter:
+        returns: dict[str, Literal["before", "after"]] = {
+            action: "before" if each != is_opposite else "after" for action, each in is_before.items()
+        }
+        refined = {
+            action: each._replace(returns=returns.get(action, each.returns)) for action, each in meanings.items()
+        }
+        return ConfigurableCounter(refined, initial)
+
+    for action, meaning in meanings.items():
+        _record_meaning(view, action, meaning, returns_sums=action in with_sums)
+    workload = KnownWorkload(
+        "counter", "treated as a counter: clients increment and read a number", model=counter(is_opposite=False)
+    )
+    if with_sums and may_shrink:
+        note = "treated as a counter whose updates return the sum before the change"
+        return workload._replace(alternative=Alternative(counter(is_opposite=True), note=note))
     reads = [action for action, meaning in meanings.items() if not meaning.sign]
-    model = ConfigurableCounter(meanings, MISSING if declared is None or not declared.initial() else declared.initial())
     if (
         declared is not None
         or len(reads) > 1
-        or any(meaning.sign and meaning.returns != "nothing" for meaning in meanings.values())
+        or with_sums
+        or any(each.sign and each.returns != "nothing" for each in meanings.values())
     ):
-        return normalized, KnownWorkload("counter", note, model=model)
+        return workload
     from ..invariants import Counter as CounterChecker  # noqa: PLC0415  # slow to import, and rarely needed
 
     increments, decrements = (
         tuple(action for action, meaning in meanings.items() if meaning.sign == sign) for sign in (1, -1)
     )
-    return normalized, KnownWorkload(
-        "counter",
-        note,
-        model=model,
-        checker=CounterChecker(adds=increments, subtracts=decrements, read=(*reads, "read")[0]),
-    )
+    return workload._replace(checker=CounterChecker(adds=increments, subtracts=decrements, read=(*reads, "read")[0]))
 
 
-def parse_counter_actions(shapes: Shapes, *, is_declared: bool) -> Mapping[str, CounterAction] | None:
+def _record_meaning(view: OperationView, action: str, meaning: CounterAction, *, returns_sums: bool) -> None:
+    rows = view.has_action(action)
+    if not view.had_action(action).any():  # the user has named it
+        return
+    reason = f"treated as {({0: 'a read', 1: 'an increment', -1: 'a decrement'})[meaning.sign]}"
+    reason += f" that returns the sum {meaning.returns} it" if meaning.sign and meaning.returns != "nothing" else ""
+    view.apply(Decision("action", action, "interpreted", reason, f"to override, pass --actions {action}=ACTION"), rows)
+    view.apply(checked("result", "it is treated as the sum"), rows & view.is_ok & returns_sums)
+
+
+def _parse_actions(view: OperationView, *, is_declared: bool) -> Mapping[str, CounterAction] | None:
     """Return the meaning of each action, or None if one is not a counter action or none is specific to counters."""
-    names = {action: plain_name(action) for action in sorted(shapes.actions)}
-    meanings = {action: _parse_action(name) for action, name in names.items()}
-    reads = [action for action, meaning in meanings.items() if meaning is not None and not meaning.sign]
+    names = {action: plain_name(action) for action in sorted(view.actions)}
+    meanings = {action: each for action, name in names.items() if (each := parse_counter_action(name)) is not None}
+    reads = [action for action, meaning in meanings.items() if not meaning.sign]
     plain_names = {*names.values()}
-    if plain_names <= {"add", "read"} or (len(reads) == len(meanings) and not is_declared):
+    if len(meanings) < len(names) or plain_names <= {"add", "read"} or (len(reads) == len(names) and not is_declared):
         return None
-    result_types = shapes.results(*reads)
-    if not result_types <= NOTHING | {int} or (
-        plain_names <= _AMBIGUOUS_NAMES and int not in result_types and not is_declared
-    ):
-        return None
-    parsed = {action: meaning for action, meaning in meanings.items() if meaning is not None}
-    return parsed if len(parsed) == len(meanings) else None
+    result_types = view.results(*reads)
+    is_ambiguous = plain_names <= _AMBIGUOUS_NAMES and int not in result_types and not is_declared
+    return meanings if result_types <= NOTHING | {int} and not is_ambiguous else None
 
 
-def _parse_action(name: str) -> CounterAction | None:
+def parse_counter_action(name: str) -> CounterAction | None:
     """Parse an action name: `get-and-increment` returns the old sum, `increment-and-get` the new, `increment` nothing."""
     first, _, second = (
         name.replace("fetch-add", "fetch-and-add").replace("fetch-sub", "fetch-and-sub").partition("-and-")
@@ -113,23 +134,31 @@ def _sign(name: str) -> int:
     return (name in INCREMENT_NAMES) - (name in DECREMENT_NAMES)
 
 
-def _extract_keys(revision: Revision, meanings: Mapping[str, CounterAction]) -> bool:
+def _extract_keys(view: OperationView, meanings: Mapping[str, CounterAction]) -> bool:
     """Move counter names from arguments to keys. Return False if an argument is neither a name nor an amount."""
+    requests: dict[str, dict[int, tuple[Value, Value]]] = {}
     for action, meaning in meanings.items():
-        selected = revision.has_action(action)
-        parts = {
-            code: _split_argument(recorded, meaning)
-            for code, recorded in revision.distinct(revision.argument[selected])
-        }
-        parsed = {code: part for code, part in parts.items() if part is not None}
-        if len(parsed) < len(parts):
-            return False
-        arguments, keys = revision.argument, {code: key for code, (key, _) in parsed.items() if key is not None}
-        revision.key = revision.substitute(revision.key, selected, arguments, keys)
-        revision.argument = revision.substitute(
-            arguments, selected, arguments, {code: amount for code, (_, amount) in parsed.items()}
+        requests[action] = {}
+        for code, recorded in view.distinct(view.argument[view.has_action(action)]).items():
+            if (request := _split_argument(recorded, meaning)) is None:
+                return False
+            if request[1] is not recorded:
+                requests[action][code] = request
+    for action, parsed in requests.items():
+        if not parsed:
+            continue
+        rows = view.has_action(action) & view.among(view.argument, parsed)
+        keys = view.translate(
+            view.argument, {code: MISSING if key is None else key for code, (key, _) in parsed.items()}
         )
-        revision.has_keys |= bool(keys)
+        amounts = view.translate(view.argument, {code: amount for code, (_, amount) in parsed.items()})
+        named = rows & (keys != ABSENT)
+        if (conflicts := named & view.has_value(view.key) & (keys != view.key)).any():
+            raise Unclear(f"{view.example(conflicts)} names a counter other than its key; record only one of them")
+        view.apply(KEY_FROM_ARGUMENT, named, key=keys, argument=amounts)
+        decision = interpreted("argument", "the amount is taken from it", "to override, record the amount alone")
+        view.apply(decision, rows & ~named, argument=amounts)
+        account_for_fields(view, rows, "request", envelope_fields)
     return True
 
 
@@ -157,27 +186,18 @@ def _split_fields(recorded: Map) -> tuple[Value, Value] | None:
     return None if isinstance(key, Missing) else key, None if isinstance(amount, Missing) else amount
 
 
-def _refine_by_results(revision: Revision, action: str, meaning: CounterAction) -> CounterAction:
-    """Refine the meaning of an update by its results: numbers are sums, unless they only report success."""
+def _returns_sums(view: OperationView, action: str, meaning: CounterAction) -> bool:
+    """Return whether an update returns sums although its name does not say so. Otherwise set its results aside."""
     if not meaning.sign or meaning.returns != "nothing":
-        return meaning
-    selected = (
-        revision.has_action(action)
-        & revision.has_value(revision.result)
-        & (revision.raw_result != revision.raw_argument)
-    )
-    recorded = [value for _, value in revision.distinct(revision.result[selected])]
-    if False in [value for value in recorded if isinstance(value, bool)]:
-        example = revision.example(selected)
-        raise Unclear(f"{example} is ok but returned false; if it did not take effect, record it as a fail")
+        return False
+    selected = view.has_action(action) & view.has_value(view.result) & (view.raw_result != view.raw_argument)
+    recorded = [*view.distinct(view.result[selected]).values()]
     if recorded and all(type(value) is int for value in recorded) and (recorded != [1] or selected.sum() > 1):
         if recorded == [1]:
             raise Unclear(
-                f"{revision.example(selected)} occurs more than once. If 1 is the sum, name the action {action}_and_get; "
-                "if it counts changed rows, omit it"
+                f"{view.example(selected)} occurs more than once. If 1 is the sum, pass --actions "
+                f"{action}={'increment' if meaning.sign > 0 else 'decrement'}-and-get; if it counts changed rows, omit it"
             )
-        return meaning._replace(returns="before" if 0 in recorded else "after")
-    if not all(type(value) is int or is_acknowledgement(value) for value in recorded):
-        raise Unclear(f"the result of {revision.example(selected)} is unclear; if it is the sum, record it as a number")
-    revision.result = np.where(revision.has_action(action), np.int32(ABSENT), revision.result)
-    return meaning
+        return True
+    set_aside_results(view, action, remedy="if it is the sum, record it as a number")
+    return False

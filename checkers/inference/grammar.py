@@ -13,10 +13,17 @@ from typing import Final, TypeAlias
 from ...histories.event import MISSING, Missing
 from ...histories.values import Map, Value
 
-KEY_ONLY_ACTIONS: Final = frozenset({"read", "get", "delete", "dequeue", "pop", "drain"})
+READ_ACTIONS: Final = frozenset(
+    {"read", "get", "dequeue", "pop", "peek", "drain", "pop_front", "pop_back", "peek_front", "peek_back"}
+)
+"""The actions that return stored values."""
+
+KEY_ONLY_ACTIONS: Final = READ_ACTIONS | {"delete"}
 """The actions that take only a key."""
 
-VALUE_ACTIONS: Final = frozenset({"write", "put", "append", "add", "broadcast", "enqueue", "push"})
+VALUE_ACTIONS: Final = frozenset(
+    {"write", "put", "set", "append", "add", "broadcast", "enqueue", "push", "push_front", "push_back"}
+)
 """The actions that take one value."""
 
 SET_ACTIONS: Final = frozenset({"add", "broadcast"})
@@ -43,8 +50,19 @@ _STATUS: Final = ("status", "code", "status_code", "statuscode")
 NOT_FOUND: Final = 404
 """The HTTP status for an absent value."""
 
-_ABSENT_PATTERN: Final = re.compile(r"not.?found|no such|does.?n.?t exist|does not exist|absent|^nil$", re.IGNORECASE)
+_ABSENT_PATTERN: Final = r"(?i)not.?found|no.?such|no.?key|does.?n.?t.exist|does.not.exist|absent|^nil$"
 """The messages by which clients report an absent value."""
+
+PRESENCE_FIELDS: Final = ("found", "exists", "present", "hit")
+"""The fields of a response that say whether there is a value."""
+
+SUCCESS_WORDS: Final = frozenset({"ok", "success", "succeeded", "swapped", "done", "stored"})
+"""Values and field names by which clients report success."""
+
+_ACKNOWLEDGEMENTS: Final = SUCCESS_WORDS | frozenset(
+    "+ok ack acked acknowledged accepted added appended applied committed created deleted enqueued inserted queued "  # noqa: SIM905
+    "removed saved sent successful true updated written".split()
+)
 
 
 def split_key(action: str, recorded: Value, keys: Collection[Value] = ()) -> Request | None:
@@ -58,7 +76,8 @@ def split_key(action: str, recorded: Value, keys: Collection[Value] = ()) -> Req
             key, argument = field(fields, KEY), _extract_argument(action, fields)
             if isinstance(key, Missing) and len(recorded) == 1 and action not in KEY_ONLY_ACTIONS:
                 ((field_name, value),) = recorded.items()
-                return (field_name, unwrap_argument(action, value)) if field_name in keys else None
+                value = unwrap_argument(action, value) if action in CAS_ACTIONS else value
+                return (field_name, value) if field_name in keys else None
             if isinstance(key, Missing) or isinstance(argument, Missing):
                 return None
             return key, argument if action not in KEY_ONLY_ACTIONS else MISSING
@@ -114,10 +133,37 @@ def extract_value(recorded: Value) -> Value | Missing:
     if field(fields, _STATUS) == NOT_FOUND:
         return None
     values = [*_values(recorded)]
+    others = [each for name, each in fields.items() if name not in RESULT_FIELDS and name not in KEY]
+    if not any(values) and (field(fields, PRESENCE_FIELDS) is False or any(map(means_absent, others))):
+        return None
     if values:
         return values[0] if len(values) == 1 else MISSING
-    means_absent = (not each or (isinstance(each, str) and _ABSENT_PATTERN.search(each)) for each in fields.values())
-    return None if all(means_absent) else MISSING
+    return MISSING if any(fields.values()) else None
+
+
+def means_absent(value: Value) -> bool:
+    """Return whether the value is a message such as `key not found`."""
+    return isinstance(value, str) and re.search(_ABSENT_PATTERN, value) is not None
+
+
+def is_acknowledgement(value: Value) -> bool:
+    """Return whether the value only reports success."""
+    if isinstance(value, Map):
+        kind = value.get("type")
+        return isinstance(kind, str) and kind.endswith("_ok") and not payload(value).keys() - {*KEY}
+    return value is True or (
+        isinstance(value, str) and (value.lower() in _ACKNOWLEDGEMENTS or value.lower().endswith(("_ok", " ok")))
+    )
+
+
+def is_success_status(value: Value) -> bool:
+    """Return whether the value is an HTTP status that reports success."""
+    return (type(value) is int or type(value) is str) and value in {200, 201, 202, 204, "200", "201", "202", "204"}
+
+
+def is_empty(value: Value) -> bool:
+    """Return whether the value is null, `[]`, `{}`, `""` or 0."""
+    return not value and value is not False
 
 
 def _values(recorded: Value) -> Iterator[Value]:

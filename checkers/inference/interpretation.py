@@ -1,187 +1,303 @@
-"""The entry point of inference: choose the model of a history, and normalize the history for it.
+"""The entry point of inference: choose the model of a history, and interpret the history for it.
 
-The model comes from the caller, or else from the header, or else from the operations.
+The model comes from the caller, or else from the header, or else from the operations. All steps work on one
+`OperationView`, which records each of their decisions and builds the interpreted history at the end. The steps for
+rarer objects are imported when they are needed.
 """
+# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
 import msgspec
 
+from ...histories.event import Missing
 from ...histories.history import History
-from ...specs.model import Model, model_name
+from ...histories.values import Value, to_json
+from ...specs.model import Model, cells_start, model_name
 from ...specs.objects.base import BuiltinModel
 from ...specs.objects.counter import Counter
+from ...specs.objects.deque import Deque
+from ...specs.objects.element_set import ElementSet
+from ...specs.objects.multiset import Multiset
+from ...specs.objects.register import INITIAL_READ
 from ...specs.objects.registry import MODELS, model_named
-from .counters import infer_counter
-from .hints import find_type_mismatch, note_type_confusion, suggest_omitting
-from .locks import ACTIONS as LOCK_ACTIONS
-from .locks import infer_lock
-from .names import known_actions, with_observed_initial, with_standard_names
-from .requests import normalize
+from . import transactions
+from .counters import READ_NAMES, infer_counter
+from .decisions import Decision, Unclear
+from .grammar import READ_ACTIONS, REQUEST_ACTIONS, VALUE_ACTIONS, is_empty
+from .hints import find_mismatch, note_type_confusion, suggest_omitting
+from .names import names_in, plain_name, rename_actions
+from .requests import account_for_read_arguments, drop_empty_arguments, extract_keys, take_values_from_completions
 from .result import InferenceResult
-from .revision import Unclear
-from .shapes import NOTHING, Shapes
-from .transactions import (
-    LOG_STEPS,
-    READS_AND_WRITES,
-    TRANSACTION,
-    are_opaque,
-    as_transactions,
-    has_empty_results,
-    is_long_fork_workload,
-    normalize_steps,
-    step_names,
-)
+from .results import interpret_acknowledgements, interpret_cas, set_aside_results, unwrap_ids
+from .values import interpret_values
 from .versions import infer_versioned
+from .view import OperationView
 from .workloads import WRITE_SET_NAME, KnownWorkload, guess_workload, log, long_forks, match_workload
 
 REGISTER_ACTIONS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"})
 """The actions of objects that hold a single value per key."""
 
+EXAMINED_EVENTS_MAX: Final = 2000
+"""The number of events that are examined to recognize a history without some of its actions."""
+
 
 def infer(
     history: History, model: Model[Any] | str | None = None, *, actions: Mapping[str, str] | None = None
 ) -> InferenceResult:
-    """Determine the model or workload of a history, and normalize the history for its checkers.
+    """Determine the model or workload of a history, and interpret the history for its checkers.
 
     Args:
         history: The recorded history.
         model: The model, if the user chose one; otherwise the header or the operations determine it. A user's own
-            model receives the history unchanged, as does a built-in one that sets `takes_raw_history`.
-        actions: The standard name of each recorded action that the user has mapped.
+            model receives the history unchanged, except for `actions`.
+        actions: The standard name of each recorded action that the user has mapped, or `ignore` to set it aside.
 
     Raises:
-        UsageError: There is no model with the given name.
+        UsageError: There is no model with the given name, or `actions` maps to an unknown action.
         MalformedHistory: The history is malformed.
     """
     header_model = history.header.model if model is None else None
     if header_model is not None and header_model not in MODELS:
         problem = f"the header names the unknown model {header_model}; the models are {', '.join(MODELS)}"
-        return InferenceResult(
-            history=history, problem=problem, is_register_history=Shapes(history).actions <= REGISTER_ACTIONS
-        )
+        is_register_history = OperationView(history).actions <= REGISTER_ACTIONS
+        return InferenceResult(history=history, problem=problem, is_register_history=is_register_history)
     requested = model if header_model is None else header_model
     resolved = model_named(requested) if isinstance(requested, str) else requested
-    del actions
-    if (versioned := infer_versioned(history, resolved)) is not None:
-        return versioned
-    is_builtin = type(resolved) in MODELS.values()
-    if resolved is not None and (not is_builtin or (isinstance(resolved, BuiltinModel) and resolved.takes_raw_history)):
-        return InferenceResult(history=history, model=resolved, name=model_name(resolved))
-    result = _normalize(history, resolved)
-    if result.problem and not result.name and resolved is None:
-        return replace(result, problem=suggest_omitting(history, _recognize) or result.problem)
-    unknown_actions = (
-        [] if resolved is None or header_model is None else sorted(Shapes(result.history).actions - resolved.actions)
-    )
-    if unknown_actions and not result.problem:
-        return replace(
-            result,
-            problem=f"the header names the model {header_model}, which does not have {', '.join(unknown_actions)}",
+    view = _view_of(history, resolved, actions or {})
+    if (versioned := infer_versioned(view.history(), resolved)) is not None:
+        return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
+    if resolved is not None and type(resolved) not in MODELS.values():
+        return InferenceResult(
+            history=view.history(), model=resolved, name=model_name(resolved), coverage=view.coverage()
         )
-    return result
+    workload = _weigh(view, _interpret(view, resolved), resolved)
+    if workload.is_unrecognized:
+        workload = workload._replace(problem=_suggest_omitting(history, actions or {}) or workload.problem)
+    elif header_model is not None and workload.model is not None and not workload.problem:
+        workload = workload._replace(problem=_find_unknown_actions(view, workload.model))
+    return _result(view, workload, is_guess=resolved is None)
 
 
-def _recognize(history: History) -> str:
-    """Return the name of the history's model or workload, or "" if it cannot be checked."""
-    result = _normalize(history, None)
-    return "" if result.problem else result.name
+def _find_unknown_actions(view: OperationView, model: Model[Any]) -> str:
+    """Return the problem that the model which the header names lacks some actions, or ""."""
+    unknown = sorted(view.actions - model.actions)
+    if not unknown:
+        return ""
+    return (
+        f"the header names the model {model_name(model)}, which does not have {', '.join(unknown)}; "
+        f"pass --actions {unknown[0]}=ACTION, or {unknown[0]}=ignore if it changes nothing"
+    )
 
 
-def _normalize(history: History, model: Model[Any] | None) -> InferenceResult:
-    """Normalize the history for `model` or, if that is None, for the model that its operations suggest."""
-    shapes = Shapes(history)
-    steps = step_names(shapes)
+def _view_of(history: History, model: Model[Any] | None, actions: Mapping[str, str]) -> OperationView:
+    view = OperationView(history)
+    if actions:
+        from .actions import apply_user_actions
+
+        apply_user_actions(view, actions, _with_peeks(model) if type(model) is Deque else model)
+    return view
+
+
+def _result(view: OperationView, workload: KnownWorkload, *, is_guess: bool) -> InferenceResult:
+    note = "" if workload.problem else workload.note
+    if is_guess and note:
+        decision = Decision("model", workload.name, "interpreted", note, "to override, pass --model")
+        view.apply(decision, view.has_action(*view.actions))
+    is_transactional = view.actions == {transactions.TRANSACTION}
+    return InferenceResult(
+        history=view.history(),
+        model=workload.model,
+        checker=workload.checker,
+        name=workload.name,
+        notes=(*filter(None, (note,)), *view.notes),
+        coverage=view.coverage(),
+        problem=workload.problem,
+        is_register_history=(workload.checker is None or is_transactional)
+        and view.actions <= REGISTER_ACTIONS
+        and not workload.problem,
+    )
+
+
+def _suggest_omitting(history: History, actions: Mapping[str, str]) -> str:
+    prefix = history[:EXAMINED_EVENTS_MAX]
+
+    def recognize(omitted: Sequence[str]) -> str:
+        workload = _interpret(_view_of(prefix, None, {**actions, **dict.fromkeys(omitted, "ignore")}), None)
+        return "" if workload.problem else workload.name
+
+    return suggest_omitting(sorted(OperationView(history).actions - actions.keys()), recognize)
+
+
+# --- the steps
+
+
+def _interpret(view: OperationView, model: Model[Any] | None) -> KnownWorkload:
+    """Interpret the operations for `model` or, if that is None, for the model that they suggest."""
+    try:
+        may_be_transactions = model is None or transactions.TRANSACTION in model.actions
+        if may_be_transactions and (workload := _interpret_transactions(view, model)) is not None:
+            return workload
+        _take_observed_initial(view)
+        if (model is None or isinstance(model, Counter)) and (workload := infer_counter(view, model)) is not None:
+            return workload
+        if type(model) is Deque and len(names_in(_with_peeks(model), view.actions)) > len(
+            names_in(model, view.actions)
+        ):
+            model = _with_peeks(model)
+        rename_actions(view, model)
+        return _interpret_operations(view, model)
+    except Unclear as unclear:
+        return KnownWorkload("" if model is None else model_name(model), model=model, problem=str(unclear))
+
+
+def _with_peeks(deque: Model[Any] | None) -> Model[Any]:
+    from ...specs.objects.peeking_deque import PeekingDeque
+
+    assert deque is not None
+    return PeekingDeque(deque.initial()) if deque.initial() else PeekingDeque()
+
+
+def _interpret_operations(view: OperationView, model: Model[Any] | None) -> KnownWorkload:
+    """Interpret the keys, arguments and results of operations that have their standard names."""
+    actions, workload = view.actions, None
+    if actions and actions <= {"acquire", "release"}:
+        from .locks import infer_lock
+
+        return infer_lock(view, model)
+    if isinstance(model, Multiset) or (isinstance(model, BuiltinModel) and model.takes_raw_history):
+        interpret_acknowledgements(view, model)
+        return _workload_for(model)
+    if model_name(model) == "bank" if model else "transfer" in actions and actions <= {"read", "transfer"}:
+        from .banks import interpret_bank
+
+        interpret_bank(view)
+    elif actions == {"generate"}:
+        unwrap_ids(view)
+    elif actions <= REQUEST_ACTIONS:
+        workload = _interpret_requests(view, model)
+    if isinstance(model, ElementSet) or (
+        model is None and actions <= ElementSet.actions and actions & {"contains", "remove"}
+    ):
+        workload = _interpret_set(view, model)
+    workload = workload or (_workload_for(model) if model else match_workload(view) or guess_workload(view))
+    view.notes += note_type_confusion(view)
+    if workload.name and workload.name != WRITE_SET_NAME and not workload.problem:
+        return workload._replace(problem=find_mismatch(view, model))
+    return workload
+
+
+def _interpret_requests(view: OperationView, model: Model[Any] | None) -> KnownWorkload | None:
+    """Interpret reads and updates of values. Return the workload if the results of the updates determine it."""
+    drop_empty_arguments(view)
+    extract_keys(view)
+    take_values_from_completions(view)
+    interpret_values(view, model)
+    account_for_read_arguments(view)
+    interpret_cas(view)
+    for action in sorted(view.actions & VALUE_ACTIONS - {"add"}):
+        set_aside_results(view, action)
+    if "add" in view.actions and not isinstance(model, ElementSet):
+        from .sets import interpret_add_results
+
+        interpret_add_results(view)
+    if "delete" not in view.actions:
+        return None
+    from .deletes import drop_delete_values, interpret_delete_results
+
+    drop_delete_values(view)
+    return interpret_delete_results(view, model)
+
+
+def _interpret_set(view: OperationView, model: ElementSet | None) -> KnownWorkload:
+    from .sets import interpret_set_results
+
+    chosen = model or ElementSet()
+    if interpret_set_results(view, is_named=model is not None):
+        chosen = chosen.reporting_changes()
+    return KnownWorkload(
+        "set", "" if model else "treated as a set: elements are added, and removed or looked up", chosen
+    )
+
+
+def _interpret_transactions(view: OperationView, model: Model[Any] | None) -> KnownWorkload | None:
+    """Interpret operations that consist of micro-operations, or return None if they are of another kind."""
+    steps = transactions.step_names(view)
     if (
         steps & {"read", "write"}
-        or (steps and has_empty_results(shapes))
-        or (not steps and shapes.actions == {TRANSACTION})
+        or (steps and transactions.has_empty_results(view))
+        or (not steps and view.actions == {transactions.TRANSACTION})
     ):
-        shapes = Shapes(normalize_steps(history))
-        steps = step_names(shapes)
-    if steps:
-        return _infer_transactions(shapes, steps, model)
-    if model is None and are_opaque(shapes):
+        transactions.normalize_steps(view)
+        steps = transactions.step_names(view)
+    if not steps:
         problem = (
             'no checker for this yet: transactions that are not lists of reads and writes, such as [["r","x",null]]'
         )
-        return InferenceResult(history=history, name="transactions", problem=problem)
-    history, initial_notes = with_observed_initial(history)
-    if (counter := _try_counter(history, model)) is not None:
-        return replace(counter, notes=(*initial_notes, *counter.notes))
-    history, rename_notes = with_standard_names(history, known_actions() if model is None else model.actions)
-    if Shapes(history).actions <= LOCK_ACTIONS and shapes.actions:
-        return _infer_locks(history, model, rename_notes)
-    history, notes, problem = normalize(history)
-    shapes = Shapes(history)
-    workload = _workload_for(model) if model is not None else match_workload(shapes) or guess_workload(shapes)
-    problem = problem or workload.problem or ("" if workload.name == WRITE_SET_NAME else find_type_mismatch(shapes))
-    return InferenceResult(
-        history=history,
-        model=workload.model,
-        checker=workload.checker,
-        name=workload.name,
-        notes=(*initial_notes, *rename_notes, *notes, *filter(None, (workload.note,)), *note_type_confusion(shapes)),
-        problem=problem,
-        is_register_history=workload.checker is None and shapes.actions <= REGISTER_ACTIONS and not problem,
-    )
-
-
-def _try_counter(history: History, model: Model[Any] | None) -> InferenceResult | None:
-    if model is not None and not isinstance(model, Counter):
-        return None
-    try:
-        inferred = infer_counter(history, model)
-    except Unclear as unclear:
-        return InferenceResult(history=history, name="counter", problem=str(unclear))
-    if inferred is None:
-        return None
-    normalized, workload = inferred
-    return InferenceResult(
-        history=normalized, model=workload.model, checker=workload.checker, name=workload.name, notes=(workload.note,)
-    )
-
-
-def _infer_locks(history: History, requested: Model[Any] | None, notes: tuple[str, ...]) -> InferenceResult:
-    model, shapes = requested, Shapes(history)
-    if model is None or not (shapes.arguments(*LOCK_ACTIONS) <= NOTHING and shapes.results(*LOCK_ACTIONS) <= {bool}):
-        try:
-            history, mutex, note = infer_lock(history)
-        except Unclear as unclear:
-            return InferenceResult(history=history, name="mutex", problem=str(unclear))
-        model, notes = (mutex, (*notes, note)) if requested is None else (requested, notes)
-    header = msgspec.structs.replace(history.header, model=model_name(model))  # so that an excerpt gets the same model
-    history = history.replace(header=header)
-    return InferenceResult(history=history, model=model, name=model_name(model), notes=notes)
-
-
-def _infer_transactions(shapes: Shapes, step_names: frozenset[str], model: Model[Any] | None) -> InferenceResult:
-    history = as_transactions(shapes.history) if step_names <= READS_AND_WRITES else shapes.history
-    if model is not None:
-        workload = _workload_for(model)
-    elif step_names <= LOG_STEPS:
-        workload = log()
-    elif not step_names <= READS_AND_WRITES:
-        listed = ", ".join(sorted(step_names))
-        workload = KnownWorkload(
-            "transactions", problem=f"no checker for this yet: transactions that consist of {listed}"
+        return (
+            KnownWorkload("transactions", problem=problem) if model is None and transactions.are_opaque(view) else None
         )
-    else:
-        workload = long_forks() if is_long_fork_workload(shapes) else guess_workload(Shapes(history))
-    return InferenceResult(
-        history=history,
-        model=workload.model,
-        checker=workload.checker,
-        name=workload.name,
-        notes=tuple(filter(None, (workload.note,))),
-        problem=workload.problem,
-        is_register_history=step_names <= READS_AND_WRITES,
-    )
+    if steps <= transactions.READS_AND_WRITES:
+        transactions.rename_to_transactions(view)
+    if model is not None:
+        return _workload_for(model)
+    if steps <= transactions.LOG_STEPS:
+        return log()
+    if not steps <= transactions.READS_AND_WRITES:
+        listed = ", ".join(sorted(steps))
+        return KnownWorkload("transactions", problem=f"no checker for this yet: transactions that consist of {listed}")
+    return long_forks() if transactions.is_long_fork_workload(view) else guess_workload(view)
+
+
+def _take_observed_initial(view: OperationView) -> None:
+    """Set the header's initial value from the `read-init` operations, if they all returned the same value."""
+    if INITIAL_READ not in view.actions or not isinstance(view.header.initial, Missing):
+        return
+    values = view.distinct_results(INITIAL_READ)
+    if len(values) == 1 and values[0] is not None:
+        note = f"registers start with {to_json(values[0])}, the result of {INITIAL_READ}"
+        decision = Decision("initial", INITIAL_READ, "interpreted", note, "to override, pass --initial")
+        view.apply(
+            decision, view.has_action(INITIAL_READ), header=msgspec.structs.replace(view.header, initial=values[0])
+        )
+        view.notes.append(note)
 
 
 def _workload_for(model: Model[Any]) -> KnownWorkload:
     return KnownWorkload(model_name(model), model=model)
+
+
+# --- other readings
+
+
+def _weigh(view: OperationView, workload: KnownWorkload, model: Model[Any] | None) -> KnownWorkload:
+    """Compare the workload with the other readings of the history, and keep an empty run from being refuted."""
+    is_empty_run = _is_empty_run(view, model)
+    if workload.problem or not (is_empty_run or workload.alternative or workload.stronger):
+        return workload
+    from .readings import compare_readings, is_refuted
+
+    if is_empty_run and is_refuted(view.history(), workload):
+        problem = "nothing was proven: no write was invoked, and every read is empty; record a run with writes"
+        return workload._replace(problem=problem)
+    return compare_readings(view, workload)
+
+
+def _is_empty_run(view: OperationView, model: Model[Any] | None) -> bool:
+    """Return whether the history only reads, finds nothing, and is not known to start with anything."""
+    initials = (view.header.initial, model and cells_start(model))
+    if any(not isinstance(each, Missing) and not is_empty(each) for each in initials):
+        return False
+    if view.actions == {transactions.TRANSACTION}:
+        steps = _steps(view.distinct_arguments(*view.actions), view.distinct_results(*view.actions))
+        return all(isinstance(step, tuple) and step[:1] == ("r",) and is_empty(step[-1]) for step in steps)
+    only_reads = all(action in READ_ACTIONS or plain_name(action) in READ_NAMES for action in view.actions)
+    return only_reads and all(map(is_empty, view.distinct(view.result).values()))
+
+
+def _steps(*columns: Sequence[Value]) -> Iterator[Value]:
+    return (step for column in columns for each in column for step in (each if isinstance(each, tuple) else (each,)))

@@ -1,21 +1,15 @@
-"""Normalization of action names to those of the models."""
+"""The standard names of actions, and the names by which clients record them."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Collection, Mapping
-from typing import Final
+from typing import Any, Final
 
-import msgspec
-import numpy as np
-
-from ...histories.event import Missing
-from ...histories.history import History
-from ...histories.values import to_json
-from ...specs.objects.register import INITIAL_READ
+from ...specs.model import Model
 from ...specs.objects.registry import MODELS
-from .objects import resolve_names_by_context
-from .shapes import Shapes
+from .decisions import Decision
+from .view import OperationView
 
 _WORKLOAD_SYNONYMS: Final = {"increment": ("inc", "incr"), "decrement": ("dec", "decr")}
 """Synonyms for the actions that only workload checkers have. Models declare their own."""
@@ -26,92 +20,96 @@ _KEY_VALUE_NAMES: Final = {"read": "get", "write": "put"}
 _KEY_VALUE_ACTIONS: Final = frozenset({"read", "write", "get", "put", "append", "cas", "delete"})
 _MAP_ONLY_ACTIONS: Final = frozenset({"get", "put", "append", "delete"})
 
-
-_ELEMENT_SET_ACTIONS: Final = frozenset({"add", "contains", "read", "remove"})
-"""The actions of a set with removals. In other histories, `remove` means `delete`."""
-
 _WORKLOAD_ACTIONS: Final = (
     frozenset({"enqueue", "dequeue", "drain"}),
     frozenset({"add", "broadcast", "read"}),
     frozenset({"increment", "decrement", "subtract", "read"}),
+    frozenset({"push_front", "push_back", "pop_front", "pop_back", "peek_front", "peek_back"}),
     frozenset({"generate"}),
     frozenset({"echo"}),
 )
-"""The actions of each workload checker."""
+"""The actions of each workload that is not a named model."""
+
 _NOUNS: Final = frozenset(
-    {
-        "balance",
-        "counter",
-        "element",
-        "entry",
-        "event",
-        "item",
-        "items",
-        "job",
-        "key",
-        "lock",
-        "message",
-        "register",
-        "task",
-    }
-    | {"value", "values"}
+    {"balance", "counter", "element", "entry", "event", "item", "items", "job", "key", "lock", "message"}
+    | {"nowait", "object", "register", "task", "value", "values"}
 )
+"""Words that may follow the name of an action without changing its meaning."""
 
 
-def _action_sets() -> list[frozenset[str]]:
+def action_sets() -> list[frozenset[str]]:
+    """Return the actions of each model and workload."""
     return [*(model.actions for model in MODELS.values()), *_WORKLOAD_ACTIONS]
 
 
-def _standard_names() -> dict[str, str]:
-    """Return the standard action for each synonym."""
+def standard_names() -> dict[str, str]:
+    """Return the standard action for each synonym, and for its own name in kebab case."""
     tables = (_WORKLOAD_SYNONYMS, *(model.synonyms for model in MODELS.values()))
-    return {synonym: action for table in tables for action, synonyms in table.items() for synonym in synonyms}
+    own = {kebab_case(action): action for action in sorted(known_actions())}
+    return own | {synonym: action for table in tables for action, synonyms in table.items() for synonym in synonyms}
 
 
 def known_actions() -> frozenset[str]:
     """Return the actions of all models and workload checkers, except `set`, which must not select the lossy map."""
-    return frozenset[str]().union(*_action_sets()) - {"set"}
+    return frozenset[str]().union(*action_sets()) - {"set"}
+
+
+def kebab_case(name: str) -> str:
+    """Convert `addFirst`, `add_first` or `__add_first__` to `add-first`."""
+    return re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "-", name).lower().replace("_", "-").strip("-!?:/")
 
 
 def plain_name(action: str) -> str:
     """Convert an action to kebab case and drop its receiver and object: `hits.getAndAdd` becomes `get-and-add`."""
-    kebab = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "-", action).lower().replace("_", "-").strip("!?:/")
-    name = re.split(r"[.:/]+", kebab)[-1]
+    name = re.split(r"[.:/]+", kebab_case(action))[-1].strip("-")
     verb, _, noun = name.rpartition("-")
-    return verb if noun in _NOUNS and (verb in known_actions() or verb in _standard_names()) else name
+    return verb if noun in _NOUNS and verb in standard_names() else name
 
 
-def with_standard_names(history: History, model_actions: Collection[str]) -> tuple[History, tuple[str, ...]]:
-    """Rename actions to their standard names if that makes all of them known. Return the history and a note per rename."""
-    shapes = Shapes(history)
-    recorded_actions = sorted(shapes.actions)
-    plain, standard = {action: plain_name(action) for action in recorded_actions}, _standard_names()
+def rename_actions(view: OperationView, model: Model[Any] | None) -> None:
+    """Give the actions the names that `model` has for them or, without a model, those of the object they suggest."""
+    if model is not None and view.actions <= model.actions:
+        return
+    names = _guess_names(view) if model is None else names_in(model, view.actions)
+    for action, rows in [(action, view.has_action(action)) for action in names if names[action] != action]:
+        remedy = f"to override, pass --actions {action}=ACTION"
+        view.apply(
+            Decision("action", action, "interpreted", f"treated as {names[action]}", remedy), rows, action=names[action]
+        )
+
+
+def names_in(model: Model[Any], actions: Collection[str]) -> Mapping[str, str]:
+    """Return the model's name for as many of `actions` as one vocabulary has."""
+    from .vocabularies import translations  # noqa: PLC0415  # rarely needed
+
+    own = {kebab_case(action): action for action in model.actions}
+    plain, standard = {action: plain_name(action) for action in sorted(actions)}, standard_names()
+    best: dict[str, str] = {}
+    for vocabulary in ({}, *translations(model.actions)):
+        candidates = {
+            action: (action, vocabulary.get(name), own.get(name), synonym, vocabulary.get(synonym))
+            for action, name in plain.items()
+            for synonym in (standard.get(name, name),)
+        }
+        names = {
+            action: name for action, each in candidates.items() for name in reversed(each) if name in model.actions
+        }
+        best = max(best, names, key=len)  # type: ignore[arg-type]  # None is no action
+    return best
+
+
+def _guess_names(view: OperationView) -> Mapping[str, str]:
+    """Return the standard name of each action, or nothing if that would leave one unknown."""
+    known, standard = known_actions(), standard_names()
+    plain = {action: plain_name(action) for action in sorted(view.actions)}
     names: Mapping[str, str] = {
-        action: action if action in model_actions else standard.get(name, name) for action, name in plain.items()
+        action: action if action in known else standard.get(name, name) for action, name in plain.items()
     }
-    if not any({*names.values()} <= action_set for action_set in _action_sets()):
-        names = resolve_names_by_context(shapes, plain) or names
+    may_be_queue = {*names.values()} == {"add", "remove"}  # Java's names, if `remove` takes no element
+    if may_be_queue or not any({*names.values()} <= action_set for action_set in action_sets()):
+        from .vocabularies import resolve_names_by_context  # noqa: PLC0415  # rarely needed
+
+        names = resolve_names_by_context(view, plain) or names
     if {*names.values()} <= _KEY_VALUE_ACTIONS and {*names.values()} & _MAP_ONLY_ACTIONS:
         names = {action: _KEY_VALUE_NAMES.get(name, name) for action, name in names.items()}
-    if names.keys() == {*names.values()} or not {*names.values()} <= {*model_actions, *_ELEMENT_SET_ACTIONS}:
-        return history, ()
-    columns = history.columns
-    actions = list(dict.fromkeys((*columns.actions, *names.values())))
-    new_codes = np.array([actions.index(names.get(action, action)) for action in columns.actions], dtype=np.int32)
-    action = np.where(columns.is_client(), new_codes[columns.action], columns.action)
-    columns = msgspec.structs.replace(columns, actions=tuple(actions), action=action)
-    notes = tuple(f"{action} is treated as {name}" for action, name in names.items() if action != name)
-    renamed = history.replace(columns=columns)
-    return renamed, notes
-
-
-def with_observed_initial(history: History) -> tuple[History, tuple[str, ...]]:
-    """Set the header's initial value from the `read-init` operations, if they all returned the same value."""
-    if INITIAL_READ not in history.columns.actions or not isinstance(history.header.initial, Missing):
-        return history, ()
-    initial_values = Shapes(history).distinct_results(INITIAL_READ)
-    if len(initial_values) != 1 or initial_values[0] is None:
-        return history, ()
-    header = msgspec.structs.replace(history.header, initial=initial_values[0])
-    updated = history.replace(header=header)
-    return updated, (f"registers start with {to_json(initial_values[0])}, the result of {INITIAL_READ}",)
+    return names if {*names.values()} <= known else {}

@@ -1,150 +1,167 @@
-"""Normalization of results that are recorded in another form than the models expect."""
+"""Interpretation of the results of updates: acknowledgements, compare-and-sets, and results that report a change."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
-from typing import Final
+import re
+from collections.abc import Iterator
+from typing import Any, Final
 
-import numpy as np
+from ...histories.event import MISSING, Missing
+from ...histories.values import Map, Value, same
+from ...specs.model import Model, acknowledgements
+from .decisions import Unclear, ignored, interpreted, unchecked
+from .fields import Field, account_for_fields, leaves
+from .grammar import CAS_ACTIONS, SUCCESS_WORDS, field, is_acknowledgement, is_success_status, payload
+from .names import plain_name
+from .requests import envelope_fields
+from .view import Mask, OperationView
 
-from ...histories.columnar.columns import ABSENT
-from ...histories.event import Missing
-from ...histories.values import Map, Value
-from .grammar import CAS_ACTIONS, KEY, KEY_ONLY_ACTIONS, SET_ACTIONS, VALUE_ACTIONS, extract_value, field, payload
-from .revision import Codes, Mask, Revision, Unclear
+SWAP_NAMES: Final = frozenset({"get-and-set", "getset", "swap", "exchange"})
+"""The names of writes that return the previous value. Their results are never acknowledgements."""
 
-_SUCCESS: Final = frozenset({"ok", "success", "succeeded", "swapped", "done", "stored"})
-"""Values and field names by which clients report success."""
-
-_ABSENT_PLACEHOLDERS: Final = frozenset({"(nil)", "nil", "null", "none", "empty", "not found", "not_found", "notfound"})
-"""Values that mean absence, unless the history also writes them."""
+_FAILURE_PATTERN: Final = (
+    r"(?i)err|fail|time.?d?.?out|denied|reject|refus|conflict|abort|unavail|unknown|full|false|^no"
+)
 
 _IDS: Final = ("id", "value", "uid", "uuid")
 
-_ACKNOWLEDGED: Final = VALUE_ACTIONS | {"delete"}
+_OWN_MODEL: Final = "to check it, pass a model of your own with --model file.py:Model"
 
 
-def drop_acknowledgements(revision: Revision) -> Iterator[str]:
-    """Drop the results of updates, which are acknowledgements and not observations."""
-    for action in sorted(revision.actions & _ACKNOWLEDGED):
-        selected = revision.has_action(action) & revision.is_ok
-        has_result = selected & revision.has_value(revision.result) & (revision.result != revision.argument)
-        results = dict(revision.distinct(revision.result[has_result]))
-        returned_false = has_result & np.isin(
-            revision.result, [code for code, value in results.items() if value is False]
-        )
-        if returned_false.any() and action not in {"add", "delete"}:
-            raise Unclear(
-                f"{revision.example(returned_false)} is ok but returned false; if it did not take effect, record it as a fail"
-            )
-        revision.result = np.where(has_result, np.int32(ABSENT), revision.result)
-        unusual = has_result & (revision.raw_result != revision.raw_argument)
-        if not all(is_acknowledgement(value) for _, value in revision.distinct(revision.raw_result[unusual])):
-            yield f"the result of {action} is treated as an acknowledgement, as in {revision.example(unusual)}"
+def set_aside_results(
+    view: OperationView, action: str, *, may_be_false: bool = False, remedy: str = _OWN_MODEL
+) -> None:
+    """Drop the results of an update whose model returns nothing. Those that are no acknowledgements are unchecked.
 
-
-def normalize_cas(revision: Revision) -> Iterable[str]:
-    """Normalize the result of every cas to a boolean. Many clients repeat the argument or record nothing on success."""
-    selected = revision.has_action(*CAS_ACTIONS) & revision.is_ok
-    if not selected.any():
-        return ()
-    implicit_success = selected & (~revision.has_value(revision.result) | (revision.result == revision.raw_argument))
-    results = revision.distinct(revision.result[selected & ~implicit_success])
-    normalized = {code: _took_effect(value) for code, value in results}
-    unclear = (
-        selected
-        & ~implicit_success
-        & np.isin(revision.result, [code for code, each in normalized.items() if each is None])
+    Raises:
+        Unclear: An ok operation returned false, and `may_be_false` is not set.
+    """
+    selected = view.has_action(action) & view.is_ok
+    swaps = selected & view.had_action(
+        *(name for name in view.recorded.columns.actions if plain_name(name) in SWAP_NAMES)
     )
-    if unclear.any():
-        raise Unclear(f"it is unclear whether {revision.example(unclear)} took effect; record true or false")
-    result = revision.substitute(revision.result, selected & ~implicit_success, revision.result, normalized)
-    successes = {code: True for code, _ in revision.distinct(revision.raw_argument[implicit_success])}
-    revision.result = revision.substitute(result, implicit_success, revision.raw_argument, successes)
-    return ()
-
-
-def unwrap_reads(revision: Revision) -> Iterator[str]:
-    """Unwrap read results from key-value pairs and objects, unless the history also writes such values."""
-    selected = revision.has_action(*KEY_ONLY_ACTIONS) & revision.has_value(revision.result)
-    writes = revision.has_action(*VALUE_ACTIONS, *CAS_ACTIONS)
-    results = revision.distinct(revision.result[selected])
-    placeholders = {
-        code: None for code, value in results if isinstance(value, str) and value.lower() in _ABSENT_PLACEHOLDERS
-    }
-    if placeholders and not np.isin([*placeholders], revision.argument[writes]).any():
-        yield f"a placeholder is treated as an absent value, as in {revision.example(_rows_with_codes(selected, revision.result, placeholders))}"
-        revision.result = revision.substitute(revision.result, selected, revision.result, placeholders)
-    containers = [(code, value) for code, value in results if isinstance(value, tuple | Map)]
-    if not containers or np.isin([code for code, _ in containers], revision.argument[writes]).any():
+    view.apply(unchecked("result", "the previous value is not checked", remedy), swaps, result=MISSING)
+    selected &= ~swaps
+    rows = selected & view.has_value(view.result) & (view.result != view.argument)
+    if not rows.any():
         return
-    if revision.has_keys:
-        arrays = [(code, value) for code, value in containers if isinstance(value, tuple)]
-        if arrays and all(len(value) == 2 for _, value in arrays):
-            _unwrap_keyed_results(revision, selected, {code: (value[0], value[1]) for code, value in arrays})
-        keyed_fields = {
-            code: next(iter(value.items())) for code, value in containers if isinstance(value, Map) and len(value) == 1
-        }
-        if keyed_fields and _unwrap_keyed_results(revision, selected, keyed_fields):
-            yield f"read results are taken from a field named after the key, as in {revision.example(_rows_with_codes(selected, revision.raw_result, keyed_fields))}"
-            containers = [(code, value) for code, value in containers if code not in keyed_fields]
-    is_set = not revision.actions.isdisjoint(SET_ACTIONS)
-    objects = {
-        code: extract_value(value)
-        for code, value in containers
-        if isinstance(value, Map) or (_is_row(value) and not is_set)
-    }
-    if any(isinstance(value, Map) for _, value in revision.distinct(revision.argument[writes])):
+    echoes = _find_echoes(view, rows)
+    rows &= ~echoes
+    results = view.distinct(view.result[rows])
+    if not may_be_false and (false := [code for code, each in results.items() if each is False]):
+        example = view.example(rows & view.among(view.result, false))
+        raise Unclear(f"{example} is ok but returned false; if it did not take effect, record it as a fail")
+    is_constant = len(results) == 1 and bool((view.result[selected] == next(iter(results))).all())
+    objects = rows & view.has_type(view.result, Map) & ~view.among(view.result, view.argument[view.has_action(action)])
+    plain = [code for code, each in results.items() if _acknowledges(each, is_constant=is_constant)]
+    acknowledged = rows & view.among(view.result, plain)
+    if not is_constant:  # a word that is also written may be the previous value
+        acknowledged &= ~view.among(view.result, view.argument[view.has_action(action)])
+    others = rows & ~acknowledged & ~objects
+    failures = others & view.among(view.result, (code for code, each in results.items() if _may_mean_failure(each)))
+    failures &= ~view.among(view.result, view.argument[view.has_action(action)])
+    view.apply(ignored("result", "it repeats the request"), echoes, result=MISSING)
+    view.apply(ignored("result", "it is an acknowledgement"), acknowledged | objects, result=MISSING)
+    reason = "it is not a plain acknowledgement, and the model does not check it"
+    view.apply(unchecked("result", reason, remedy), others & ~failures, result=MISSING)
+    view.apply(unchecked("result", reason, remedy, is_ambiguous=True), failures, result=MISSING)
+    account_for_fields(view, objects, "response", lambda recorded, _: leaves(recorded, lambda *_: False))
+
+
+def _find_echoes(view: OperationView, rows: Mask) -> Mask:
+    """Return the mask of the results that repeat the recorded argument, the key, or the key and the value."""
+    if (view.result[rows] == view.key[rows]).all():
+        return rows.copy()
+    echoes: Mask = rows & (view.result == view.raw_argument)
+    arrays = rows & ~echoes & view.has_type(view.result, tuple)
+    keys, arguments, results = (view.values_at(codes, arrays) for codes in (view.key, view.argument, view.result))
+    echoes[arrays] = [*map(same, zip(keys, arguments, strict=True), results)]
+    return echoes
+
+
+def _acknowledges(result: Value, *, is_constant: bool) -> bool:
+    """Return whether a result only reports success. 0 and 1 do so if every operation returns the same one."""
+    is_code = is_constant and type(result) is int and result in {0, 1}
+    return is_code or result in ("", ()) or is_success_status(result) or is_acknowledgement(result)
+
+
+def _may_mean_failure(result: Value) -> bool:
+    if isinstance(result, int):
+        return result <= 0 or 400 <= result < 600  # the error statuses of HTTP
+    return isinstance(result, str) and re.search(_FAILURE_PATTERN, result) is not None
+
+
+def interpret_acknowledgements(view: OperationView, model: Model[Any]) -> None:
+    """Interpret the results of the updates of a model whose requests need no interpretation."""
+    for action, acknowledgement in acknowledgements(model).items():
+        if acknowledgement is None:
+            set_aside_results(view, action)
+        else:
+            interpret_success(view, action)
+
+
+def interpret_success(view: OperationView, action: str) -> None:
+    """Interpret the results of an update that may be refused: booleans stay, and the others are acknowledgements."""
+    selected = view.has_action(action) & view.has_value(view.result) & (view.result != view.argument)
+    selected &= ~view.has_type(view.result, bool)
+    results = view.distinct(view.result[selected])
+    flags = {code: flag for code, each in results.items() if (flag := _took_effect(each)) is not None}
+    flags |= {code: True for code, each in results.items() if is_success_status(each) or same(each, 1)}
+    flags |= {code: False for code, each in results.items() if same(each, 0) and True in flags.values()}
+    echoes = selected & (view.result == view.raw_argument)
+    rows = selected & ~echoes & view.among(view.result, flags)
+    view.apply(ignored("result", "it repeats the request"), echoes, result=MISSING)
+    replace_by_flags(view, rows, flags)
+    decision = unchecked("result", "it is neither success nor failure", "record true or false", is_ambiguous=True)
+    view.apply(decision, selected & ~echoes & ~rows, result=MISSING)
+
+
+def interpret_cas(view: OperationView) -> None:
+    """Turn the result of every cas into a boolean. Many clients repeat the argument or record nothing on success."""
+    selected = view.has_action(*CAS_ACTIONS) & view.is_ok & ~view.has_type(view.result, bool)
+    if not selected.any():
         return
-    normalized = {code: value for code, value in objects.items() if not isinstance(value, Missing)}
-    if normalized:
-        rows = _rows_with_codes(selected, revision.result, normalized)
-        revision.result = revision.substitute(revision.result, selected, revision.result, normalized)
-        yield f"read results are taken from objects, as in {revision.example(rows)}"
+    is_echo = (view.result == view.raw_argument) | (view.result == view.argument)
+    implicit = selected & (~view.has_value(view.result) | is_echo)
+    explicit = selected & ~implicit
+    results = view.distinct(view.result[explicit])
+    flags = {code: flag for code, each in results.items() if (flag := _took_effect(each)) is not None}
+    if (unclear := explicit & ~view.among(view.result, flags)).any():
+        raise Unclear(f"it is unclear whether {view.example(unclear)} took effect; record true or false")
+    replace_by_flags(view, explicit, flags)
+    decision = interpreted("result", "an ok without a result of its own is treated as true", "record true or false")
+    view.apply(decision, implicit, result=view.column_of(implicit, [True]))
 
 
-def unwrap_ids(revision: Revision) -> Iterator[str]:
-    """Unwrap generated IDs from response messages."""
-    selected = revision.is_ok & revision.has_value(revision.result)
-    messages = {
-        code: payload(value) for code, value in revision.distinct(revision.result[selected]) if isinstance(value, Map)
-    }
-    normalized = {code: field(fields, _IDS) for code, fields in messages.items() if len(fields) == 1}
-    if normalized and not any(isinstance(value, Missing) for value in normalized.values()):
-        revision.result = revision.substitute(revision.result, selected, revision.result, normalized)
-        yield f"identifiers are taken from objects, as in {revision.example(_rows_with_codes(selected, revision.raw_result, normalized))}"
+def replace_by_flags(view: OperationView, rows: Mask, flags: dict[int, bool]) -> None:
+    """Replace the results in `rows` by the booleans that `flags` has for their codes."""
+    if rows.any():
+        decision = interpreted("result", "treated as success or failure", "record true or false")
+        view.apply(decision, rows, result=view.translate(view.result, flags))
+        account_for_fields(view, rows, "response", _fields_beside_flag)
 
 
-def _is_row(recorded: Value) -> bool:
-    """Return whether the value is an array with one object, as a single-row query returns."""
-    return isinstance(recorded, tuple) and len(recorded) == 1 and isinstance(recorded[0], Map)
-
-
-def _unwrap_keyed_results(revision: Revision, selected: Mask, parts: Mapping[int, tuple[Value, Value]]) -> bool:
-    """Unwrap results that include a key, if every such key is the requested one. Return whether that was so."""
-    keys = revision.substitute(revision.key, selected, revision.result, {code: key for code, (key, _) in parts.items()})
-    if not np.array_equal(keys, revision.key):
-        return False
-    normalized = {code: value for code, (_, value) in parts.items()}
-    revision.result = revision.substitute(revision.result, selected, revision.result, normalized)
-    return True
-
-
-def _rows_with_codes(selected: Mask, codes: Codes, wanted: Iterable[int]) -> Mask:
-    return selected & np.isin(codes, [*wanted])
-
-
-def is_acknowledgement(value: Value) -> bool:
-    """Return whether the value only reports success."""
-    if isinstance(value, Map):
-        kind = value.get("type")
-        return isinstance(kind, str) and kind.endswith("_ok") and not payload(value).keys() - {*KEY}
-    return value is True or (isinstance(value, str) and value.lower() in _SUCCESS)
+def _fields_beside_flag(recorded: Value, _flag: Value) -> Iterator[Field]:
+    return leaves(recorded, lambda name, _: name in SUCCESS_WORDS)
 
 
 def _took_effect(recorded: Value) -> bool | None:
-    """Interpret the result of a cas as success or failure, or return None if it is neither."""
+    """Interpret a result as success or failure, or return None if it is neither."""
     if isinstance(recorded, Map) and not is_acknowledgement(recorded):
-        flags = [value for name, value in recorded.items() if name.lower() in _SUCCESS]
+        flags = [value for name, value in recorded.items() if name.lower() in SUCCESS_WORDS]
         recorded = flags[0] if len(flags) == 1 else None
     return recorded if isinstance(recorded, bool) else True if is_acknowledgement(recorded) else None
+
+
+# --- identifiers
+
+
+def unwrap_ids(view: OperationView) -> None:
+    """Unwrap generated IDs from response messages, if every object is such a message."""
+    rows = view.has_type(view.result, Map)
+    messages = {code: payload(each) for code, each in view.distinct(view.result[rows]).items() if isinstance(each, Map)}
+    ids = {code: field(fields, _IDS) if len(fields) == 1 else MISSING for code, fields in messages.items()}
+    if ids and not any(isinstance(each, Missing) for each in ids.values()):
+        decision = interpreted("result", "the ID is taken from an object", "to override, record the ID alone")
+        view.apply(decision, rows, result=view.translate(view.result, ids))
+        account_for_fields(view, rows, "response", envelope_fields)

@@ -5,19 +5,15 @@ A micro-operation, such as `["r", "x", null]`, is called a *step* here.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final, TypeGuard
 
-import msgspec
-import numpy as np
-
-from ...histories.columnar.columns import ABSENT
 from ...histories.event import Missing
-from ...histories.history import History
 from ...histories.values import Map, Value, identity
+from .decisions import Decision, interpreted
+from .fields import Field, account_for_fields, other_fields
 from .grammar import KEY, VALUE, field
-from .revision import Revision
-from .shapes import NOTHING, Shapes
+from .view import NOTHING, Codes, OperationView
 
 LOG_STEPS: Final = frozenset({"send", "poll"})
 READS: Final = frozenset({"r", "read"})
@@ -31,24 +27,24 @@ _CONTROL_ACTIONS: Final = frozenset({"assign", "subscribe", "crash", "debug-topi
 """The actions of log clients that do not consist of micro-operations."""
 
 
-def step_names(shapes: Shapes) -> frozenset[str]:
+def step_names(view: OperationView) -> frozenset[str]:
     """Return the names of all micro-operations, or nothing if some operation does not consist of them."""
-    actions = shapes.actions - _CONTROL_ACTIONS
-    if not actions or not shapes.arguments(*actions) <= {tuple}:
+    actions = view.actions - _CONTROL_ACTIONS
+    if not actions or not view.arguments(*actions) <= {tuple}:
         return frozenset()
     names: set[str] = set()
-    for recorded in shapes.distinct_arguments(*actions):
+    for recorded in view.distinct_arguments(*actions):
         if not _are_steps(recorded):
             return frozenset()
         names.update(str(step[0]) for step in recorded)
     return frozenset(names)
 
 
-def are_opaque(shapes: Shapes) -> bool:
+def are_opaque(view: OperationView) -> bool:
     """Return whether the history has only transactions, and none of them consists of micro-operations."""
     arguments = (
-        [recorded for recorded in shapes.distinct_arguments(TRANSACTION) if recorded]
-        if shapes.actions == {TRANSACTION}
+        [recorded for recorded in view.distinct_arguments(TRANSACTION) if recorded]
+        if view.actions == {TRANSACTION}
         else []
     )
     return bool(arguments) and not any(map(_are_steps, arguments))
@@ -60,41 +56,49 @@ def _are_steps(recorded: Value) -> TypeGuard[tuple[tuple[Value, ...], ...]]:
     )
 
 
-def as_transactions(history: History) -> History:
-    """Rename every client action to `txn`."""
-    columns = history.columns
-    if {columns.actions[code] for code in np.unique(columns.action[columns.is_client()])} <= {TRANSACTION}:
-        return history
-    actions = (*columns.actions, *({TRANSACTION} - {*columns.actions}))
-    action = np.where(columns.is_client(), np.int32(actions.index(TRANSACTION)), columns.action)
-    columns = msgspec.structs.replace(columns, actions=actions, action=action)
-    return history.replace(columns=columns)
+def rename_to_transactions(view: OperationView) -> None:
+    """Rename every action to `txn`."""
+    for action in sorted(view.actions - {TRANSACTION}):
+        decision = Decision(
+            "action", action, "interpreted", f"treated as {TRANSACTION}: it consists of reads and writes"
+        )
+        view.apply(decision, view.has_action(action), action=TRANSACTION)
 
 
-def normalize_steps(history: History) -> History:
+def normalize_steps(view: OperationView) -> None:
     """Normalize micro-operations that are objects or use other names to the form `["r", "x", null]`."""
-    revision = Revision(history)
-    arguments = [recorded for _, recorded in revision.distinct(revision.argument)]
+    arguments = view.distinct(view.argument).values()
     if not arguments or not all(isinstance(recorded, tuple) and all(map(_is_step, recorded)) for recorded in arguments):
-        return history
-    for rows, name in ((revision.argument != ABSENT, "argument"), (revision.is_ok, "result")):
-        codes = getattr(revision, name)
-        recorded = revision.distinct(codes[rows])
-        normalized = {code: tuple(map(_normalize_step, each)) for code, each in recorded if isinstance(each, tuple)}
-        setattr(revision, name, revision.substitute(codes, rows, codes, normalized))
-    without_result = revision.is_ok & ~revision.has_value(revision.result)
-    written = {
-        code: recorded
-        for code, recorded in revision.distinct(revision.argument[without_result])
-        if _only_writes(recorded)
-    }
-    revision.result = revision.substitute(revision.result, without_result, revision.argument, written)
-    return revision.history()
+        return
+    reason, remedy = "treated as reads and writes", 'to override, record steps such as ["r","x",null]'
+    if new := _normalized(view, view.argument):
+        rows = view.among(view.argument, new)
+        view.apply(interpreted("argument", reason, remedy), rows, argument=view.translate(view.argument, new))
+        account_for_fields(view, rows, "request", _fields_beside_steps)
+    if new := _normalized(view, view.result):
+        rows = view.among(view.result, new)
+        view.apply(interpreted("result", reason, remedy), rows, result=view.translate(view.result, new))
+        account_for_fields(view, rows, "response", _fields_beside_steps)
+    without_result = view.is_ok & ~view.has_value(view.result)
+    writing = [code for code, each in view.distinct(view.argument[without_result]).items() if _only_writes(each)]
+    decision = interpreted("result", "a transaction that only writes is treated as returning its argument")
+    view.apply(decision, without_result & view.among(view.argument, writing), result=view.argument)
 
 
-def has_empty_results(shapes: Shapes) -> bool:
+def _normalized(view: OperationView, codes: Codes) -> dict[int, Value]:
+    """Return the normal form of each transaction that has another."""
+    arrays = {code: each for code, each in view.distinct(codes).items() if isinstance(each, tuple)}
+    return {code: steps for code, each in arrays.items() if (steps := (*map(_normalize_step, each),)) != each}
+
+
+def _fields_beside_steps(recorded: Value, _steps: Value) -> Iterator[Field]:
+    for step in recorded if isinstance(recorded, tuple) else ():
+        yield from other_fields(step, _ACTION_FIELDS, KEY, VALUE)
+
+
+def has_empty_results(view: OperationView) -> bool:
     """Return whether some ok completion has no result, which is valid for a write-only transaction."""
-    return not NOTHING.isdisjoint(shapes.results(*shapes.actions - _CONTROL_ACTIONS))
+    return not NOTHING.isdisjoint(view.results(*view.actions - _CONTROL_ACTIONS))
 
 
 def _only_writes(recorded: Value) -> bool:
@@ -125,14 +129,14 @@ def _normalize_step(step: Value) -> Value:
     return step
 
 
-def is_long_fork_workload(shapes: Shapes) -> bool:
+def is_long_fork_workload(view: OperationView) -> bool:
     """Return whether the history matches Jepsen's long-fork workload.
 
     Each transaction either reads a group of keys or writes 1 to one key, and no key is written twice. Keys are integers
     in aligned groups, such as 6, 7 and 8 for groups of three.
     """
     written_keys, group_sizes = [], set()
-    for recorded in shapes.distinct_arguments(*shapes.actions):
+    for recorded in view.distinct_arguments(*view.actions):
         steps = recorded if _are_steps(recorded) else ()
         if all(step[0] in READS for step in steps):
             group_sizes.add(_size_of_group([step[1] for step in steps]))

@@ -9,25 +9,72 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any, Final, NamedTuple
 
-from ...histories.values import Map, identity
+from ...histories.values import identity
 from ...specs.model import Model
 from ...specs.objects.append_list import AppendList
-from ...specs.objects.bank import Bank as BankModel
+from ...specs.objects.bag import Bag
 from ...specs.objects.counter import Counter as CounterModel
 from ...specs.objects.element_set import ElementSet
+from ...specs.objects.multi_register import MultiRegister
+from ...specs.objects.queue import Queue as QueueModel
 from ...specs.objects.registry import MODELS
 from ..verdict import Checker
-from .shapes import NOTHING, Shapes
+from .decisions import Decision
+from .grammar import READ_ACTIONS
+from .names import action_sets
+from .view import NOTHING, OperationView
+
+
+class StrongerReading(NamedTuple):
+    """A reading that promises more than the chosen one. Its verdict is reported in a note.
+
+    Attributes:
+        description: What the object would be, such as `a FIFO queue`.
+        model: Its model, or None if `checker` is given.
+        option: The option that selects it, or "".
+        checker: Its checker, if it has no model.
+    """
+
+    description: str
+    model: Model[Any] | None
+    option: str = ""
+    checker: Checker | None = None
+
+
+class Alternative(NamedTuple):
+    """Another plausible reading. It replaces the chosen one if only that one is refuted.
+
+    Attributes:
+        model: Its model.
+        action: The action whose results the readings disagree on, if there is a `decision`.
+        decision: What is then decided about these results, or None.
+        note: The note that then describes the history, or "" to keep the workload's.
+    """
+
+    model: Model[Any]
+    action: str = ""
+    decision: Decision | None = None
+    note: str = ""
 
 
 class KnownWorkload(NamedTuple):
-    """A recognized workload. The fields have the same meaning as in `InferenceResult`."""
+    """What a history is about. `name`, `model`, `checker` and `problem` are as in `InferenceResult`.
+
+    Attributes:
+        note: Why this workload was chosen, or "" if the user chose it.
+        stronger: A reading that promises more, or None.
+        alternative: Another plausible reading, or None.
+        is_unrecognized: Whether the problem is that no model has all of the actions.
+    """
 
     name: str
     note: str = ""
     model: Model[Any] | None = None
     checker: Checker | None = None
     problem: str = ""
+    stronger: StrongerReading | None = None
+    alternative: Alternative | None = None
+    is_unrecognized: bool = False
 
 
 _AMBIGUOUS_ARRAYS: Final = (
@@ -48,17 +95,22 @@ def long_forks() -> KnownWorkload:
     from ..invariants import LongFork
 
     note = "treated as a long-fork test: each key is written once, and read with others"
-    return KnownWorkload("long forks", note, checker=LongFork())
+    return KnownWorkload(
+        "long forks",
+        note,
+        checker=LongFork(),
+        stronger=StrongerReading("a strictly serializable store", MultiRegister(), "--model multi-register"),
+    )
 
 
-def match_workload(shapes: Shapes) -> KnownWorkload | None:
+def match_workload(view: OperationView) -> KnownWorkload | None:
     """Return the first workload that matches the operations, if any."""
-    return next(filter(None, (matcher(shapes) for matcher in _MATCHERS)), None)
+    return next(filter(None, (matcher(view) for matcher in _MATCHERS)), None)
 
 
-def guess_workload(shapes: Shapes) -> KnownWorkload:
+def guess_workload(view: OperationView) -> KnownWorkload:
     """Return the simplest guessable model that has these actions, or a problem that asks the user to choose one."""
-    actions = sorted(shapes.actions)
+    actions = sorted(view.actions)
     candidates = [name for name, model in MODELS.items() if model.actions.issuperset(actions)]
     listed = ", ".join(actions)
     for name in candidates:
@@ -66,54 +118,65 @@ def guess_workload(shapes: Shapes) -> KnownWorkload:
             return KnownWorkload(name, f"the model {name} was guessed from the actions {listed}", model=MODELS[name]())
     if not actions:
         return KnownWorkload("", problem="the history has no client operations")
+    if any(action_set.issuperset(actions) for action_set in action_sets()) and (nothing := _nothing_answered(view)):
+        return KnownWorkload("", problem=nothing)
     if candidates:
         options = " or ".join(f"--model {name}" for name in candidates)
         return KnownWorkload("", problem=f"the actions {listed} do not determine a model; pass {options}")
     missing = f"the action {actions[0]!r}" if len(actions) == 1 else f"all of the actions {listed}"
-    problem = f"no built-in model has {missing}; see `upheld list models`, or pass --model file.py:Model"
-    return KnownWorkload("", problem=problem)
+    problem = (
+        f"no built-in model has {missing}; see `upheld list models`, and map other names with --actions NAME=ACTION, "
+        "or pass --model file.py:Model"
+    )
+    return KnownWorkload("", problem=problem, is_unrecognized=True)
 
 
-def _match_bank(shapes: Shapes) -> KnownWorkload | None:
-    if "transfer" not in shapes.actions or not shapes.actions <= {"read", "transfer"}:
+def _nothing_answered(view: OperationView) -> str:
+    """Return the problem that no operation or no read succeeded, or ""."""
+    reads, advice = view.has_action(*READ_ACTIONS), "the errors in the history may say why"
+    if not view.is_ok.any():
+        return f"nothing was proven: no operation succeeded; {advice}"
+    return f"nothing was proven: no read succeeded; {advice}" if reads.any() and not (reads & view.is_ok).any() else ""
+
+
+def _match_bank(view: OperationView) -> KnownWorkload | None:
+    if "transfer" not in view.actions or not view.actions <= {"read", "transfer"}:
         return None
-    from ..invariants import Bank
+    from .banks import bank_workload
 
-    if isinstance(shapes.history.header.initial, Map):
-        return KnownWorkload("bank", "treated as a bank: the history has transfers", model=BankModel(), checker=Bank())
-    note = "treated as a bank: the history has transfers. The initial balances are unknown, so only totals are compared"
-    return KnownWorkload("bank", note, checker=Bank())
+    return bank_workload(view)
 
 
-def _match_set(shapes: Shapes) -> KnownWorkload | None:
-    adds = shapes.actions - {"read"}
-    if len(adds) != 1 or not adds <= {"add", "broadcast"} or not _returns_type(shapes, "read", tuple):
+def _match_set(view: OperationView) -> KnownWorkload | None:
+    adds = view.actions - {"read"}
+    is_broadcast = adds == {"broadcast"} and view.results("read") <= NOTHING and not _nothing_answered(view)
+    if not is_broadcast and not (adds in ({"add"}, {"broadcast"}) and _returns_type(view, "read", tuple)):
         return None
     from ..invariants import Set, SetFull
 
     (add,) = adds
-    checker = Set(adds=(add,)) if _reads_come_last(shapes) else SetFull(adds=(add,))
-    return KnownWorkload("set", f"treated as a set: reads return arrays of the arguments of {add}", checker=checker)
+    checker = Set(adds=(add,)) if _reads_come_last(view) else SetFull(adds=(add,))
+    # A broadcast promises no more than eventual delivery, but a set may promise that every read is current.
+    stronger = StrongerReading("a linearizable set", ElementSet(), "--model set") if add == "add" else None
+    note = f"treated as a grow-only set: reads return the elements that {add} was given"
+    return KnownWorkload("set", note, checker=checker, stronger=stronger)
 
 
-def _match_element_set(shapes: Shapes) -> KnownWorkload | None:
-    """Match a set with removals or membership tests."""
-    if not shapes.actions <= ElementSet.actions or not shapes.actions & {"contains", "remove"}:
+def _match_deque(view: OperationView) -> KnownWorkload | None:
+    """Match a deque whose ends are inspected. One without peeks is guessed like any other model."""
+    if view.actions.isdisjoint({"peek_front", "peek_back"}):
         return None
-    reports_changes = any(result is False for result in shapes.distinct_results("add", "remove"))
-    note = "treated as a set: elements are added, and removed or looked up"
-    return KnownWorkload("set", note, model=ElementSet(reports_changes=reports_changes))
+    from ...specs.objects.peeking_deque import PeekingDeque
+
+    note = "treated as a deque: the actions name its ends"
+    return KnownWorkload("deque", note, model=PeekingDeque()) if view.actions <= PeekingDeque.actions else None
 
 
-def _match_write_set(shapes: Shapes) -> KnownWorkload | None:
+def _match_write_set(view: OperationView) -> KnownWorkload | None:
     """Match writes whose values are all returned by each read."""
-    if (
-        shapes.actions != {"write", "read"}
-        or not _returns_type(shapes, "read", tuple)
-        or tuple in shapes.arguments("write")
-    ):
+    if view.actions != {"write", "read"} or not _returns_type(view, "read", tuple) or tuple in view.arguments("write"):
         return None
-    if not _reads_list_writes(shapes):
+    if not _reads_list_writes(view):
         return KnownWorkload("register", problem=_AMBIGUOUS_ARRAYS)
     from ..invariants import WriteOrder
 
@@ -121,60 +184,67 @@ def _match_write_set(shapes: Shapes) -> KnownWorkload | None:
     return KnownWorkload(WRITE_SET_NAME, note, checker=WriteOrder())
 
 
-def _reads_list_writes(shapes: Shapes) -> bool:
+def _reads_list_writes(view: OperationView) -> bool:
     """Return whether only one value is written, or some read returns several values that were all written."""
-    written = {identity(value) for value in shapes.distinct_arguments("write")}
+    written = {identity(value) for value in view.distinct_arguments("write")}
     read_sets = (
         {*map(identity, result)}
-        for result in shapes.distinct_results("read")
+        for result in view.distinct_results("read")
         if isinstance(result, tuple) and len(result) != 1
     )
     return len(written) == 1 or any(len(each) > 1 and each <= written for each in read_sets)
 
 
-def _match_list(shapes: Shapes) -> KnownWorkload | None:
+def _match_list(view: OperationView) -> KnownWorkload | None:
     """Match appends to lists, as opposed to the strings of a key-value store."""
-    if "append" not in shapes.actions or shapes.arguments("append") <= NOTHING | {str}:
+    is_text = view.arguments("append") <= NOTHING | {str} and tuple not in view.results("get")
+    if "append" not in view.actions or is_text:
         return None
-    if shapes.actions <= {"append", "get"} and _returns_type(shapes, "get", tuple):
+    if view.actions <= {"append", "get"} and _returns_type(view, "get", tuple):
         note = "treated as a list: reads return arrays of appended values"
         return KnownWorkload("append-list", note, model=AppendList(read="get"))
+    if nothing := _nothing_answered(view):
+        return KnownWorkload("lists", problem=nothing)
     return KnownWorkload(
         "lists", problem="no checker for this yet: lists with operations other than append and a read of the whole list"
     )
 
 
-def _match_counter(shapes: Shapes) -> KnownWorkload | None:
-    if shapes.actions != {"add", "read"} or not _returns_type(shapes, "read", int):
+def _match_counter(view: OperationView) -> KnownWorkload | None:
+    if view.actions != {"add", "read"} or not _returns_type(view, "read", int):
         return None
-    if not shapes.arguments("add") <= NOTHING | {int}:
+    if not view.arguments("add") <= NOTHING | {int}:
         return None
     return KnownWorkload(
         "counter", "treated as a counter: numbers are added, and reads return a number", model=CounterModel()
     )
 
 
-def _match_queue(shapes: Shapes) -> KnownWorkload | None:
-    if not shapes.actions or not shapes.actions <= {"enqueue", "dequeue", "drain"}:
+def _match_queue(view: OperationView) -> KnownWorkload | None:
+    fifo = StrongerReading("a FIFO queue", QueueModel(), "--model queue")
+    if "peek" in view.actions and {"peek"} < view.actions <= QueueModel.actions:
+        return KnownWorkload("queue", "treated as an unordered queue", model=Bag(), stronger=fifo)
+    if not view.actions or not view.actions <= {"enqueue", "dequeue", "drain"}:
         return None
     from ..invariants import Queue, TotalQueue
 
-    if "drain" in shapes.actions:
-        return KnownWorkload(
-            "queue", "treated as a drained queue: every enqueued element must be dequeued", checker=TotalQueue()
+    if "drain" in view.actions:
+        note = "treated as a drained queue: every enqueued element must be dequeued"
+        stronger = StrongerReading(
+            "a queue that keeps each client's order and has no duplicates", None, checker=Queue(fifo=True)
         )
-    note = "treated as an unordered queue; pass --model queue to check FIFO order"
-    return KnownWorkload("queue", note, checker=Queue())
+        return KnownWorkload("queue", note, checker=TotalQueue(), stronger=stronger)
+    return KnownWorkload("queue", "treated as an unordered queue", checker=Queue(), stronger=fifo)
 
 
-def _match_unique_ids(shapes: Shapes) -> KnownWorkload | None:
-    if shapes.actions != {"generate"}:
+def _match_unique_ids(view: OperationView) -> KnownWorkload | None:
+    if view.actions != {"generate"}:
         return None
-    if not shapes.results("generate").isdisjoint(NOTHING):
+    if not view.results("generate").isdisjoint(NOTHING):
         return KnownWorkload("unique ids", problem="some results do not include the generated ID")
     parts = [
         part
-        for result in shapes.distinct_results("generate")
+        for result in view.distinct_results("generate")
         if isinstance(result, tuple)
         for part in {*map(identity, result)}
     ]
@@ -188,18 +258,18 @@ def _match_unique_ids(shapes: Shapes) -> KnownWorkload | None:
     )
 
 
-def _match_echo(shapes: Shapes) -> KnownWorkload | None:
-    if shapes.actions != {"echo"}:
+def _match_echo(view: OperationView) -> KnownWorkload | None:
+    if view.actions != {"echo"}:
         return None
     from ..invariants import Echo
 
     return KnownWorkload("echo", "treated as an echo service", checker=Echo())
 
 
-_MATCHERS: Final[Sequence[Callable[[Shapes], KnownWorkload | None]]] = (
+_MATCHERS: Final[Sequence[Callable[[OperationView], KnownWorkload | None]]] = (
     _match_bank,
     _match_set,
-    _match_element_set,
+    _match_deque,
     _match_write_set,
     _match_list,
     _match_counter,
@@ -209,12 +279,12 @@ _MATCHERS: Final[Sequence[Callable[[Shapes], KnownWorkload | None]]] = (
 )
 
 
-def _returns_type(shapes: Shapes, read: str, result_type: type) -> bool:
+def _returns_type(view: OperationView, read: str, result_type: type) -> bool:
     """Return whether the action returns values of type `result_type`, and otherwise only null or nothing."""
-    return result_type in shapes.results(read) and shapes.results(read) <= NOTHING | {result_type}
+    return result_type in view.results(read) and view.results(read) <= NOTHING | {result_type}
 
 
-def _reads_come_last(shapes: Shapes) -> bool:
+def _reads_come_last(view: OperationView) -> bool:
     """Return whether every ok read was invoked after all updates had completed."""
-    pairing, reads = shapes.history.pairing, shapes.history.columns.has_action({"read"})[shapes.invocations]
-    return bool(pairing.ended[~reads].max(initial=-1) < pairing.began[reads & shapes.is_ok].min(initial=2**62))
+    pairing, reads = view.pairing, view.has_action("read")
+    return bool(pairing.ended[~reads].max(initial=-1) < pairing.began[reads & view.is_ok].min(initial=2**62))

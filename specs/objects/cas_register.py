@@ -27,7 +27,15 @@ class CasRegister(Register):
     actions: ClassVar = Register.actions | {"cas"}
     acknowledgements: ClassVar[Mapping[str, Value]] = {**Register.acknowledgements, "cas": True}
     synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
-        "cas": ("compare-and-set", "compare-and-swap", "compare-and-exchange", "test-and-set", "cmpxchg")
+        "cas": (
+            "compare-and-set",
+            "compare-and-swap",
+            "compare-and-exchange",
+            "compare-exchange",
+            "compare-exchange-strong",
+            "test-and-set",
+            "cmpxchg",
+        )
     }
     call_mix: ClassVar = CallMix(random_call=_random_call, read="read", change=with_number("write"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**READ_ANOMALIES, "lost-update": lost_cas}

@@ -24,6 +24,21 @@ class Deque(Queue):
     actions: ClassVar = frozenset({"push_front", "push_back", "pop_front", "pop_back"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"push_front": None, "push_back": None}
     ends: ClassVar[Mapping[str, int]] = {"push_front": 0, "push_back": 1, "pop_front": 0, "pop_back": 1}
+    is_guessable: ClassVar = True
+    synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
+        "push_front": (
+            "add-first",
+            "offer-first",
+            "put-first",
+            "appendleft",
+            "append-left",
+            "emplace-front",
+            "prepend",
+        ),
+        "push_back": ("add-last", "offer-last", "put-last", "emplace-back"),
+        "pop_front": ("poll-first", "remove-first", "take-first", "pop-first", "popleft", "pop-left"),
+        "pop_back": ("poll-last", "remove-last", "take-last", "pop-last"),
+    }
     call_mix: ClassVar = CallMix(random_call=_random_call, change=with_number("push_back"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = container_anomalies("push_back", "pop_front", is_fifo=True)
 

@@ -52,6 +52,10 @@ class ElementSet(BuiltinModel):
     def with_initial(self, value: Value) -> ElementSet:
         return ElementSet(value, reports_changes=self._reports_changes) if isinstance(self._initial, Missing) else self
 
+    def reporting_changes(self) -> ElementSet:
+        """Return the same set, in which `add` and `remove` return whether they changed it."""
+        return ElementSet(self._initial, reports_changes=True)
+
     def for_history(self, history: History) -> ElementSet:
         """Treat each element as an independent object if the history never reads the whole set."""
         model = ElementSet(self._initial, reports_changes=self._reports_changes)

@@ -43,7 +43,9 @@ class KeyValue(BuiltinModel):
     is_cell: ClassVar = True
     appends: ClassVar = frozenset({"append"})
     is_guessable: ClassVar = True
-    synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {"delete": ("del", "remove", "unset", "erase")}
+    synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
+        "delete": ("del", "remove", "unset", "erase", "unlink", "hdel")
+    }
     call_mix: ClassVar = CallMix(
         random_call=_random_call, read="get", change=lambda _, key, number, __: Call("put", key, str(number))
     )

@@ -35,7 +35,7 @@ class Mutex(BuiltinModel):
     acknowledgements: ClassVar[Mapping[str, Value]] = {"acquire": True, "release": True}
     is_guessable: ClassVar = True
     synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
-        "acquire": ("lock", "try-lock", "try-acquire"),
+        "acquire": ("lock", "try-lock", "try-acquire", "trylock", "lock-interruptibly", "acquire-uninterruptibly"),
         "release": ("unlock",),
     }
     call_mix: ClassVar = Semaphore.call_mix

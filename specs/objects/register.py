@@ -37,7 +37,10 @@ class Register(BuiltinModel):
             *("r", INITIAL_READ, "load", "fetch", "lookup", "look-up", "query", "retrieve"),
             *("hget", "mget", "multi-get", "get-many"),
         ),
-        "write": ("w", "store", "save", "set", "update", "hset"),
+        "write": (
+            *("w", "store", "save", "set", "update", "hset", "lazy-set"),
+            *("get-and-set", "getset", "swap", "exchange"),
+        ),
     }
     call_mix: ClassVar = CallMix(random_call=_random_call, read="read", change=with_number("write"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = READ_ANOMALIES

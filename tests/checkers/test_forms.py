@@ -105,7 +105,8 @@ def test_the_form_of_a_request_or_an_answer_makes_no_difference(seed: int) -> No
     random, found = Random(seed), Counter[str]()
     for _ in range(75):
         operations = random_operations(random)
-        expected, other = assess(plain(operations)).verdict, assess(history := mixed(operations, random)).verdict
+        history = mixed(operations, random)
+        expected, other = assess(plain(operations)).verdict, assess(history, accept=["response.revision"]).verdict
         assert verdict_name(other) == verdict_name(expected), (list(map(str, history.operations)), str(other))
         found[verdict_name(expected)] += 1
     assert found["upheld"] > 10 < found["refuted"]

@@ -124,11 +124,12 @@ def test_a_workload_is_known_by_what_its_operations_ask_and_answer(name: str, te
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
-        ("0 add 1 -> null; 0 read", "pass --model counter"),
+        ("0 add 1 -> null; 0 read -> null", "pass --model counter"),
+        ("0 add 1 -> null; 0 read", "no read succeeded"),
         ("0 pop -> 1", "pass --model stack"),
         ('0 txn [["append","x",1]] -> [["append","x",1]]', "no checker for this yet"),
         ("0 elect n1 -> true", "no built-in model has the action 'elect'"),
-        ("0 offer 1 -> true; 1 peek -> 1; 1 poll -> 1", "what peek does. Without it this is a history of a queue"),
+        ("0 offer 1 -> true; 1 size -> 1; 1 poll -> 1", "what size does. Without it this is a history of a queue"),
         (
             "0 increment -> null; 0 reset -> null; 1 value -> 0",
             "what reset does. Without it this is a history of a counter",
@@ -169,7 +170,7 @@ PLAIN = "0 invoke put cart: 3; 0 ok put cart:; 1 invoke get cart:; 1 ok get cart
 def test_a_key_may_stand_in_the_argument(text: str) -> None:
     found = about(text)
     assert told(found.history) == told(history(PLAIN))
-    assert any("keys are taken from arguments" in note for note in found.notes)
+    assert {"get.key", "put.key"} <= {entry.name for entry in found.coverage}
 
 
 @pytest.mark.parametrize(
@@ -177,7 +178,7 @@ def test_a_key_may_stand_in_the_argument(text: str) -> None:
     [
         ("0 write -> 5; 1 read -> 5", "0 write 5; 0 ok write; 1 read -> 5"),
         ("0 write 5 -> OK; 1 read -> 5", "0 write 5; 0 ok write; 1 read -> 5"),
-        ('0 write {"value":5} -> null; 1 read -> {"value":5}', "0 write 5; 0 ok write; 1 read -> 5"),
+        ('0 write {"value":5} -> null; 1 read -> {"type":"read_ok","value":5}', "0 write 5; 0 ok write; 1 read -> 5"),
         ("0 write 5 -> null; 1 read 5 -> 5", "0 write 5; 0 ok write; 1 invoke read; 1 ok read 5"),
         ("0 cas [1,2] -> [1,2]; 1 read -> 2", "0 cas [1,2] -> true; 1 read -> 2"),
         ("0 cas [1,2] -> null; 0 cas [1,2] -> false", "0 cas [1,2] -> true; 0 cas [1,2] -> false"),
@@ -233,7 +234,7 @@ def test_requests_and_answers_are_understood_however_they_are_written(text: str,
         ("0 write -> 5; 1 invoke write", "the value of write() is unknown"),
         ("0 write 5 -> false", "is ok but returned false"),
         ("0 cas [1,2] -> 7", "unclear whether cas([1,2]) -> 7 took effect"),
-        ("0 increment -> 1; 1 increment -> 1", "If 1 is the sum, name the action increment_and_get"),
+        ("0 increment -> 1; 1 increment -> 1", "If 1 is the sum, pass --actions increment=increment-and-get"),
         ('0 put ["a",1] -> null; 1 mget ["a","b"] -> [1,2]', "reads several keys"),
         ("0 withdraw 5 -> false; 1 balance -> 0", "if it did not take effect, record it as a fail"),
         ('0 put ["x",1] -> null; 1 get x -> [1,{"version":7}]', "record reads in the same form as writes"),
@@ -298,7 +299,7 @@ def test_numbers_that_acquire_answers_are_fences_unless_they_only_say_yes_or_no(
 def test_names_of_actions_are_told_where_others_are_used() -> None:
     found = about("0 lock -> null")
     assert [event.action for event in found.history] == ["acquire", "acquire"]
-    assert found.notes[0] == "lock is treated as acquire"
+    assert str(found.coverage[0]).startswith("action lock: treated as acquire")
     assert about("0 w 1 -> null; 0 juggle").history == history("0 w 1 -> null; 0 juggle")
     assert infer(history("0 set 1 -> null; 0 get -> null"), "lossy-map").notes == ()
 

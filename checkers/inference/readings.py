@@ -1,0 +1,83 @@
+"""Comparison of the chosen reading of a history with others: a guess must not refute, and a weak one must hide nothing."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import Any
+
+from ...histories.errors import UpheldError
+from ...histories.history import History
+from ...specs.model import Model
+from ..linearizability import Linearizable
+from ..linearizability.portfolio import quick_step_limit
+from ..verdict import Checker, Refuted, Upheld, Verdict
+from .view import OperationView
+from .workloads import KnownWorkload, StrongerReading
+
+
+def compare_readings(view: OperationView, workload: KnownWorkload) -> KnownWorkload:
+    """Return the workload, or its alternative if only that fits, arranged so that a stronger reading is reported."""
+    history, alternative, stronger = view.history(), workload.alternative, workload.stronger
+    if alternative is not None and workload.model is not None:
+        verdict = _check_quickly(
+            _linearizable(workload.model, history, explains=alternative.decision is not None), history
+        )
+        if isinstance(verdict, Refuted) and not is_refuted(history, KnownWorkload("", model=alternative.model)):
+            if (decision := alternative.decision) is not None:
+                reason = f"{decision.reason} ({_first_sentence(verdict).rstrip('.')})"
+                view.apply(decision._replace(reason=reason), view.has_action(alternative.action) & view.is_ok)
+            return workload._replace(model=alternative.model, note=alternative.note or workload.note)
+    if stronger is not None and workload.checker is not None:
+        return workload._replace(checker=WithStrongerReading(workload.checker, stronger))
+    if stronger is not None:
+        view.notes.append(describe_reading(stronger, history))
+    return workload
+
+
+def is_refuted(history: History, workload: KnownWorkload) -> bool:
+    """Return whether a quick check refutes the history as this workload."""
+    checkers = (workload.checker, workload.model and _linearizable(workload.model, history, explains=False))
+    return any(isinstance(_check_quickly(checker, history), Refuted) for checker in checkers if checker is not None)
+
+
+@dataclass(frozen=True, slots=True)
+class WithStrongerReading:
+    """A checker that adds a note on a stronger reading to its upheld verdicts."""
+
+    checker: Checker
+    stronger: StrongerReading
+
+    def check(self, history: History, /) -> Verdict:
+        verdict = self.checker.check(history)
+        if not isinstance(verdict, Upheld):
+            return verdict
+        return replace(verdict, notes=(*verdict.notes, describe_reading(self.stronger, history)))
+
+
+def describe_reading(reading: StrongerReading, history: History) -> str:
+    """Check the history in a stronger reading, and return a note with the verdict."""
+    checker = reading.checker if reading.model is None else _linearizable(reading.model, history, explains=True)
+    assert checker is not None, "a reading has a model or a checker"
+    subject = f"as {reading.description}" + (f" ({reading.option})" if reading.option else "")
+    match _check_quickly(checker, history):
+        case Refuted() as refuted:
+            return f"{subject} the history is refuted: {_first_sentence(refuted)}"
+        case Upheld():
+            return f"{subject} the history is also upheld"
+    return f"{subject} the history was not decided by a quick check"
+
+
+def _linearizable(model: Model[Any], history: History, *, explains: bool) -> Checker:
+    return Linearizable(model, steps_max=quick_step_limit(history), explains=explains)
+
+
+def _check_quickly(checker: Checker, history: History) -> Verdict | None:
+    """Return the verdict, or None if the history is invalid for this checker."""
+    with suppress(UpheldError):
+        return checker.check(history)
+    return None
+
+
+def _first_sentence(verdict: Refuted) -> str:
+    return verdict.anomaly.explanation[0].rstrip(":")
