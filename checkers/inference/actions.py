@@ -7,9 +7,8 @@ from typing import Any, Final
 
 from ...histories.errors import UsageError, no_such
 from ...histories.event import MISSING
-from ...specs.model import Model, model_name
+from ...specs.model import Model, is_shipped, model_name
 from ...specs.objects.counter import Counter
-from ...specs.objects.registry import MODELS
 from .counters import parse_counter_action
 from .decisions import Decision
 from .names import kebab_case, known_actions, names_in, standard_names
@@ -52,7 +51,7 @@ def _resolve(name: str, target: str, model: Model[Any] | None) -> Any:
         return plain
     if model is None and plain in standard_names():
         return standard_names()[plain]
-    if model is not None and type(model) in MODELS.values() and (names := names_in(model, [target])):
+    if model is not None and is_shipped(model) and (names := names_in(model, [target])):
         return names[target]
     owner = "" if model is None else f"the model {model_name(model)}"
     error = no_such("action", target, [*sorted(actions), IGNORE], of=owner)

@@ -21,6 +21,8 @@ QUOTED_LENGTH_MAX: Final = 100
 
 _BY_SEVERITY: Final = ("ignored", "checked", "interpreted", "accepted", "unchecked")
 
+SAME_FORM: Final = "record reads in the same form as writes"
+OWN_MODEL: Final = "to check it, pass a model of your own with --model file.py:Model"
 NAME_THE_MODEL: Final = "to keep values as recorded, name the model with --model"
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 
 from ...histories.columnar.columns import ABSENT
-from ...histories.event import MISSING, Kind, Missing
+from ...histories.event import MISSING, Kind
 from ...histories.values import same
 from ...specs.model import Model
 from ...specs.objects.kv import KeyValue
@@ -15,11 +15,12 @@ from ...specs.objects.reporting_kv import ReportingKeyValue
 from .decisions import checked, ignored, unchecked
 from .grammar import is_empty, split_key
 from .results import set_aside_results
+from .stored import initial_values
 from .view import Mask, OperationView
 from .workloads import Alternative, KnownWorkload
 
 
-def drop_delete_values(view: OperationView) -> None:
+def drop_delete_values(view: OperationView, model: Model[Any] | None) -> None:
     """Drop the values of deletes. A value is unchecked if the delete could be conditional on it to any effect."""
     rows = view.has_action("delete") & view.has_value(view.argument)
     if not rows.any():
@@ -30,7 +31,7 @@ def drop_delete_values(view: OperationView) -> None:
         is_empty(each) or (split_key("delete", each) or (MISSING,))[0] == key
         for each, key in zip(arguments, keys, strict=True)
     ]
-    is_current = rows & ~is_redundant & _deletes_current_value(view)
+    is_current = rows & ~is_redundant & _deletes_current_value(view, model)
     view.apply(ignored("argument", "it is empty, or repeats the key"), is_redundant, argument=MISSING)
     view.apply(ignored("argument", "the key cannot hold another value at that time"), is_current, argument=MISSING)
     reason = "the delete is treated as unconditional, but the key may hold another value"
@@ -39,7 +40,7 @@ def drop_delete_values(view: OperationView) -> None:
     view.apply(decision, rows & ~is_redundant & ~is_current, argument=MISSING)
 
 
-def _deletes_current_value(view: OperationView) -> Mask:
+def _deletes_current_value(view: OperationView, model: Model[Any] | None) -> Mask:
     """Return the mask of the deletes during which the key can hold no value other than their argument.
 
     That is so if the writes that began before the delete ended close with a run of writes of its argument, and either
@@ -50,7 +51,7 @@ def _deletes_current_value(view: OperationView) -> Mask:
     is_delete, is_plain = view.has_action("delete"), view.has_action("put", "write", "set")
     writes = ~view.has_outcome(Kind.FAIL) & (is_plain | view.has_action("append", "cas"))
     indices = np.flatnonzero(writes | is_delete)
-    has_initial = not isinstance(view.header.initial, Missing | None)
+    has_initial = any(each is not None for each in initial_values(view, model))
     runs: dict[int, _Run] = {}
     mask = np.zeros(len(is_delete), dtype=np.bool_)
     for index in indices[np.argsort(np.where(is_delete, ended, began)[indices], kind="stable")].tolist():

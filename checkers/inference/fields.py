@@ -10,7 +10,7 @@ from typing import Final, Literal, TypeAlias
 import numpy as np
 
 from ...histories.values import Map, Value, same
-from .decisions import Decision
+from .decisions import OWN_MODEL, Decision
 from .grammar import (
     KEY,
     NOT_FOUND,
@@ -54,7 +54,7 @@ _UNKNOWN: Final = "the model does not check it"
 _REMEDIES: Final = {
     _OTHER_KEY: "check how the client pairs responses with requests",
     _OTHER_STATUS: "record an operation that did not succeed as fail or info",
-    _UNKNOWN: "to check it, pass a model of your own with --model file.py:Model",
+    _UNKNOWN: OWN_MODEL,
 }
 """The reasons for which a field is unchecked, each with its remedy."""
 

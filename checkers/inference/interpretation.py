@@ -17,23 +17,26 @@ import msgspec
 from ...histories.event import Missing
 from ...histories.history import History
 from ...histories.values import Value, to_json
-from ...specs.model import Model, cells_start, model_name
+from ...specs.model import Model, model_name
 from ...specs.objects.base import BuiltinModel
+from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.counter import Counter
 from ...specs.objects.deque import Deque
 from ...specs.objects.element_set import ElementSet
+from ...specs.objects.multi_register import MultiRegister
 from ...specs.objects.multiset import Multiset
 from ...specs.objects.register import INITIAL_READ
 from ...specs.objects.registry import MODELS, model_named
 from . import transactions
 from .counters import READ_NAMES, infer_counter
-from .decisions import Decision, Unclear
+from .decisions import SAME_FORM, Decision, Unclear, unchecked
 from .grammar import READ_ACTIONS, REQUEST_ACTIONS, VALUE_ACTIONS, is_empty
 from .hints import find_mismatch, note_type_confusion, suggest_omitting
 from .names import names_in, plain_name, rename_actions
 from .requests import account_for_read_arguments, drop_empty_arguments, extract_keys, take_values_from_completions
 from .result import InferenceResult
 from .results import interpret_acknowledgements, interpret_cas, set_aside_results, unwrap_ids
+from .stored import initial_values
 from .values import interpret_values
 from .versions import infer_versioned
 from .view import OperationView
@@ -139,7 +142,7 @@ def _suggest_omitting(history: History, actions: Mapping[str, str]) -> str:
 def _interpret(view: OperationView, model: Model[Any] | None) -> KnownWorkload:
     """Interpret the operations for `model` or, if that is None, for the model that they suggest."""
     try:
-        may_be_transactions = model is None or transactions.TRANSACTION in model.actions
+        may_be_transactions = model is None or isinstance(model, MultiRegister)
         if may_be_transactions and (workload := _interpret_transactions(view, model)) is not None:
             return workload
         _take_observed_initial(view)
@@ -169,8 +172,9 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
         from .locks import infer_lock
 
         return infer_lock(view, model)
-    if isinstance(model, Multiset) or (isinstance(model, BuiltinModel) and model.takes_raw_history):
+    if isinstance(model, Multiset | BoundedQueue):
         interpret_acknowledgements(view, model)
+    if isinstance(model, Multiset) or (isinstance(model, BuiltinModel) and model.takes_raw_history):
         return _workload_for(model)
     if model_name(model) == "bank" if model else "transfer" in actions and actions <= {"read", "transfer"}:
         from .banks import interpret_bank
@@ -186,8 +190,11 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
         workload = _interpret_set(view, model)
     workload = workload or (_workload_for(model) if model else match_workload(view) or guess_workload(view))
     view.notes += note_type_confusion(view)
-    if workload.name and workload.name != WRITE_SET_NAME and not workload.problem:
-        return workload._replace(problem=find_mismatch(view, model))
+    is_comparable = workload.name and workload.name != WRITE_SET_NAME and not workload.problem
+    if is_comparable and (mismatch := find_mismatch(view, model)):
+        decision = unchecked("result", "it does not resemble the written values", SAME_FORM, is_ambiguous=True)
+        view.apply(decision, view.has_action(*READ_ACTIONS) & view.has_value(view.result))
+        return workload._replace(problem=mismatch)
     return workload
 
 
@@ -209,7 +216,7 @@ def _interpret_requests(view: OperationView, model: Model[Any] | None) -> KnownW
         return None
     from .deletes import drop_delete_values, interpret_delete_results
 
-    drop_delete_values(view)
+    drop_delete_values(view, model)
     return interpret_delete_results(view, model)
 
 
@@ -289,8 +296,7 @@ def _weigh(view: OperationView, workload: KnownWorkload, model: Model[Any] | Non
 
 def _is_empty_run(view: OperationView, model: Model[Any] | None) -> bool:
     """Return whether the history only reads, finds nothing, and is not known to start with anything."""
-    initials = (view.header.initial, model and cells_start(model))
-    if any(not isinstance(each, Missing) and not is_empty(each) for each in initials):
+    if not all(map(is_empty, initial_values(view, model))):
         return False
     if view.actions == {transactions.TRANSACTION}:
         steps = _steps(view.distinct_arguments(*view.actions), view.distinct_results(*view.actions))

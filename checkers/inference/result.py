@@ -34,3 +34,8 @@ class InferenceResult:
     coverage: tuple[CoverageEntry, ...] = ()
     problem: str = ""
     is_register_history: bool = False
+
+    @property
+    def is_ambiguous(self) -> bool:
+        """Whether the history cannot be checked because the meaning of some operations is unknown."""
+        return bool(self.problem) and any(entry.ambiguous_events for entry in self.coverage)

@@ -9,7 +9,7 @@ from typing import Any, Final
 from ...histories.event import MISSING, Missing
 from ...histories.values import Map, Value, same
 from ...specs.model import Model, acknowledgements
-from .decisions import Unclear, ignored, interpreted, unchecked
+from .decisions import OWN_MODEL, Unclear, ignored, interpreted, unchecked
 from .fields import Field, account_for_fields, leaves
 from .grammar import CAS_ACTIONS, SUCCESS_WORDS, field, is_acknowledgement, is_success_status, payload
 from .names import plain_name
@@ -25,12 +25,8 @@ _FAILURE_PATTERN: Final = (
 
 _IDS: Final = ("id", "value", "uid", "uuid")
 
-_OWN_MODEL: Final = "to check it, pass a model of your own with --model file.py:Model"
 
-
-def set_aside_results(
-    view: OperationView, action: str, *, may_be_false: bool = False, remedy: str = _OWN_MODEL
-) -> None:
+def set_aside_results(view: OperationView, action: str, *, may_be_false: bool = False, remedy: str = OWN_MODEL) -> None:
     """Drop the results of an update whose model returns nothing. Those that are no acknowledgements are unchecked.
 
     Raises:
@@ -151,9 +147,6 @@ def _took_effect(recorded: Value) -> bool | None:
         flags = [value for name, value in recorded.items() if name.lower() in SUCCESS_WORDS]
         recorded = flags[0] if len(flags) == 1 else None
     return recorded if isinstance(recorded, bool) else True if is_acknowledgement(recorded) else None
-
-
-# --- identifiers
 
 
 def unwrap_ids(view: OperationView) -> None:

@@ -10,6 +10,7 @@ from ...histories.event import MISSING, Kind
 from ...histories.values import identity
 from .decisions import checked, unchecked
 from .results import replace_by_flags, set_aside_results
+from .stored import initial_values
 from .view import OperationView
 
 
@@ -57,8 +58,7 @@ def interpret_add_results(view: OperationView) -> None:
 def _check_added_results(view: OperationView) -> None:
     """Check the results of the adds to a grow-only set: one add of each element may report it as new, and no earlier."""
     rows = view.has_action("add") & ~view.has_outcome(Kind.FAIL)
-    initial = view.header.initial
-    present = {*map(identity, initial)} if isinstance(initial, tuple) else set()
+    present = {*map(identity, initial_values(view, None))}
     indices = np.flatnonzero(rows)
     elements = [*zip(view.key[rows].tolist(), map(identity, view.values_at(view.argument, rows)), strict=True)]
     results = view.values_at(view.result, rows)

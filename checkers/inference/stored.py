@@ -23,9 +23,13 @@ def kind_of(value: Value) -> str:
 
 
 def shape_of(value: Value) -> Hashable:
-    """Return the kind of a value together with the kinds of its elements, or the names and kinds of its fields."""
+    """Return the kind of a value together with the kinds of its elements, or the names and kinds of its fields.
+
+    A reply in Maelstrom's form, such as `{"type": "read_ok", "value": 3}`, never has the shape of a request.
+    """
     if isinstance(value, Map):
-        return Map, frozenset((name, kind_of(each)) for name, each in value.items())
+        is_reply = str(value.get("type")).endswith("_ok")
+        return is_reply, frozenset((name, kind_of(each)) for name, each in value.items())
     return (tuple, frozenset(map(kind_of, value))) if isinstance(value, tuple) else kind_of(value)
 
 
@@ -34,7 +38,7 @@ class StoredValues:
 
     def __init__(self, view: OperationView, model: Model[Any] | None) -> None:
         self.written = view.distinct_arguments(*VALUE_ACTIONS)
-        self.others = [*cas_values(view), *_initial_values(view, model)]
+        self.others = [*cas_values(view), *initial_values(view, model)]
         self.all = [value for value in (*self.written, *self.others) if value is not None]
 
     @cached_property
@@ -59,7 +63,7 @@ def cas_values(view: OperationView) -> Iterator[Value]:
         yield from pair if isinstance(pair, tuple) else ()
 
 
-def _initial_values(view: OperationView, model: Model[Any] | None) -> Iterator[Value]:
+def initial_values(view: OperationView, model: Model[Any] | None) -> Iterator[Value]:
     """Yield the initial value, and its parts: it may list the elements of a container, or a value for each key."""
     initials = [view.header.initial, None if model is None else cells_start(model)]
     for initial in initials:

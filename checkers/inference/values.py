@@ -15,7 +15,7 @@ from ...histories.event import MISSING, Missing
 from ...histories.values import Map, Value, identity, same
 from ...specs.model import Model
 from ...specs.objects.counter import Counter
-from .decisions import NAME_THE_MODEL, Unclear, interpreted, quote
+from .decisions import NAME_THE_MODEL, SAME_FORM, Unclear, interpreted, quote
 from .fields import Field, account_for_fields, leaves
 from .grammar import CAS_ACTIONS, READ_ACTIONS, RESULT_FIELDS, VALUE_ACTIONS, extract_value, unwrap_argument
 from .requests import envelope_fields
@@ -24,8 +24,6 @@ from .view import Mask, OperationView
 
 _ABSENT_PLACEHOLDERS: Final = frozenset({"(nil)", "nil", "null", "none", "empty", "not found", "not_found", "notfound"})
 """Values that mean absence, unless the history also stores them."""
-
-_SAME_FORM: Final = "record reads in the same form as writes"
 
 
 def interpret_values(view: OperationView, model: Model[Any] | None) -> None:
@@ -61,7 +59,7 @@ def _unwrap_writes(view: OperationView, model: Model[Any] | None) -> None:
     unwrapped = {code: value for each in wrappers.values() for code, value in each.items()}
     if unwrapped and _are_wrappers(view, model, unwrapped):
         for action, values in wrappers.items():
-            reason, remedy = "the value is taken from an object or array", _SAME_FORM if model else NAME_THE_MODEL
+            reason, remedy = "the value is taken from an object or array", SAME_FORM if model else NAME_THE_MODEL
             _replace_arguments(view, view.has_action(action), values, reason, remedy)
 
 
@@ -90,19 +88,17 @@ def _are_wrappers(view: OperationView, model: Model[Any] | None, unwrapped: Mapp
         if is_shape_observed and not (unexplained and is_uniform and isinstance(wrappers[0], Map)):
             return False
         return isinstance(wrappers[0], Map) or not any(isinstance(each, tuple) for each in observed)
-    compared = [each for each in cas_values(view) if each is not None]
-    if len(unexplained) == len(observed) and not is_shape_observed:
-        return (
-            bool(observed)
-            or isinstance(model, Counter)
-            or not {*map(identity, compared)}.isdisjoint(map(identity, unwrapped.values()))
-        )
     contents = {identity(value): view.values[code] for code, value in unwrapped.items()}
+    is_any_literal = len(unexplained) < len(observed)
+    if not is_any_literal and not is_shape_observed:
+        is_compared = any(identity(each) in contents for each in cas_values(view))
+        return bool(observed) or is_compared or isinstance(model, Counter)
     for each in unexplained:
-        if identity(each) in contents and each not in stored:
+        content = extract_value(each) if isinstance(each, Map) and not is_any_literal else each
+        if identity(content) in contents and each not in stored:
             raise Unclear(
-                f"{quote(each)} was read and {quote(contents[identity(each)])} was written, but other values are read "
-                f"as they were written; {_SAME_FORM}"
+                f"{quote(each)} was read and {quote(contents[identity(content)])} was written: they may be two values, "
+                f"or one in two forms; {SAME_FORM}"
             )
     return False
 
@@ -133,7 +129,7 @@ def _unwrap_collections(view: OperationView, model: Model[Any] | None, reads: Ma
     are_collections = "an array" not in stored.kinds and all(isinstance(each, tuple | None) for each in contents)
     may_be_plain = model is None or "contains" not in model.actions
     if are_collections or (may_be_plain and not any(key in stored for key in keys)):
-        _replace_results(view, arrays, contents, _SAME_FORM)
+        _replace_results(view, arrays, contents, SAME_FORM)
 
 
 def _unwrap_reads(view: OperationView, model: Model[Any] | None, reads: Mask) -> None:
@@ -150,9 +146,9 @@ def _unwrap_reads(view: OperationView, model: Model[Any] | None, reads: Mask) ->
         _reject_mixed_forms(view, rows, contents, stored)
     elif model is not None and opened and len(opened) < len(contents):
         closed = view.among(view.result, view.result[rows][[isinstance(each, Missing) for each in contents]])
-        raise Unclear(f"it is unclear which value {view.example(rows & closed)} returned; {_SAME_FORM}")
+        raise Unclear(f"it is unclear which value {view.example(rows & closed)} returned; {SAME_FORM}")
     elif "an object" not in stored.kinds or not any(each is not None and _is_foreign(each, stored) for each in opened):
-        _replace_results(view, rows, contents, _SAME_FORM if model else NAME_THE_MODEL)
+        _replace_results(view, rows, contents, SAME_FORM if model else NAME_THE_MODEL)
 
 
 def _is_foreign(value: Value, stored: StoredValues) -> bool:
@@ -168,7 +164,7 @@ def _reject_mixed_forms(view: OperationView, rows: Mask, contents: list[Value | 
         if not result or content is None or has_status or any(each in stored for each in parts):
             raise Unclear(
                 f"{view.example(np.arange(len(rows)) == index)} returned {kind_of(result)} unlike any that was "
-                f"written, but other reads return written values; {_SAME_FORM}, with null for an absent value"
+                f"written, but other reads return written values; {SAME_FORM}, with null for an absent value"
             )
 
 

@@ -1,0 +1,110 @@
+"""A guess does not refute, and a weak reading does not hide the violation of a stronger one."""
+
+import pytest
+from shorthand import history
+
+from upheld import Refuted, Undecided, Upheld
+from upheld.checkers.assess import assess
+
+JOBS = '0 add {"job":1} -> null; 0 add {"job":2} -> null; 1 read -> '
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        JOBS + '[{"job":1,"node":"n1"}]',
+        JOBS + "[1,2]",
+        '0 add 1 -> null; 1 read -> ["run-a"]',
+        '0 write {"a":1} -> null; 1 read -> {"b":1}',
+        '0 enqueue {"job":1} -> null; 1 dequeue -> {"job":1,"attempt":1}',
+    ],
+)
+def test_reads_that_do_not_resemble_the_writes_are_undecided(text):
+    verdict = assess(history(text)).verdict
+    assert isinstance(verdict, Undecided)
+    assert "do not resemble" in verdict.reason
+    assert not any("treated as" in note for note in verdict.notes)
+    assert not isinstance(assess(history(text), consistency="eventual.visibility").verdict, Refuted)
+
+
+@pytest.mark.parametrize("read", ["[]", '[{"job":2}]', '[{"job":3}]', '[{"job":1},{"job":2},7]'])
+def test_a_real_loss_or_a_foreign_element_is_refuted(read):
+    assert isinstance(assess(history(JOBS + read)).verdict, Refuted)
+
+
+@pytest.mark.parametrize("empty", ["null", "[]", "{}", '""', "0"])
+@pytest.mark.parametrize(
+    ("text", "model"),
+    [
+        ("0 read -> EMPTY; 1 read -> EMPTY", None),
+        ("0 get x -> EMPTY", "kv"),
+        ("0 dequeue -> EMPTY", None),
+        ("0 read -> EMPTY", "counter"),
+        ('0 txn [["r","x",null]] -> [["r","x",EMPTY]]', None),
+    ],
+)
+def test_a_run_without_writes_whose_reads_are_empty_is_never_refuted(text, model, empty):
+    found = assess(history(text.replace("EMPTY", empty)), model=model, frontier=True)
+    assert not any(isinstance(each, Refuted) for each in (found.verdict, *found.models.found.values()))
+
+
+def test_an_empty_read_of_an_initial_value_is_refuted():
+    assert isinstance(assess(history("0 read -> 0", initial=5)).verdict, Refuted)
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["0 broadcast 1; 1 read", "0 add 1; 1 read", "0 add 1 -> null; 1 read", "0 append 1; 1 read", "0 push 1; 1 pop"],
+)
+def test_a_known_workload_without_answers_is_undecided_for_that_reason(text):
+    verdict = assess(history(text)).verdict
+    assert isinstance(verdict, Undecided)
+    assert "succeeded" in verdict.reason
+
+
+QUEUE = "0 enqueue 1 -> null; 0 enqueue 2 -> null; "
+BALANCES = '1 read -> {"a":5,"b":0};'
+
+
+@pytest.mark.parametrize(
+    ("text", "note"),
+    [
+        (QUEUE + "1 dequeue -> 2", "as a FIFO queue (--model queue) the history is refuted: After enqueue(1)"),
+        (QUEUE + "1 dequeue -> 1", "as a FIFO queue (--model queue) the history is also upheld"),
+        (QUEUE + "1 peek -> 2", "as a FIFO queue (--model queue) the history is refuted"),
+        (QUEUE + "1 drain -> [1,2,2]", "has no duplicates the history is refuted"),
+        ("0 add 1 -> null; 1 read -> []; 1 read -> [1]", "(--model set) the history is refuted"),
+        ("0 lock -> true; 0 lock -> true; 0 unlock -> true", "(--model mutex) the history is refuted"),
+        ("0 lock -> true; 1 unlock -> true; 1 lock -> true", "(--model owned-mutex) the history is refuted"),
+        (
+            BALANCES + '0 transfer ["a","b",2] -> true;' + BALANCES,
+            """(--initial '{"a":5,"b":0}') the history is refuted""",
+        ),
+        (
+            (
+                '0 write [["w",8,1]] -> null; 1 read [["r",8,null],["r",9,null]] -> [["r",8,null],["r",9,null]];'
+                '1 read [["r",8,null],["r",9,null]] -> [["r",8,1],["r",9,null]]'
+            ),
+            "(--model multi-register) the history is refuted",
+        ),
+    ],
+)
+def test_a_weak_reading_reports_the_verdict_of_a_stronger_one(text, note):
+    verdict = assess(history(text)).verdict
+    assert isinstance(verdict, Upheld)
+    assert any(note in each for each in verdict.notes), verdict.notes
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        pytest.param("0 incr -> 1; 0 decr -> 0; 0 incr -> 1; 0 incr -> 2", Upheld, id="sums after the change"),
+        pytest.param("0 incr -> 0; 0 incr -> 1; 0 decr -> 2", Upheld, id="sums before the change"),
+        pytest.param("0 incr -> 1; 0 incr -> 2; 0 decr -> 0", Refuted, id="neither"),
+        pytest.param("0 incr -> null; 1 value -> 1; 1 value -> 0", Refuted, id="a counter is not only within bounds"),
+        pytest.param('0 append a -> null; 0 append b -> null; 1 read -> ["a","b"]', Upheld, id="a list of strings"),
+        pytest.param("0 put 1 -> true; 0 put 2 -> false; 1 get -> 1", Undecided, id="a put that may be refused"),
+    ],
+)
+def test_a_guess_refutes_only_if_every_plausible_reading_does(text, expected):
+    assert isinstance(assess(history(text)).verdict, expected)
