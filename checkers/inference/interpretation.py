@@ -8,7 +8,7 @@ rarer objects are imported when they are needed.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
@@ -16,8 +16,9 @@ import msgspec
 
 from ...histories.event import Missing
 from ...histories.history import History
-from ...histories.values import Value, to_json
+from ...histories.values import to_json
 from ...specs.model import Model, model_name
+from ...specs.objects.bank import Bank
 from ...specs.objects.base import BuiltinModel
 from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.counter import Counter
@@ -27,20 +28,20 @@ from ...specs.objects.multi_register import MultiRegister
 from ...specs.objects.multiset import Multiset
 from ...specs.objects.register import INITIAL_READ
 from ...specs.objects.registry import MODELS, model_named
-from . import transactions
-from .counters import READ_NAMES, infer_counter
+from .counters import infer_counter
 from .decisions import SAME_FORM, Decision, Unclear, unchecked
-from .grammar import READ_ACTIONS, REQUEST_ACTIONS, VALUE_ACTIONS, is_empty
+from .empty_runs import is_empty_run
+from .grammar import READ_ACTIONS, REQUEST_ACTIONS, VALUE_ACTIONS
 from .hints import find_mismatch, note_type_confusion, suggest_omitting
-from .names import names_in, plain_name, rename_actions
+from .names import names_in, rename_actions
 from .requests import account_for_read_arguments, drop_empty_arguments, extract_keys, take_values_from_completions
 from .result import InferenceResult
 from .results import interpret_acknowledgements, interpret_cas, set_aside_results, unwrap_ids
-from .stored import initial_values
+from .transactions import TRANSACTION, interpret_transactions
 from .values import interpret_values
 from .versions import infer_versioned
 from .view import OperationView
-from .workloads import WRITE_SET_NAME, KnownWorkload, guess_workload, log, long_forks, match_workload
+from .workloads import WRITE_SET_NAME, KnownWorkload, guess_workload, match_workload, named_workload
 
 REGISTER_ACTIONS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"})
 """The actions of objects that hold a single value per key."""
@@ -111,7 +112,7 @@ def _result(view: OperationView, workload: KnownWorkload, *, is_guess: bool) -> 
     if is_guess and note:
         decision = Decision("model", workload.name, "interpreted", note, "to override, pass --model")
         view.apply(decision, view.has_action(*view.actions))
-    is_transactional = view.actions == {transactions.TRANSACTION}
+    is_transactional = view.actions == {TRANSACTION}
     return InferenceResult(
         history=view.history(),
         model=workload.model,
@@ -143,7 +144,7 @@ def _interpret(view: OperationView, model: Model[Any] | None) -> KnownWorkload:
     """Interpret the operations for `model` or, if that is None, for the model that they suggest."""
     try:
         may_be_transactions = model is None or isinstance(model, MultiRegister)
-        if may_be_transactions and (workload := _interpret_transactions(view, model)) is not None:
+        if may_be_transactions and (workload := interpret_transactions(view, model)) is not None:
             return workload
         _take_observed_initial(view)
         if (model is None or isinstance(model, Counter)) and (workload := infer_counter(view, model)) is not None:
@@ -175,11 +176,12 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
     if isinstance(model, Multiset | BoundedQueue):
         interpret_acknowledgements(view, model)
     if isinstance(model, Multiset) or (isinstance(model, BuiltinModel) and model.takes_raw_history):
-        return _workload_for(model)
-    if model_name(model) == "bank" if model else "transfer" in actions and actions <= {"read", "transfer"}:
-        from .banks import interpret_bank
+        return named_workload(model)
+    if isinstance(model, Bank) or (model is None and "transfer" in actions and actions <= Bank.actions):
+        from .banks import bank_workload, interpret_bank
 
         interpret_bank(view)
+        workload = None if model else bank_workload(view)
     elif actions == {"generate"}:
         unwrap_ids(view)
     elif actions <= REQUEST_ACTIONS:
@@ -188,7 +190,7 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
         model is None and actions <= ElementSet.actions and actions & {"contains", "remove"}
     ):
         workload = _interpret_set(view, model)
-    workload = workload or (_workload_for(model) if model else match_workload(view) or guess_workload(view))
+    workload = workload or (named_workload(model) if model else match_workload(view) or guess_workload(view))
     view.notes += note_type_confusion(view)
     is_comparable = workload.name and workload.name != WRITE_SET_NAME and not workload.problem
     if is_comparable and (mismatch := find_mismatch(view, model)):
@@ -231,35 +233,6 @@ def _interpret_set(view: OperationView, model: ElementSet | None) -> KnownWorklo
     )
 
 
-def _interpret_transactions(view: OperationView, model: Model[Any] | None) -> KnownWorkload | None:
-    """Interpret operations that consist of micro-operations, or return None if they are of another kind."""
-    steps = transactions.step_names(view)
-    if (
-        steps & {"read", "write"}
-        or (steps and transactions.has_empty_results(view))
-        or (not steps and view.actions == {transactions.TRANSACTION})
-    ):
-        transactions.normalize_steps(view)
-        steps = transactions.step_names(view)
-    if not steps:
-        problem = (
-            'no checker for this yet: transactions that are not lists of reads and writes, such as [["r","x",null]]'
-        )
-        return (
-            KnownWorkload("transactions", problem=problem) if model is None and transactions.are_opaque(view) else None
-        )
-    if steps <= transactions.READS_AND_WRITES:
-        transactions.rename_to_transactions(view)
-    if model is not None:
-        return _workload_for(model)
-    if steps <= transactions.LOG_STEPS:
-        return log()
-    if not steps <= transactions.READS_AND_WRITES:
-        listed = ", ".join(sorted(steps))
-        return KnownWorkload("transactions", problem=f"no checker for this yet: transactions that consist of {listed}")
-    return long_forks() if transactions.is_long_fork_workload(view) else guess_workload(view)
-
-
 def _take_observed_initial(view: OperationView) -> None:
     """Set the header's initial value from the `read-init` operations, if they all returned the same value."""
     if INITIAL_READ not in view.actions or not isinstance(view.header.initial, Missing):
@@ -274,36 +247,17 @@ def _take_observed_initial(view: OperationView) -> None:
         view.notes.append(note)
 
 
-def _workload_for(model: Model[Any]) -> KnownWorkload:
-    return KnownWorkload(model_name(model), model=model)
-
-
 # --- other readings
 
 
 def _weigh(view: OperationView, workload: KnownWorkload, model: Model[Any] | None) -> KnownWorkload:
     """Compare the workload with the other readings of the history, and keep an empty run from being refuted."""
-    is_empty_run = _is_empty_run(view, model)
-    if workload.problem or not (is_empty_run or workload.alternative or workload.stronger):
+    is_empty = is_empty_run(view, model)
+    if workload.problem or not (is_empty or workload.alternative or workload.stronger):
         return workload
     from .readings import compare_readings, is_refuted
 
-    if is_empty_run and is_refuted(view.history(), workload):
+    if is_empty and is_refuted(view.history(), workload):
         problem = "nothing was proven: no write was invoked, and every read is empty; record a run with writes"
         return workload._replace(problem=problem)
     return compare_readings(view, workload)
-
-
-def _is_empty_run(view: OperationView, model: Model[Any] | None) -> bool:
-    """Return whether the history only reads, finds nothing, and is not known to start with anything."""
-    if not all(map(is_empty, initial_values(view, model))):
-        return False
-    if view.actions == {transactions.TRANSACTION}:
-        steps = _steps(view.distinct_arguments(*view.actions), view.distinct_results(*view.actions))
-        return all(isinstance(step, tuple) and step[:1] == ("r",) and is_empty(step[-1]) for step in steps)
-    only_reads = all(action in READ_ACTIONS or plain_name(action) in READ_NAMES for action in view.actions)
-    return only_reads and all(map(is_empty, view.distinct(view.result).values()))
-
-
-def _steps(*columns: Sequence[Value]) -> Iterator[Value]:
-    return (step for column in columns for each in column for step in (each if isinstance(each, tuple) else (each,)))

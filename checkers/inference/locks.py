@@ -190,7 +190,7 @@ def _read_arguments(view: OperationView, lock_ops: Sequence[_LockOperation], mod
             case name if name is not None and not same(name, lock_op.lock):
                 users.setdefault(identity(name), set()).add(lock_op.operation.process)
                 is_bare[index] = True
-    named = [lock_ops[index] for index in np.flatnonzero(is_bare)]
+    named = [lock_ops[index] for index in np.flatnonzero(is_bare).tolist()]
     is_private = all(len(processes) == 1 for processes in users.values())
     has_keys = any(not isinstance(each.lock, Missing) for each in named)
     if len(users) == len(named) > len({each.operation.process for each in named}):

@@ -7,6 +7,8 @@ from collections.abc import Collection, Mapping
 from typing import Any, Final
 
 from ...specs.model import Model
+from ...specs.objects.cas_register import CasRegister
+from ...specs.objects.kv import KeyValue
 from ...specs.objects.registry import MODELS
 from .decisions import Decision
 from .view import OperationView
@@ -70,6 +72,8 @@ def rename_actions(view: OperationView, model: Model[Any] | None) -> None:
     """Give the actions the names that `model` has for them or, without a model, those of the object they suggest."""
     if model is not None and view.actions <= model.actions:
         return
+    if isinstance(model, KeyValue) and view.actions <= CasRegister.actions:
+        return  # exactly the actions of another model, so the name is probably a mistake
     names = _guess_names(view) if model is None else names_in(model, view.actions)
     for action, rows in [(action, view.has_action(action)) for action in names if names[action] != action]:
         remedy = f"to override, pass --actions {action}=ACTION"
@@ -94,7 +98,7 @@ def names_in(model: Model[Any], actions: Collection[str]) -> Mapping[str, str]:
         names = {
             action: name for action, each in candidates.items() for name in reversed(each) if name in model.actions
         }
-        best = max(best, names, key=len)  # type: ignore[arg-type]  # None is no action
+        best = max(best, names, key=len)
     return best
 
 
@@ -109,7 +113,7 @@ def _guess_names(view: OperationView) -> Mapping[str, str]:
     if may_be_queue or not any({*names.values()} <= action_set for action_set in action_sets()):
         from .vocabularies import resolve_names_by_context  # noqa: PLC0415  # rarely needed
 
-        names = resolve_names_by_context(view, plain) or names
+        names = resolve_names_by_context(view, plain, standard) or names
     if {*names.values()} <= _KEY_VALUE_ACTIONS and {*names.values()} & _MAP_ONLY_ACTIONS:
         names = {action: _KEY_VALUE_NAMES.get(name, name) for action, name in names.items()}
     return names if {*names.values()} <= known else {}

@@ -37,7 +37,8 @@ def compare_readings(view: OperationView, workload: KnownWorkload) -> KnownWorkl
 
 def is_refuted(history: History, workload: KnownWorkload) -> bool:
     """Return whether a quick check refutes the history as this workload."""
-    checkers = (workload.checker, workload.model and _linearizable(workload.model, history, explains=False))
+    model = workload.model
+    checkers = (workload.checker, None if model is None else _linearizable(model, history, explains=False))
     return any(isinstance(_check_quickly(checker, history), Refuted) for checker in checkers if checker is not None)
 
 

@@ -23,6 +23,8 @@ _FAILURE_PATTERN: Final = (
     r"(?i)err|fail|time.?d?.?out|denied|reject|refus|conflict|abort|unavail|unknown|full|false|^no"
 )
 
+_REPLACING_ACTIONS: Final = frozenset({"write", "put", "set"})
+
 _IDS: Final = ("id", "value", "uid", "uuid")
 
 
@@ -51,7 +53,7 @@ def set_aside_results(view: OperationView, action: str, *, may_be_false: bool = 
     objects = rows & view.has_type(view.result, Map) & ~view.among(view.result, view.argument[view.has_action(action)])
     plain = [code for code, each in results.items() if _acknowledges(each, is_constant=is_constant)]
     acknowledged = rows & view.among(view.result, plain)
-    if not is_constant:  # a word that is also written may be the previous value
+    if not is_constant and action in _REPLACING_ACTIONS:  # a word that is also written may be the previous value
         acknowledged &= ~view.among(view.result, view.argument[view.has_action(action)])
     others = rows & ~acknowledged & ~objects
     failures = others & view.among(view.result, (code for code, each in results.items() if _may_mean_failure(each)))

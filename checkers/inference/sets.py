@@ -17,9 +17,12 @@ from .view import OperationView
 def reports_changes(view: OperationView, action: str) -> bool:
     """Return whether the results say if the operation changed anything: booleans with a false, or counts 0 and 1."""
     rows = view.has_action(action) & view.is_ok
+    if (view.result[rows] == view.raw_argument[rows]).all():
+        return False
     if view.results(action) == {int}:
-        is_echo = bool((view.result[rows] == view.raw_argument[rows]).all())
-        return not is_echo and {*view.distinct_results(action)} == {0, 1}
+        return {*view.distinct_results(action)} == {0, 1}
+    if view.results(action) == {bool}:
+        return False in view.distinct_results(action)
     results = view.distinct(view.result[rows & (view.result != view.raw_argument)]).values()
     return any(each is False for each in results) and all(isinstance(each, bool | None) for each in results)
 

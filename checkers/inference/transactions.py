@@ -6,14 +6,16 @@ A micro-operation, such as `["r", "x", null]`, is called a *step* here.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Final, TypeGuard
+from typing import Any, Final, TypeGuard
 
 from ...histories.event import Missing
 from ...histories.values import Map, Value, identity
+from ...specs.model import Model
 from .decisions import Decision, interpreted
 from .fields import Field, account_for_fields, other_fields
 from .grammar import KEY, VALUE, field
 from .view import NOTHING, Codes, OperationView
+from .workloads import KnownWorkload, guess_workload, log, long_forks, named_workload
 
 LOG_STEPS: Final = frozenset({"send", "poll"})
 READS: Final = frozenset({"r", "read"})
@@ -25,6 +27,33 @@ _STANDARD_NAMES: Final = {"read": "r", "get": "r", "write": "w", "put": "w", "se
 
 _CONTROL_ACTIONS: Final = frozenset({"assign", "subscribe", "crash", "debug-topic-partitions"})
 """The actions of log clients that do not consist of micro-operations."""
+
+
+def interpret_transactions(view: OperationView, model: Model[Any] | None) -> KnownWorkload | None:
+    """Interpret operations that consist of micro-operations, or return None if they are of another kind."""
+    steps = step_names(view)
+    if (
+        steps & {"read", "write"}
+        or (steps and has_empty_results(view))
+        or (not steps and view.actions == {TRANSACTION})
+    ):
+        normalize_steps(view)
+        steps = step_names(view)
+    if not steps:
+        problem = (
+            'no checker for this yet: transactions that are not lists of reads and writes, such as [["r","x",null]]'
+        )
+        return KnownWorkload("transactions", problem=problem) if model is None and are_opaque(view) else None
+    if steps <= READS_AND_WRITES:
+        rename_to_transactions(view)
+    if model is not None:
+        return named_workload(model)
+    if steps <= LOG_STEPS:
+        return log()
+    if not steps <= READS_AND_WRITES:
+        listed = ", ".join(sorted(steps))
+        return KnownWorkload("transactions", problem=f"no checker for this yet: transactions that consist of {listed}")
+    return long_forks() if is_long_fork_workload(view) else guess_workload(view)
 
 
 def step_names(view: OperationView) -> frozenset[str]:

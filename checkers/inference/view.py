@@ -122,7 +122,8 @@ class OperationView:
 
     def has_action(self, *actions: str) -> Mask:
         """Return the mask of the operations that have one of these actions now."""
-        return np.array([name in actions for name in self._action_names], dtype=np.bool_)[self._columns["action"]]
+        codes: Codes = self._columns["action"]
+        return np.array([name in actions for name in self._action_names], dtype=np.bool_)[codes]
 
     def had_action(self, *actions: str) -> Mask:
         """Return the mask of the operations that were recorded with one of these actions."""
@@ -130,7 +131,8 @@ class OperationView:
 
     def has_value(self, codes: Codes) -> Mask:
         """Return the mask of the codes that stand for a value other than null."""
-        return self._type_indices()[codes] >= len(NOTHING)
+        mask: Mask = self._type_indices()[codes] >= len(NOTHING)
+        return mask
 
     def has_type(self, codes: Codes, *types: type) -> Mask:
         """Return the mask of the codes that stand for a value of one of these types."""

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from typing import Final, NamedTuple, TypeAlias
 
-from .names import standard_names
 from .view import NOTHING, OperationView
 
 Test: TypeAlias = Callable[[OperationView, Mapping[str, str]], bool]
@@ -34,9 +33,16 @@ def _vocabulary(matches: Test | None, **synonyms: str) -> _Vocabulary:
     )
 
 
-def resolve_names_by_context(view: OperationView, plain: Mapping[str, str]) -> Mapping[str, str] | None:
-    """Return the standard name of each action, given its `plain_name`, if all belong to one kind of object."""
-    standard = standard_names()
+def resolve_names_by_context(
+    view: OperationView, plain: Mapping[str, str], standard: Mapping[str, str]
+) -> Mapping[str, str] | None:
+    """Return the standard name of each action, if all of them belong to one kind of object.
+
+    Args:
+        view: The operations.
+        plain: The `plain_name` of each action.
+        standard: The standard action for each synonym that needs no context.
+    """
     for vocabulary, matches in _VOCABULARIES:
         names = {
             action: vocabulary.get(name) or vocabulary.get(standard.get(name, "")) for action, name in plain.items()

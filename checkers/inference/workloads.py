@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, Final, NamedTuple
 
 from ...histories.values import identity
-from ...specs.model import Model
+from ...specs.model import Model, model_name
 from ...specs.objects.append_list import AppendList
 from ...specs.objects.bag import Bag
 from ...specs.objects.counter import Counter as CounterModel
@@ -85,6 +85,11 @@ _AMBIGUOUS_ARRAYS: Final = (
 WRITE_SET_NAME: Final = "set of writes"
 
 
+def named_workload(model: Model[Any]) -> KnownWorkload:
+    """Return the workload of a model that the user or the header named."""
+    return KnownWorkload(model_name(model), model=model)
+
+
 def log() -> KnownWorkload:
     from ..invariants import Logs
 
@@ -137,14 +142,6 @@ def _nothing_answered(view: OperationView) -> str:
     if not view.is_ok.any():
         return f"nothing was proven: no operation succeeded; {advice}"
     return f"nothing was proven: no read succeeded; {advice}" if reads.any() and not (reads & view.is_ok).any() else ""
-
-
-def _match_bank(view: OperationView) -> KnownWorkload | None:
-    if "transfer" not in view.actions or not view.actions <= {"read", "transfer"}:
-        return None
-    from .banks import bank_workload
-
-    return bank_workload(view)
 
 
 def _match_set(view: OperationView) -> KnownWorkload | None:
@@ -267,7 +264,6 @@ def _match_echo(view: OperationView) -> KnownWorkload | None:
 
 
 _MATCHERS: Final[Sequence[Callable[[OperationView], KnownWorkload | None]]] = (
-    _match_bank,
     _match_set,
     _match_deque,
     _match_write_set,
