@@ -78,7 +78,9 @@ def split_key(action: str, recorded: Value, keys: Collection[Value] = ()) -> Req
                 ((field_name, value),) = recorded.items()
                 value = unwrap_argument(action, value) if action in CAS_ACTIONS else value
                 return (field_name, value) if field_name in keys else None
-            if isinstance(key, Missing) or isinstance(argument, Missing):
+            if isinstance(argument, Missing) and not isinstance(key, Missing):
+                return _split_with_value(action, key, fields)
+            if isinstance(key, Missing):
                 return None
             return key, argument if action not in KEY_ONLY_ACTIONS else MISSING
         case (key, old, new) if action in CAS_ACTIONS and _is_key(key):
@@ -89,11 +91,20 @@ def split_key(action: str, recorded: Value, keys: Collection[Value] = ()) -> Req
             action in VALUE_ACTIONS or (action in KEY_ONLY_ACTIONS and value is None)
         ):
             return key, value if action in VALUE_ACTIONS else MISSING
+        case (key, value) if action == "delete" and _is_key(key) and value not in keys:  # not two keys
+            return key, value
         case (key,) if action in KEY_ONLY_ACTIONS and _is_key(key):
             return key, MISSING
         case key if action in KEY_ONLY_ACTIONS and _is_key(key):
             return key, MISSING
     return None
+
+
+def _split_with_value(action: str, key: Value, fields: Mapping[str, Value]) -> Request | None:
+    """Split a write that has further fields, or a delete that has a value. Further fields of a delete may name keys."""
+    value = field(fields, VALUE)
+    is_allowed = action in VALUE_ACTIONS or (action == "delete" and len(fields) == 2)
+    return (key, value) if is_allowed and not isinstance(value, Missing) else None
 
 
 def unwrap_argument(action: str, recorded: Value) -> Value:

@@ -11,10 +11,12 @@ from ...histories.columnar.columns import ABSENT
 from ...histories.event import MISSING, Kind
 from ...histories.values import Map, Value, same
 from .decisions import Unclear, ignored, interpreted, unchecked
-from .fields import Field, account_for_fields, leaves
+from .fields import Field, account_for_fields, leaves, other_fields
 from .grammar import (
+    KEY,
     KEY_ONLY_ACTIONS,
     READ_ACTIONS,
+    VALUE,
     VALUE_ACTIONS,
     Request,
     is_acknowledgement,
@@ -105,7 +107,12 @@ def _move_keys(view: OperationView, keyless: Mask, requests: Mapping[str, Mappin
         arguments = view.translate(view.argument, {code: value for code, (_, value) in parsed.items()})
         view.apply(KEY_FROM_ARGUMENT, rows, key=keys, argument=arguments)
         has_payload = [code for code, each in view.distinct(view.raw_argument[rows]).items() if _is_message(each)]
-        account_for_fields(view, rows & view.among(view.raw_argument, has_payload), "request", envelope_fields)
+        unused = _fields_beside_entry if action in VALUE_ACTIONS else envelope_fields
+        account_for_fields(view, rows & view.among(view.raw_argument, has_payload), "request", unused)
+
+
+def _fields_beside_entry(recorded: Value, _value: Value) -> Iterator[Field]:
+    return other_fields(recorded, KEY, VALUE)
 
 
 def _is_message(recorded: Value) -> bool:

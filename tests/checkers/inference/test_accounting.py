@@ -97,6 +97,8 @@ BANK = '; 1 read -> {"a":0,"b":5}; 1 read -> {"a":0,"b":5}'
         ("0 write 1 -> ERROR; 1 read -> null", "register", "write.result"),
         ('0 put ["x",1] -> null; 1 get x -> {"key":"y","value":1}', None, "response.key"),
         ('0 put ["x",1] -> null; 1 get {"key":"x","header":{"stale":true}} -> null', None, "request.header.stale"),
+        ('0 put {"key":"x","value":1,"ttl":5} -> null; 1 get x -> null', None, "request.ttl"),
+        ('0 put ["x",1] -> null; 0 delete {"key":"x","value":2} -> null; 1 get x -> 1', None, "delete.argument"),
         ("0 put x: 1 -> x: null; 1 get x: 4 -> x: 1", None, "get.argument"),
         ("0 put x: 1 -> x: null; 0 delete x: 2 -> x: null; 1 get x: -> x: 1", None, "delete.argument"),
         ("0 put x: 1 -> x: null; 0 delete x: -> x: 3; 1 get x: -> x: null", "kv", "delete.result"),
@@ -174,3 +176,9 @@ def test_a_delete_with_a_value_does_not_make_checkers_contradict_each_other(valu
     assert not found.contradiction
     assert verdict_name(found.verdict) == ("refuted" if value == 7 else "undecided")
     assert found.about.history[2].value is MISSING
+
+
+@pytest.mark.parametrize(("argument", "expected"), [('["x",7]', "refuted"), ('["y","x"]', "undecided")])
+def test_a_delete_may_carry_a_key_and_a_value_but_not_two_keys(argument, expected):
+    text = f'0 put ["x",7] -> null; 0 delete {argument} -> null; 1 get x -> 7'
+    assert verdict_name(assess(history(text)).verdict) == expected
