@@ -123,7 +123,7 @@ class Assessment:
     @property
     def includes_frontier(self) -> bool:
         """Whether the output includes the weakest violated and the strongest satisfied models."""
-        return self.question.frontier and self.own is None and not self.contradiction
+        return self.question.frontier and self.own is None and not self.contradiction and not self.about.is_ambiguous
 
     def to_json(self) -> dict[str, Any]:
         """Return the assessment as a JSON object."""

@@ -65,7 +65,11 @@ def cas_values(view: OperationView) -> Iterator[Value]:
 
 def initial_values(view: OperationView, model: Model[Any] | None) -> Iterator[Value]:
     """Yield the initial value, and its parts: it may list the elements of a container, or a value for each key."""
-    initials = [view.header.initial, None if model is None else cells_start(model)]
+    initials = [
+        view.header.initial,
+        None if model is None else cells_start(model),
+        *view.header.initial_by_key.values(),
+    ]
     for initial in initials:
         if not isinstance(initial, Missing):
             parts = initial.values() if isinstance(initial, Map) else initial if isinstance(initial, tuple) else ()

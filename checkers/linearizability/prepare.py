@@ -270,7 +270,8 @@ def _validate_operation(history: History, model: Model[Any], operation: Operatio
     if operation.action not in model.actions:
         raise UsageError(
             f"the model {model_name(model)} has no action {operation.action!r}, which process {operation.process} "
-            f"invokes at event {operation.invocation}; it has {', '.join(sorted(model.actions))}"
+            f"invokes at event {operation.invocation}; it has {', '.join(sorted(model.actions))}. "
+            f"Pass --actions {operation.action}=ACTION, or {operation.action}=ignore if it changes nothing"
         )
     validate = get_validate(model)
     if validate is not None:
