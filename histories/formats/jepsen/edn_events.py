@@ -36,12 +36,14 @@ _PLAIN_DEPTH: Final = 32
 _FIRST_MAP: Final = re.compile(
     rb"(?:[\s,]+|;[^\n]*\n|#_\s*(?:(?!\{\s*:)\S)*)*+[\[(]?(?:[\s,]+|;[^\n]*\n)*+(?:#[\w.$-]+\s*)?\{\s*:"
 )
-_LIST: Final = re.compile(rb":[\w./*+!?-]+[\s,]*(?=[\[(](?:[\s,]|;[^\n]*\n)*(?:#[\w.$-]+\s*)?\{)")
-"""A map key whose value is a list of maps."""
-_BRACKET_OR_TYPE: Final = re.compile(
-    rb"(?P<opens>[\[({])|(?P<closes>[\])}])|:type[\s,]+:(?:" + "|".join(Kind).encode() + rb")\b"
-)
-"""A bracket, or an event's `:type` entry."""
+_LIST: Final = rb":[\w./*+!?-]++[\s,]*+(?P<list>[\[(])(?:[\s,]|;[^\n]{0,1000}+\n)*+(?:#[\w.$-]++\s*+)?\{"
+"""A map key whose value is a list of maps, up to the brace of the first map."""
+_TYPE: Final = re.compile(rb":type[\s,]+:(?:" + "|".join(Kind).encode() + rb")\b")
+_TEXT: Final = rb""""[^"\\]*+(?:\\.[^"\\]*+)*+"?|\\.|#<[^<>\n]*+>|(?<=#object\[)\[++|\[{1,9}+L[\w$.]++;"""
+"""A form that may contain unmatched brackets: a string, a character, an unreadable object or an array class."""
+_BRACKET_OR_TYPE: Final = re.compile(rb"(?P<text>%s)|(?P<opens>[\[({])|(?P<closes>[\])}])|%s" % (_TEXT, _TYPE.pattern))
+"""Such a form, a bracket, or an event's `:type` entry."""
+_LIST_BRACKET_OR_TYPE: Final = re.compile(_LIST + b"|" + _BRACKET_OR_TYPE.pattern)
 _WORD: Final = re.compile(r"[A-Za-z_][\w-]*(?:/[A-Za-z_][\w-]*)?", re.ASCII)
 _INTEGER: Final = re.compile(r"0|-?[1-9]\d{0,17}", re.ASCII)
 
@@ -67,8 +69,20 @@ def find_event_list(head: bytes) -> int:
     Raises:
         MalformedHistory: There are several such lists.
     """
-    lists = _LIST.finditer(head) if head.lstrip().startswith(b"{") else ()
-    offsets = [match.end() for match in lists if recognize(head[match.end() :])]
+    if not head.lstrip().startswith(b"{") or not _TYPE.search(head):
+        return 0
+    offsets: list[int] = []
+    lists: list[int] = []  # for each open bracket, the offset of the list whose first map it starts, or 0
+    for token in _LIST_BRACKET_OR_TYPE.finditer(head):
+        if token.lastgroup == "list":
+            lists += (0, token.start("list"))
+        elif token.lastgroup == "opens":
+            lists.append(0)
+        elif token.lastgroup == "closes":
+            del lists[-1:]
+        elif token.lastgroup is None and lists and lists[-1]:
+            offsets.append(lists[-1])
+            lists[-1] = 0
     if len(offsets) > 1:
         raise MalformedHistory("found a second list of events", hint="Put each list in its own file")
     return offsets[0] if offsets else 0

@@ -3,6 +3,10 @@
 Keywords (without the colon), symbols and characters become strings. Vectors and lists become arrays, sets become sorted
 arrays, and maps and records become objects. Ratios, decimals that a float cannot represent, and values with other tags
 become strings.
+
+Jepsen writes its files with Clojure's printer, whose output is more than EDN. Regular expressions (`#"a+"`), vars
+(`#'ns/f`), unreadable objects (`#<Foo>`), array classes and the `#` of an elided collection become strings, and metadata
+is dropped. Inside an error, which no verdict depends on, even an invalid map, string or number is kept as it is written.
 """
 
 from __future__ import annotations
@@ -17,13 +21,16 @@ from ...values import Map, Value, check_depth, to_json
 
 _TOKEN: Final = re.compile(
     r"""[\s,]*+(
-        "[^"\\]*+(?:\\.[^"\\]*+)*+" | ".*+          # a string; the last one may continue in the next chunk
-      | [\[\](){}] | \#[{_] | ;[^\n]*+
+        \#?"[^"\\]*+(?:\\.[^"\\]*+)*+" | \#?".*+    # a string or regex; the last one may continue in the next chunk
+      | \[(?: (?<=\#object\[\[)\[*+[A-Z][^\s\]]*+ | \[{0,9}+L[\w$]++(?:\.[\w$]++)++;(?:@\w++)? )   # an array class
+      | [\[\](){}^] | \#[{_] | ;[^\n]*+
+      | \#<(?:->|[^<>\n]|<[^<>\n]*+>){0,2000}>      # an unreadable object
+      | \#\(                                        # a function literal
       | \\(?:[^\s,\[\](){}";]++|.) | [^\s,\[\](){}";]++
     )""",
     re.VERBOSE | re.DOTALL,
 )
-_STRING: Final = re.compile(r'"[^"\\]*+(?:\\.[^"\\]*+)*+"', re.DOTALL)
+_STRING: Final = re.compile(r'#?"[^"\\]*+(?:\\.[^"\\]*+)*+"', re.DOTALL)
 _STRING_ENDS: Final = re.compile(r'[^"\\]*+(?:\\.[^"\\]*+)*+"', re.DOTALL)
 _NUMBER: Final = re.compile(r"[+-]?\d+(?P<fraction>\.\d*)?(?P<exponent>[eE][+-]?\d+)?[NM]?", re.ASCII)
 _RECORD: Final = re.compile(r"#(?:[\w$-]+\.)+[A-Z]\w*")
@@ -32,8 +39,15 @@ _ESCAPED: Final = {"n": "\n", "t": "\t", "r": "\r", "b": "\b", "f": "\f", '"': '
 _CHARACTERS: Final = {
     "newline": "\n", "space": " ", "tab": "\t", "return": "\r", "formfeed": "\f", "backspace": "\b",
 }  # fmt: skip
-_CLOSES: Final = {"[": "]", "(": ")", "{": "}", "#{": "}"}
-_OPENS: Final = _CLOSES.keys() | {"#_"}
+_CLOSES: Final = {"[": "]", "(": ")", "{": "}", "#{": "}", "#(": ")"}
+_BRACKETS_CLOSING: Final = frozenset("])}")
+_DISCARDS: Final = frozenset({"#_", "^"})
+"""The prefixes of a value that is dropped."""
+_QUOTES: Final = frozenset({"'", "`", "~", "~@", "@"})
+"""The prefixes that the pretty printer writes before a collection."""
+_TAG: Final = re.compile(r"""#(?![#'"\s,]|<.*>\Z).""", re.DOTALL)
+_ERROR_KEYS: Final = ("error", "exception")
+_ERROR_TAGS: Final = frozenset({"#error", "#object"})
 PAIR_TAG: Final = "#jepsen.independent"
 """The prefix of Jepsen's tag for a key-value pair."""
 _PLAIN_TAGS: Final = ("#inst", "#uuid", PAIR_TAG)
@@ -52,6 +66,8 @@ def parse_edn(text: str, *, depth_max: int) -> Value:
     Raises:
         MalformedHistory: It does not hold exactly one value, or the value is nested deeper than `depth_max`.
     """
+    if text.endswith("#error {"):  # the first line of an exception, in a log that is read line by line
+        return text
     reader = EdnReader(depth_max=depth_max)
     forms: list[Value] = reader.feed(text)
     if reader.is_open or len(forms) != 1:
@@ -63,18 +79,25 @@ def parse_edn(text: str, *, depth_max: int) -> Value:
 
 def split_edn(text: str) -> tuple[str, str]:
     """Split `text` after its first value. If that value is incomplete, all of `text` is the first part."""
-    depth = 0
+    depth, values = 0, 1
     for match in _TOKEN.finditer(text):
         lexeme = match[1]
         if lexeme in _CLOSES:
             depth += 1
-        elif lexeme in "])}":
+        elif lexeme in _BRACKETS_CLOSING:
             depth -= 1
-        elif lexeme[0] == ";" or (lexeme[0] == "#" and lexeme[1:2] != "#"):
+        elif lexeme[0] == ";" or _is_prefix(lexeme):
+            values += depth == 0 and lexeme in _DISCARDS
             continue  # a value follows
-        if depth <= 0:
+        values -= depth <= 0
+        if not values:
             return text[: match.end()], text[match.end() :]
     return text, ""
+
+
+def _is_prefix(lexeme: str) -> bool:
+    """Return whether `lexeme`, which is not a bracket, applies to the value after it."""
+    return lexeme == "^" or lexeme in _QUOTES or _TAG.match(lexeme) is not None
 
 
 class EdnReader:
@@ -143,16 +166,31 @@ class EdnReader:
     def _has_open_tag(self) -> bool:
         """Whether a tag or `#_` is waiting for its value."""
         opening = self._stack[-1][0]
-        return opening[:1] == "#" and opening != "#{"
+        return bool(opening) and opening not in _CLOSES
+
+    @property
+    def _in_error(self) -> bool:
+        """Whether the current value is part of an error or of a printed object."""
+        return any(
+            opening in _ERROR_TAGS or (opening == "{" and len(items) % 2 and items[-1] in _ERROR_KEYS)
+            for opening, items in self._stack
+        )
 
     def _parse_lexeme(self, lexeme: str) -> Any:
         """Return the value of `lexeme`, or `_NONE` for an opening token or a comment."""
         if lexeme[0] == ";":
             return _NONE
-        if lexeme in _OPENS or (lexeme[0] == "#" and lexeme[1:2] != "#"):
+        if lexeme in _BRACKETS_CLOSING:
+            return self._close(lexeme)
+        if lexeme in _CLOSES or _is_prefix(lexeme):
             self._open(lexeme)
             return _NONE
-        return self._close(lexeme) if lexeme in "])}" else self._atom(lexeme)
+        try:
+            return self._atom(lexeme)
+        except MalformedHistory:
+            if self._in_error:
+                return lexeme
+            raise
 
     def _tokens(self, text: str) -> list[str]:
         if self._string:
@@ -163,7 +201,7 @@ class EdnReader:
             text = "".join((*self._string, text))
             self._string.clear()
         tokens: list[str] = _TOKEN.findall(text)
-        if tokens and tokens[-1][0] == '"' and _STRING.fullmatch(tokens[-1]) is None:
+        if tokens and tokens[-1].startswith(('"', '#"')) and _STRING.fullmatch(tokens[-1]) is None:
             self._string.append(tokens.pop())
         return tokens
 
@@ -185,13 +223,17 @@ class EdnReader:
         if _CLOSES.get(opening) != lexeme:
             raise MalformedHistory(f"unmatched {lexeme!r}", hint="A bracket may be missing before it")
         if opening == "{":
-            return _map(items)
+            try:
+                return _map(items)
+            except MalformedHistory:
+                if not self._in_error:
+                    raise
         return tuple(_sorted(items) if opening == "#{" else items)
 
     def _end_tag(self) -> None:
         """Apply the open tag to the value that was just read."""
         tag, (value,) = self._stack.pop()
-        if tag == "#_":
+        if tag in _DISCARDS:
             return
         self.tags.add(tag)
         if tag.startswith("#:") and isinstance(value, Map):
