@@ -13,6 +13,9 @@ from . import embedded_events, short
 from .codec import Codec, PartialHistory, Writer
 from .jepsen import edn_events, jepsen_json, jepsen_log, kv_log
 from .json import json_array, jsonl
+from .json.objects import first_object
+from .line_based.fields import FIELDS
+from .sampling import sample_log_lines, sample_starts
 from .tables import csv_table, logfmt, records
 from .third_party import etcd, otlp, porcupine
 
@@ -36,11 +39,16 @@ LONG_HEAD_BYTES: Final = 1 << 20
 """How far to search for the first event if other output precedes it."""
 
 _BANNER_BYTES: Final = 1 << 16
-"""The maximum size of a banner before the history. Detection is retried at each of its lines."""
+"""The maximum size of a banner before the history."""
 
 _INVOKE: Final = str(Kind.INVOKE).encode()
-_INVOKE_OFFSET_MAX: Final = 500
-"""After a banner, the word `invoke` must occur within this many bytes of the start of the history."""
+_LOGFMT_HEAD_BYTES: Final = 1 << 18
+_FIRST_LINE_BYTES: Final = 1 << 10
+_ANY_LINE: Final[Sequence[Codec]] = (jepsen_log, csv_table, logfmt)
+"""The formats that are recognized by any of many lines. The others look only at the start of the text."""
+_FIRST_FIELD: Final = re.compile(rb'\s*\[?\s*\{\s*"([^"]*)"')
+_EVENT_FIELDS: Final = FIELDS | {"upheld", "index"}
+_SHORT_EVENT: Final = re.compile(rb"^\S+[ \t]+(\S+)[ \t]+(\S+)", re.MULTILINE)
 
 
 def find_format(name: str, codecs: Sequence[C]) -> C:
@@ -70,6 +78,8 @@ def detect_format(source: Source, draft: PartialHistory, codecs: Sequence[Codec]
     if draft.columns and detected not in {porcupine, etcd, otlp}:
         is_logfmt = detected is logfmt or logfmt.has_named_column(head, draft.columns)
         return records if head.lstrip()[:1] in {b"{", b"["} else logfmt if is_logfmt else csv_table
+    if detected in {None, json_array} and _is_other_document(source):
+        raise _unknown_format_error(head)
     if detected:
         return detected
     if records.has_operation_rows(head):
@@ -83,35 +93,54 @@ def detect_format(source: Source, draft: PartialHistory, codecs: Sequence[Codec]
     raise _unknown_format_error(head)
 
 
+def _is_other_document(source: Source) -> bool:
+    """Return whether `source` starts with a huge JSON object that is no event, which would be slow to decode."""
+    first_field = _FIRST_FIELD.match(source.head())
+    if source.is_enclosed or first_field is None or first_field[1].decode(errors="replace") in _EVENT_FIELDS:
+        return False
+    head = source.head(LONG_HEAD_BYTES)
+    return len(head) == LONG_HEAD_BYTES and b"\n" not in head and not first_object(head)
+
+
 def _detect(source: Source, codecs: Sequence[Codec] = CODECS) -> Codec | None:
     """Detect the format of events that are bare, nested in an object, or embedded in log lines."""
     if detected := _first_match(codecs, source.head()):
         return detected
     head = source.head(LONG_HEAD_BYTES)
-    if _INVOKE in head and (detected := _detect_embedded(source, head, codecs)):
+    lines = sample_log_lines(head)
+    if _INVOKE in head and (detected := _detect_embedded(source, head, lines, codecs)):
         return detected
-    if records in codecs and embedded_events.is_log_of_rows(head):
+    if records in codecs and embedded_events.is_log_of_rows(b"".join(lines)):
         source.rewrite(embedded_events.extract_row)
         return records
-    return logfmt if logfmt in codecs and logfmt.recognize(head) else None
+    return logfmt if logfmt in codecs and logfmt.recognize(head[:_LOGFMT_HEAD_BYTES]) else None
 
 
-def _detect_embedded(source: Source, head: bytes, codecs: Sequence[Codec]) -> Codec | None:
-    """Detect the format of events that are nested in an object or embedded in log lines."""
+def _detect_embedded(source: Source, head: bytes, lines: Sequence[bytes], codecs: Sequence[Codec]) -> Codec | None:
+    """Detect the format of events that are nested in an object, or embedded in the sampled `lines` of a log."""
+    anchored, log = [codec for codec in codecs if codec not in _ANY_LINE], b"".join(lines)
     if (at := json_array.find_event_list(head) or edn_events.find_event_list(head)) and (
-        detected := _first_match(codecs, head[at:])
+        detected := _first_match(anchored, head[at:])
     ):
         source.skip(at)
         source.is_enclosed = True
         return detected
-    if jepsen_log in codecs and jepsen_log.recognize(head):
+    if jepsen_log in codecs and jepsen_log.recognize(log):
         return jepsen_log
-    if embedded_events.is_log(head) and (
-        detected := _first_match(codecs, b"".join(map(embedded_events.extract_event, head.splitlines(keepends=True))))
-    ):
-        source.rewrite(embedded_events.extract_event)
-        return detected
-    return None
+    if not embedded_events.is_log(log):
+        return None
+    events = b"".join(map(embedded_events.extract_event, lines))
+    detected = _first_match([codec for codec in codecs if codec not in {csv_table, logfmt}], events)
+    if detected is None or (detected is short and len(head) > _BANNER_BYTES and not _has_operation(events)):
+        return None
+    source.rewrite(embedded_events.extract_event)
+    return detected
+
+
+def _has_operation(events: bytes) -> bool:
+    """Return whether some action is both invoked and completed. Prose such as `will invoke it` only looks like an event."""
+    pairs = {(kind == _INVOKE, action) for kind, action in _SHORT_EVENT.findall(events)}
+    return any(is_invocation and (False, action) in pairs for is_invocation, action in pairs)
 
 
 def _first_match(codecs: Sequence[Codec], head: bytes) -> Codec | None:
@@ -125,17 +154,21 @@ def _detect_after_banner(source: Source, draft: PartialHistory) -> Codec | None:
         MalformedHistory: There are such lines and reading is not lenient.
     """
     head = source.head(_BANNER_BYTES)
-    for at in (match.end() for match in re.finditer(rb"\n(?=[^\S\n]*\S)", head)):
-        rest = head[at : at + HEAD_BYTES]
-        if (_INVOKE in rest[:_INVOKE_OFFSET_MAX] or rest.startswith((b'{"', b"[{", b"[\n"))) and (
-            detected := _first_match(CODECS, rest)
-        ):
+    for at in sample_starts(head):
+        if detected := _match_at_start(head[at : at + HEAD_BYTES]):
             line = head.count(b"\n", 0, at) + 1
             message = f"not an event; the history starts on line {line}. Pass --lenient to skip the lines before it"
             draft.skip_or_raise(MalformedHistory(message, line=1))
             source.skip(at)
             return detected
     return None
+
+
+def _match_at_start(text: bytes) -> Codec | None:
+    """Return the format of a history that starts on the first line of `text`."""
+    lines = text.split(b"\n", 2)
+    start = b"\n".join(lines[: 2 if text.startswith(b'"{""upheld""') else 1])[:_FIRST_LINE_BYTES] + b"\n"
+    return next((codec for codec in CODECS if codec.recognize(start if codec in _ANY_LINE else text)), None)
 
 
 def is_history(source: Source) -> bool:
