@@ -2,21 +2,28 @@
 
 from __future__ import annotations
 
+import dataclasses
 from pathlib import Path
+
+from msgspec.structs import replace
 
 from ..checkers.verdict import describe
 from ..harness.campaigns.store import Store
+from ..harness.locations import locate_module
 from ..harness.plan import Plan, module_of
 from ..harness.simulator.run import Run, Simulator
 from ..harness.world import ReplayOptions, World
 from . import verification
-from .registry import Registry, open_registry
+from .registry import BUILT_IN, Registry, open_registry
 from .verification import ReplayResult
 
 
 def open_plan_registry(path: Path, options: ReplayOptions) -> Registry:
     """Return a registry that includes the system of the plan at `path`, and warn about broken plug-ins."""
-    registry = open_registry(options.modules or filter(None, [module_of(path)]))
+    module = "" if options.modules else module_of(path)
+    if module and module not in BUILT_IN:
+        options.announce(imports=[locate_module(module, path.parent)])
+    registry = open_registry(options.modules or filter(None, [module]))
     for problem in registry.problems:
         options.warn(problem)
     return registry
@@ -33,6 +40,9 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
     @classmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> ReplayResult:
         """Run the plan with a full trace, check its claims, and save the new run."""
-        result = verification.replay(path, open_plan_registry(path, options))
-        cls.save(result, options.store, f"replay-{result.digest[:12]}")
+        registry = open_plan_registry(path, options)
+        result = verification.replay(path, registry)
+        name, plan = f"replay-{result.digest[:12]}", result.run.plan
+        plan = Store(options.store).with_module(plan, name, registry.origin_of(plan.system))
+        cls.save(replace(result, run=dataclasses.replace(result.run, plan=plan)), options.store, name)
         return result

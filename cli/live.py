@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import asdict, dataclass
+from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 from .options import STORE, StoreOption
@@ -77,6 +78,7 @@ def live(
     Each server runs on loopback in its own directory, and stops when this command ends. The logs, plan and history are
     saved in the store.
     """
+    from ..harness.locations import relative_word
     from ..harness.modules import load_object, resolve_model
     from ..harness.servers.generation import fault_names
     from ..harness.servers.world import ClusterConfig, run_on_new_cluster
@@ -100,7 +102,7 @@ def live(
         result = run_on_new_cluster(
             ClusterConfig(**asdict(servers)),
             fault_names(faults),
-            lambda cluster, **client: cluster.exercise(model=model, **client, **workload),
+            lambda cluster, **client: cluster.exercise(model=relative_word(model, Path.cwd()), **client, **workload),
             store,
             output.print_error,
         )

@@ -28,6 +28,8 @@ def replay(
 
     Exits with 1 if the run is refuted (for any variant), 0 if the failure no longer occurs, and 2 if the run differs
     although the code is unchanged.
+
+    A plan can name code to import or run, which is listed on standard error. Replay only plans that you trust.
     """
     from ..harness.campaigns.store import Store
     from ..harness.world import ReplayOptions, find_plan, load_world

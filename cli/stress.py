@@ -39,7 +39,9 @@ def stress(
     threads: Annotated[int, Option(min=1, help="Number of concurrent threads.")] = 3,
     operations: Annotated[int, Option(min=1, help="Maximum operations per thread.")] = 4,
     runs: Annotated[int, Option(min=1, help="Maximum number of runs.")] = 1000,
-    replay: Annotated[Path | None, Option(metavar="FILE", help="Replay a failure from its stress.json.")] = None,
+    replay: Annotated[
+        Path | None, Option(metavar="FILE", help="Replay a failure from its stress.json; runs its code.")
+    ] = None,
     store: StoreOption = STORE,
 ) -> Status:
     """Test a Python object for thread safety.
@@ -51,13 +53,14 @@ def stress(
     """
     from ..harness.threads.campaign import ThreadsWorld
     from ..harness.threads.campaign import stress as run_stress
-    from ..harness.world import ReplayOptions
+    from ..harness.world import ReplayOptions, find_plan
 
     if (factory is None) is (replay is None) or (factory is not None and model is None):
         raise UsageError(_usage_hint(factory, replay))
     with output.progress(f"stressing {factory or replay}"):
         if replay is not None:
-            result = ThreadsWorld.replay(replay, ReplayOptions(store=store))
+            path = find_plan(replay).path if replay.is_dir() else replay
+            result = ThreadsWorld.replay(path, ReplayOptions(store=store, warn=output.print_error))
         else:
             result = run_stress(
                 factory or "",

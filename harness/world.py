@@ -45,6 +45,13 @@ class ReplayOptions:
     modules: Sequence[str] = ()
     warn: Callable[[str], None] = lambda _: None
 
+    def announce(self, *, imports: Iterable[str] = (), command: str = "") -> None:
+        """Tell the user which code the plan is about to import or run. A world calls this before it does either."""
+        actions = [f"imports {each}" for each in dict.fromkeys(imports) if each]
+        for action in (*actions, *([f"runs {command}"] if command else [])):
+            # A plan must not be able to erase this line with control characters.
+            self.warn("the plan " + "".join(each if each.isprintable() else ascii(each)[1:-1] for each in action))
+
 
 class PlanRunner(ABC, Generic[PlanT, RunT]):
     """The part of a `World` that runs plans. An instance holds the system under test.
@@ -101,6 +108,8 @@ class World(PlanRunner[PlanT, RunT], Generic[PlanT, RunT, CheckedT]):
     @abstractmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> object:
         """Run the saved plan at `path` again and check it.
+
+        Call `options.announce` before importing or running any code that the plan names.
 
         Returns:
             A `Verdict`, or a result for which `cli.worlds.PRINTERS` has an entry under the world's name.

@@ -25,6 +25,7 @@ from ...histories.event import Event, Kind, Process
 from ...histories.formats import trace
 from ...histories.formats.json import jsonl
 from ...histories.history import HistoryBuilder
+from ..locations import relative_origin, relative_word
 from ..plan import Plan, read_plan, write_plan
 from ..simulator.run import Run, Simulator, header_of
 from ..world import MANIFEST_FILE, PLAN_FILE, encode_manifest
@@ -81,16 +82,23 @@ class Store:
         return self.write(run.plan.system, name, files, world=world)
 
     def with_source(self, plan: Plan, name: str, origin: str) -> Plan:
-        """Return the plan to save under `name`, with the system's module and the digest of its source code.
-
-        The module's path is made relative to the run's folder, so that the plan does not depend on the store's
-        location.
-        """
-        folder = self.root.absolute() / plan.system / name
-        module = Path(os.path.relpath(origin, folder)).as_posix() if origin.endswith(".py") else origin
-        is_built_in = origin.partition(".")[0] == __name__.partition(".")[0]
+        """Return the plan to save under `name`, with the system's module and the digest of its source code."""
         source = code_digest(filter(None, [origin]))
-        return replace(plan, module="" if is_built_in else module, expect=replace(plan.expect, source=source))
+        return replace(self.with_module(plan, name, origin), expect=replace(plan.expect, source=source))
+
+    def with_module(self, plan: Plan, name: str, origin: str) -> Plan:
+        """Return the plan to save under `name`, with the system's module relative to the run's folder."""
+        is_built_in = origin.partition(".")[0] == __name__.partition(".")[0]
+        return replace(plan, module="" if is_built_in else relative_origin(origin, self.root / plan.system / name))
+
+    def with_relative_program(self, plan: Plan, name: str) -> Plan:
+        """Return the plan to save under `name`, with its program, if it has one, relative to the run's folder."""
+        if plan.program is None:
+            return plan
+        home = Path(plan.program.home).absolute()
+        command = tuple(relative_word(word, home) for word in plan.program.command)
+        relative_home = os.path.relpath(home, (self.root / plan.system / name).resolve())
+        return replace(plan, program=replace(plan.program, command=command, home=relative_home))
 
     def write(
         self, system: str, name: str, files: Mapping[str, bytes], *, world: str, plan_file: str = PLAN_FILE
@@ -141,7 +149,7 @@ class Store:
         """Yield a history builder that writes each event immediately to this process's `running-` folder."""
         folder = self.root.absolute() / plan.system / f"{_running_prefix(os.getppid())}{os.getpid()}"
         folder.mkdir(parents=True, exist_ok=True)
-        write_atomically(folder / "plan.json", write_plan(plan))
+        write_atomically(folder / "plan.json", write_plan(self.with_relative_program(plan, folder.name)))
         temporary = folder / ".history.jsonl"
         with temporary.open("wb", buffering=0) as file:
             file.write(jsonl.encode_header(header_of(plan)))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import os
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, Literal
@@ -96,12 +95,11 @@ def run_program(
 def save_run(checked: ProgramRun, store: Store, name: str, *, world: str) -> Path:
     """Save the run with the node logs and an EDN history for Elle, and return its folder."""
     plan, program = checked.run.plan, checked.program
-    home = os.path.relpath(program.home, store.root.resolve() / SYSTEM / name)
     expect = Expectation(
         "" if program.time == "real" else checked.run.digest,
         {plan.workload: checked.anomaly} if checked.anomaly else {},
     )
-    run = dataclasses.replace(checked.run, plan=replace(plan, program=replace(program, home=home), expect=expect))
+    run = dataclasses.replace(checked.run, plan=replace(store.with_relative_program(plan, name), expect=expect))
     folder = store.save(name, run, [{"claim": plan.workload, **describe(checked.verdict)}], world=world)
     if events := [event for event in run.evidence.history if event.process != PHASES]:
         write_history(

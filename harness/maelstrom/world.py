@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
@@ -73,6 +74,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
         if plan.program is None:
             raise UsageError(f"{path}: the plan has no `program`; use a plan saved by `upheld maelstrom`")
         program = replace(plan.program, home=str((path.parent / plan.program.home).resolve()))
+        options.announce(command=f"`{shlex.join(program.command)}` from {program.home}")
         try:
             checked = cls(trace="notes" if program.time == "real" else "full").run(replace(plan, program=program))
         except UncontrolledTime as error:

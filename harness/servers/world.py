@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 from collections.abc import Callable, Collection
 from contextlib import chdir, suppress
 from dataclasses import asdict, dataclass
@@ -16,6 +17,7 @@ import msgspec
 from ...checkers.verdict import Verdict
 from ...histories.errors import UsageError
 from ..campaigns.store import Store
+from ..locations import locate_source, relative_word
 from ..modules import display_path, load_object
 from ..plan import read_plan
 from ..world import ReplayOptions, World
@@ -70,7 +72,14 @@ class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):
             config, directory = msgspec.convert(fields, ClusterConfig), msgspec.convert(fields.get("here"), str)
         except (OSError, msgspec.DecodeError) as error:
             raise UsageError(f"{file}: {error}. This file is written by `upheld live`") from error
-        with chdir(file.resolve().parent / directory):
+        folder = file.resolve().parent
+        with chdir(folder / directory):
+            sources = (config.client, config.ready, config.leader, *(config.definite or ()), plan.settings.get("model"))
+            user = f" as the user {config.user}" if config.user else ""
+            options.announce(
+                imports=[locate_source(each, folder) for each in sources if isinstance(each, str)],
+                command=f"`{config.start}` from {Path.cwd()}{user}",
+            )
             faults = [fault.fault for fault in plan.faults]
             return run_on_new_cluster(
                 config, faults, lambda servers, **client: servers.replay(plan=plan, **client), store, options.warn
@@ -119,8 +128,23 @@ def run_on_new_cluster(
 
 
 def _encode_config(config: ClusterConfig, folder: Path) -> bytes:
-    fields = {**asdict(config), "here": os.path.relpath(Path.cwd(), folder.resolve())}
+    home = Path.cwd()
+    sources = {name: getattr(config, name) for name in ("client", "ready", "leader")}
+    fields = {
+        **asdict(config),
+        **{name: source and relative_word(source, home) for name, source in sources.items()},
+        "start": _relative_command(config.start, home),
+        "definite": config.definite and [relative_word(source, home) for source in config.definite],
+        "here": os.path.relpath(home, folder.resolve()),
+    }
     return (json.dumps(fields, indent=1) + "\n").encode()
+
+
+def _relative_command(command: str, home: Path) -> str:
+    """Return `command` with relative paths for files in `home`, and unchanged if it has no absolute ones."""
+    words = shlex.split(command)
+    relative_words = [relative_word(word, home) for word in words]
+    return command if relative_words == words else shlex.join(relative_words)
 
 
 def _create_run_folder(parent: Path) -> Path:

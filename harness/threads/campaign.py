@@ -9,6 +9,8 @@ from hashlib import blake2b
 from pathlib import Path
 from typing import Any, Final
 
+import msgspec
+
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import UsageError
 from ...histories.formats.json import jsonl
@@ -16,6 +18,7 @@ from ...histories.history import History
 from ...impl.node import Rng
 from ...specs.model import Model
 from ..campaigns.store import Store, StoredRun
+from ..locations import absolute_source, locate_source, relative_source
 from ..randomness import SeededRng, stream
 from ..world import ReplayOptions, World
 from .coverage import Coverage
@@ -85,13 +88,26 @@ class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
     def save(cls, checked: StressResult, store: Path, name: str, /) -> Path:
         assert checked.plan is not None, "only failures are saved"
         assert checked.history is not None
-        files = {PLAN_FILE: write_stress_plan(checked.plan), "history.jsonl": b"".join(jsonl.write(checked.history))}
+        plan = _with_sources(checked.plan, relative_source, store / SYSTEM / name)
+        files = {PLAN_FILE: write_stress_plan(plan), "history.jsonl": b"".join(jsonl.write(checked.history))}
         return Store(store).write(SYSTEM, name, files, world=cls.name, plan_file=PLAN_FILE)
 
     @classmethod
-    def replay(cls, path: Path, _options: ReplayOptions, /) -> StressResult:
+    def replay(cls, path: Path, options: ReplayOptions, /) -> StressResult:
         """Run the plan against the current code. The new run is not saved."""
+        plan = _read_plan(path)
+        options.announce(imports=[locate_source(each, path.parent) for each in (plan.factory, plan.model, plan.invoke)])
         return replay(path)
+
+
+def _with_sources(plan: StressPlan, convert: Callable[[str, Path], str], folder: Path) -> StressPlan:
+    """Return the plan with each location of code converted for the `folder` of its run."""
+    sources = {name: convert(getattr(plan, name), folder) for name in ("factory", "model", "invoke")}
+    return msgspec.structs.replace(plan, **sources)
+
+
+def _read_plan(path: Path) -> StressPlan:
+    return _with_sources(read_stress_plan(path), absolute_source, path.parent)
 
 
 def stress(
@@ -155,7 +171,7 @@ def replay(path: Path) -> StressResult:
     Raises:
         UsageError: The plan cannot be read, or its object cannot be found.
     """
-    plan = read_stress_plan(path)
+    plan = _read_plan(path)
     if not plan.factory:
         raise UsageError(
             f"{path}: cannot replay an object whose factory is local to a function; define it at module level"
@@ -213,7 +229,7 @@ def list_saved_failures(store: Store) -> Iterator[StoredRun]:
         UsageError: A plan cannot be read.
     """
     for path in sorted(store.root.absolute().glob(f"{SYSTEM}/*/{PLAN_FILE}")):
-        plan = read_stress_plan(path)
+        plan = _read_plan(path)
         yield StoredRun(
             system=SYSTEM,
             run=path.parent.name,
