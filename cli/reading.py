@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast
 
 from ..histories.errors import UsageError
+from .limits import LimitOption, apply_limits, input_limits
 from .options import json_value, name_completer, parse_nanoseconds, parse_pairs
 from .output import one_of
 from .parameters import Option
@@ -91,6 +92,7 @@ class Reading:
         str | None,
         Option("--clock-error", metavar="DURATION", help="Maximum skew between the recording clocks, such as 5ms."),
     ] = None
+    limit: LimitOption = None
 
     def __post_init__(self) -> None:
         one_of("--failed-cas", self.failed_cas, ("drop", "observe"))
@@ -100,6 +102,7 @@ class Reading:
         if self.dates is not None:
             one_of("--dates", self.dates, ("day", "month"))
         parse_nanoseconds(self.clock_error, "--clock-error")
+        apply_limits(self.limit)
 
     @property
     def assumes_initial(self) -> bool:
@@ -129,6 +132,7 @@ class Reading:
             dates=cast("Any", self.dates),
             order=cast("Any", self.order),
             clock_error_ns=parse_nanoseconds(self.clock_error, "--clock-error"),
+            limits=input_limits(self.limit),
         )
 
     def read(self, path: str) -> History:
@@ -155,12 +159,12 @@ def parse_columns(text: str | None) -> dict[str, str]:
     return parse_pairs(text, "--columns", "ROLE=COLUMN", "process=worker,action=verb")
 
 
-def expand_path(path: str) -> Sequence[str]:
-    """Return `path`, or every history below it if it is a directory.
+def expand_path(path: str, limit: list[str] | None = None) -> Sequence[str]:
+    """Return `path`, or every history below it if it is a directory. `limit` holds the values of `--limit`.
 
     Raises:
         UsageError: The directory contains no history.
     """
     from ..histories.loading.directories import find_histories
 
-    return [str(found) for found in find_histories(path)] if Path(path).is_dir() else [path]
+    return [str(found) for found in find_histories(path, input_limits(limit))] if Path(path).is_dir() else [path]

@@ -3,6 +3,7 @@
     UpheldError
         UsageError            invalid arguments or options
         MalformedHistory      the input is not a valid history
+            LimitExceeded     the input is too large
         NondeterministicRun   a simulated system used a real clock or its own randomness
 
 An anomaly is a result, not an error. Any other exception is a bug in upheld.
@@ -80,7 +81,7 @@ class MalformedHistory(UpheldError):
         self, *, path: str | None = None, line: int | None = None, event: int | None = None
     ) -> MalformedHistory:
         """Return a copy of this error with the missing parts of its location filled in."""
-        return MalformedHistory(
+        return type(self)(
             self.problem,
             path=self.path or path,
             line=self.line if self.line is not None else line,
@@ -88,6 +89,10 @@ class MalformedHistory(UpheldError):
             field=self.field,
             hint=self.hint,
         )
+
+
+class LimitExceeded(MalformedHistory):
+    """The input exceeds a size limit. Lenient reading does not skip it, because that would truncate the history."""
 
 
 class NondeterministicRun(UpheldError):

@@ -19,6 +19,11 @@ Value: TypeAlias = "None | bool | int | float | str | tuple[Value, ...] | Map"
 
 DEPTH_MAX: Final = 100
 """The default limit on the nesting depth of a value."""
+DEPTH_CEILING: Final = 2_000
+"""The highest depth limit that can be set. Python compares and hashes nested tuples on the C stack."""
+DEPTH_HINT: Final = (
+    f"Flatten it, or raise the limit with --limit depth=N (default {DEPTH_MAX}, at most {DEPTH_CEILING})"
+)
 
 
 class Map(Mapping[str, "Value"]):
@@ -93,10 +98,7 @@ def is_text(value: str) -> bool:
 def check_depth(depth_max: int) -> None:
     """Raise `MalformedHistory` if the remaining depth `depth_max` allows no further nesting."""
     if depth_max <= 0:
-        raise MalformedHistory(
-            "a value is nested too deeply (limit depth_max)",
-            hint="Flatten it, or raise the limit with Limits(depth_max=...)",
-        )
+        raise MalformedHistory("a value is nested too deeply", hint=DEPTH_HINT)
 
 
 def thaw(value: Any) -> Any:
@@ -127,7 +129,7 @@ def identity(value: Any) -> Any:
     if kind is tuple:
         return ("tuple", identities(value))
     if kind is Map:
-        return ("Map", tuple(sorted((key, identity(item)) for key, item in value.items())))
+        return ("Map", tuple(sorted([(key, identity(item)) for key, item in value.items()])))
     return value
 
 

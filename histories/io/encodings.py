@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator
 from typing import Final
 
 from ..errors import MalformedHistory, UsageError
-from .decompression import pieces_of, stream_of
+from .chunks import pieces_of, stream_of
 
 CODE_PAGE: Final = "windows-1252"
 """The encoding assumed for files that are not UTF-8."""

@@ -10,48 +10,24 @@ from itertools import takewhile
 from pathlib import Path
 from typing import BinaryIO, Final, TypeAlias
 
-import msgspec
 import numpy as np
 
 from ..errors import MalformedHistory, UsageError
-from ..values import DEPTH_MAX
-from .decompression import UNREADABLE, buffered, decompress, peek_head, stream_of
+from .chunks import PIECE_BYTES, buffered, peek_head, stream_of
+from .decompression import UNREADABLE, decompress
 from .encodings import ENCODING_HINT, as_utf8, from_code_page, transcode
+from .limits import DEFAULT_LIMITS, Limits
+
+__all__ = [
+    "DEFAULT_LIMITS", "HEAD_BYTES", "PIECE_BYTES", "STANDARD_INPUT", "IsWanted", "Limits", "Source", "lines_of",
+    "open_source",
+]  # fmt: skip
 
 STANDARD_INPUT: Final = "standard input"
 HEAD_BYTES: Final = 8192
 """The number of leading bytes used to detect a file's format."""
-PIECE_BYTES: Final = 1 << 18
-"""The size of the chunks in which input is read."""
 
 _BYTE_ORDER_MARK: Final = b"\xef\xbb\xbf"
-
-
-class Limits(msgspec.Struct, frozen=True, kw_only=True):
-    """Limits that keep a file from exhausting memory. Sizes refer to the decompressed text.
-
-    Attributes:
-        line_bytes_max: The maximum size of a line.
-        bytes_max: The maximum size of the file.
-        events_max: The maximum number of events.
-        depth_max: The maximum nesting depth of a value.
-    """
-
-    line_bytes_max: int = 16 * 2**20
-    bytes_max: int = 8 * 2**30
-    events_max: int = 100_000_000
-    depth_max: int = DEPTH_MAX
-
-    def exceeded(self, name: str, what: str, *, line: int | None = None) -> MalformedHistory:
-        """Return the error for input that exceeds the limit called `name`."""
-        return MalformedHistory(
-            f"{what} than {getattr(self, name):,} (limit {name})",
-            line=line,
-            hint=f"If this is intended, raise the limit with Limits({name}=...)",
-        )
-
-
-DEFAULT_LIMITS: Final = Limits()
 
 
 class Source:
@@ -84,7 +60,7 @@ class Source:
             return is_wanted is not None and is_wanted(Source(member, name, limits, encoding=encoding))
 
         try:
-            self._stream, self._errors = decompress(buffered(stream), path, is_wanted_member)
+            self._stream, self._errors = decompress(buffered(stream), path, limits, is_wanted_member)
             if encoding:
                 self._stream = transcode(self._stream, encoding)
             while (head := self.head()) and (text := as_utf8(self._stream, head)):
@@ -152,7 +128,7 @@ class Source:
                 self.number += _count_newlines(text) + (not text.endswith(b"\n"))
                 yield first, text
             if is_long:
-                raise self.limits.exceeded("line_bytes_max", "the line has more bytes", line=self.number + 1)
+                raise self._exceeded("line_bytes_max", "the line has more bytes", line=self.number + 1)
 
     def pieces(self) -> Iterator[bytes]:
         """Yield the text in chunks, for formats in which a newline is only whitespace. Line 1 is its own chunk.
@@ -171,7 +147,7 @@ class Source:
                 yield piece[:cut]
             self.number += newlines
             if len(rest) > self.limits.line_bytes_max:
-                raise self.limits.exceeded("line_bytes_max", "a value has more bytes", line=self.number)
+                raise self._exceeded("line_bytes_max", "a value has more bytes", line=self.number)
         if rest:
             yield rest
 
@@ -180,7 +156,7 @@ class Source:
         line = self._read_bytes(self._stream.readline, limit + 1)
         self.number += bool(line)
         if len(line) > limit:
-            raise self.limits.exceeded("line_bytes_max", "the line has more bytes", line=self.number)
+            raise self._exceeded("line_bytes_max", "the line has more bytes", line=self.number)
         return line
 
     def _read_bytes(self, read: Callable[[int], bytes], bytes_max: int) -> bytes:
@@ -190,10 +166,13 @@ class Source:
             raise self._read_error(error) from error
         self._bytes_read += len(data)
         if self._bytes_read > self.limits.bytes_max:
-            raise self.limits.exceeded("bytes_max", "the file has more bytes", line=self.number + 1)
+            raise self._exceeded("bytes_max", "the file has more bytes", line=self.number + 1)
         if data:
             self.complete = data.endswith(b"\n")
         return data
+
+    def _exceeded(self, field: str, what: str, *, line: int) -> MalformedHistory:
+        return self.limits.exceeded(field, what, line=line).located(path=self.path)
 
     def _read_error(self, error: Exception) -> MalformedHistory | UsageError:
         if isinstance(error, OSError) and error.errno is not None:

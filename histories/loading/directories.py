@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Collection, Iterator
 from pathlib import Path
 from typing import Any, Final
 
 import msgspec
 
-from ..errors import MalformedHistory, UsageError
+from ..errors import LimitExceeded, MalformedHistory, UsageError
 from ..formats.line_based.fields import decode
 from ..formats.parsing.edn import EdnReader
 from ..formats.registry import is_history
@@ -21,8 +22,22 @@ from ..values import Map, to_json
 RESULTS: Final = "results.edn"
 _HISTORY_FILES: Final = ("history.edn", "history.json", "history.txt")
 """The files that hold the history, in order of preference."""
+_SUFFIXES: Final = ("", ".gz", ".zst", ".xz", ".bz2")
 _STORE_MARKERS: Final = frozenset({RESULTS, "jepsen.log", "test.jepsen", "test.fressian"})
 _WORKLOAD: Final = "workload"
+
+# --- upheld's `<store>/<system>/<run>/`, and its other files
+
+_RUN_HISTORY: Final = "history.jsonl"
+_RUN_MARKERS: Final = frozenset({"world.json", "verdicts.json", "stress.json", "live.json"})
+_OWN_FILE: Final = re.compile(
+    rb"""\s*(?: \{\s*"upheld"\s*:\s*\d+\s*,\s*(?:"campaign"\s*:\s*\{|"system"\s*:[^\n,]*,\s*\n)  # results; a plan
+              | \{\s*"upheld_trace"
+              | \[\s*\{\s*"claim"\s*:                                                          # verdicts
+              | \[\s*\{\s*"system"\s*:[^\n]*\s*"variant"\s*:[^\n]*\s*"scope" )  # results of `exhaust`""",
+    re.VERBOSE,
+)
+"""The start of a file that upheld writes and that is not a history."""
 
 
 class JepsenResult(msgspec.Struct, frozen=True):
@@ -41,7 +56,12 @@ class JepsenResult(msgspec.Struct, frozen=True):
 
 def stored_history(names: Collection[str]) -> str | None:
     """Return the history file among the `names` of a Jepsen store directory, or None for any other directory."""
-    return None if _STORE_MARKERS.isdisjoint(names) else next((name for name in _HISTORY_FILES if name in names), None)
+    return None if _STORE_MARKERS.isdisjoint(names) else next(iter(_history_files(names)), None)
+
+
+def _history_files(names: Collection[str]) -> list[str]:
+    """Return the names that Jepsen gives to a history, possibly compressed, in order of preference."""
+    return [name + suffix for name in _HISTORY_FILES for suffix in _SUFFIXES if name + suffix in names]
 
 
 def jepsen_result(history: Path | str, limits: Limits = DEFAULT_LIMITS) -> JepsenResult | None:
@@ -70,17 +90,18 @@ def _forms(path: Path, limits: Limits) -> Iterator[Any]:
             yield from reader.feed(decode(piece))
 
 
-def find_histories(directory: Path | str) -> list[Path]:
+def find_histories(directory: Path | str, limits: Limits = DEFAULT_LIMITS) -> list[Path]:
     """Return every file under `directory` that starts like a history, sorted by path. Hidden names are skipped.
 
     In a Jepsen store directory only the history of the whole test is returned, because the other files repeat it.
+    The same holds for a run that upheld saved. Its plans, traces, verdicts and results files are never returned.
 
     Raises:
         UsageError: The directory does not exist or contains no history.
     """
     if not Path(directory).is_dir():
         raise UsageError(f"{directory}: no such directory")
-    paths = sorted(path for path in _files(Path(directory)) if _begins_like_a_history(path))
+    paths = sorted(path for path in _files(Path(directory)) if _begins_like_a_history(path, limits))
     if not paths:
         raise UsageError(
             f"{directory}: no history in this directory. Histories are detected by their content; "
@@ -91,18 +112,30 @@ def find_histories(directory: Path | str) -> list[Path]:
 
 def _files(directory: Path) -> Iterator[Path]:
     for folder, subfolders, names in os.walk(directory):
-        if stored := stored_history(names):
+        is_run = _RUN_HISTORY in names and not _RUN_MARKERS.isdisjoint(names)
+        if stored := _RUN_HISTORY if is_run else stored_history(names):
             subfolders.clear()
-            names = [stored]  # noqa: PLW2901  # the other files are derived from it
+            yield Path(folder, stored)  # the other files are derived from it
+            continue
         subfolders[:] = [name for name in subfolders if not name.startswith(".")]
-        yield from (Path(folder, name) for name in names if not name.startswith("."))
+        repeats = _repeated_histories(names)
+        yield from (Path(folder, name) for name in names if not name.startswith(".") and name not in repeats)
 
 
-def _begins_like_a_history(path: Path) -> bool:
+def _repeated_histories(names: Collection[str]) -> list[str]:
+    """Return the files that repeat `history.edn` in a Jepsen store directory that has neither results nor a log."""
+    files = _history_files(names)
+    is_store = all(any(name.startswith(stem) for name in files) for stem in ("history.edn", "history.txt"))
+    return files[1:] if is_store else []
+
+
+def _begins_like_a_history(path: Path, limits: Limits) -> bool:
     if not path.is_file():
         return False
     try:
-        with open_source(path) as source:
-            return is_history(source)
+        with open_source(path, limits) as source:
+            return not _OWN_FILE.match(source.head()) and is_history(source)
+    except LimitExceeded:
+        return True  # reading it reports the limit; skipping it could hide a history
     except (MalformedHistory, UsageError):
         return False

@@ -15,7 +15,7 @@ from upheld.histories.formats.tables import operation_sink as operations
 from upheld.histories.formats.tables import record_table as record_parts
 from upheld.histories.formats.third_party import etcd
 from upheld.histories.formats.third_party import otlp as spans
-from upheld.histories.io import decompression as unpacking
+from upheld.histories.io import chunks as unpacking
 from upheld.histories.io import sources
 from upheld.histories.loading import spilling as long_draft
 

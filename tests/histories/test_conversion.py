@@ -18,7 +18,7 @@ from upheld.histories.files import Conversion, convert_history, write_history
 from upheld.histories.formats import registry as formats
 from upheld.histories.formats.json.jsonl import encode_event
 from upheld.histories.formats.tables import csv_table as table
-from upheld.histories.io import decompression as unpacking
+from upheld.histories.io import chunks as unpacking
 from upheld.histories.io import sources
 from upheld.histories.loading import spilling as long_draft
 from upheld.histories.loading.options import ReadingOptions

@@ -165,13 +165,16 @@ BAD = {
     "a deeply nested value": (
         WRITE.replace("7", "[" * 101 + "]" * 101),
         (
-            "{path}, line 1, field 'value': a value is nested too deeply (limit depth_max). "
-            "Flatten it, or raise the limit with Limits(depth_max=...)"
+            "{path}, line 1, field 'value': a value is nested too deeply. "
+            "Flatten it, or raise the limit with --limit depth=N (default 100, at most 2000)"
         ),
     ),
     "a value nested beyond all measure": (
         WRITE.replace("7", "[" * 100_000 + "]" * 100_000),
-        "{path}, line 1: a value is nested far too deeply. Flatten it; the maximum depth is set by Limits(depth_max=...)",
+        (
+            "{path}, line 1: a value is nested too deeply. "
+            "Flatten it, or raise the limit with --limit depth=N (default 100, at most 2000)"
+        ),
     ),
     "some other text": (
         "Dear all,\n",
@@ -393,24 +396,24 @@ def test_a_line_of_100_megabytes_is_refused_before_it_is_read(tmp_path: Path) ->
     with pytest.raises(MalformedHistory) as caught:
         read_history(path)
     assert str(caught.value) == (
-        f"{path}, line 2: the line has more bytes than 16,777,216 (limit line_bytes_max). "
-        "If this is intended, raise the limit with Limits(line_bytes_max=...)"
+        f"{path}, line 2: the line has more bytes than 16,777,216. "
+        "If this is intended, raise the limit with --limit line=N"
     )
 
 
 @pytest.mark.parametrize(
     ("limits", "name"),
     [
-        (Limits(line_bytes_max=20), "line_bytes_max"),
-        (Limits(bytes_max=70), "bytes_max"),
-        (Limits(events_max=1), "events_max"),
-        (Limits(depth_max=1), "depth_max"),
+        (Limits(line_bytes_max=20), "line"),
+        (Limits(bytes_max=70), "bytes"),
+        (Limits(events_max=1), "events"),
+        (Limits(depth_max=1), "depth"),
     ],
 )
 def test_every_limit_can_be_set_and_is_named_when_it_is_reached(tmp_path: Path, limits: Limits, name: str) -> None:
     path = file(tmp_path, WRITE.replace("7", "[[7]]") + WRITTEN)
     assert len(read_history(path)) == 2
-    with pytest.raises(MalformedHistory, match=rf"limit {name}.*Limits\({name}=\.\.\.\)"):
+    with pytest.raises(MalformedHistory, match=f"--limit {name}=N"):
         read_history(path, limits=limits)
 
 

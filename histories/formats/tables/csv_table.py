@@ -15,6 +15,7 @@ import csv
 import re
 import sys
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from itertools import repeat
 from typing import Any, Final
 
@@ -38,6 +39,7 @@ _WIDTH_MIN: Final = 2
 """In a table wider than this, a line with a single cell is not a row."""
 _PREAMBLE_LINES_MAX: Final = 30
 """The maximum number of lines above the header row."""
+_C_LONG_MAX: Final = 2**31 - 1
 _NAME: Final = re.compile(r"[^{}\[\]:\"\0]{0,60}")
 
 
@@ -75,10 +77,21 @@ def read(source: Source, draft: PartialHistory) -> None:
         headings = Headings([str(number) for number in range(1, len(headings.names) + 1)], draft.columns)
     table = _Table(headings, draft, is_past_header=not has_header_row)
     rows = csv.reader(_text(source), delimiter=delimiter, strict=True)
-    for line, row in _number_rows(rows, draft):
-        table.add(line, row)
+    with _cell_size_limit(draft.limits.line_bytes_max):
+        for line, row in _number_rows(rows, draft):
+            table.add(line, row)
     table.end(is_truncated=not source.complete)
     table.earlier_rows.end(table.columns, table.lines)
+
+
+@contextmanager
+def _cell_size_limit(size: int) -> Iterator[None]:
+    """Set the `csv` module's limit on the size of a cell, which is global, and restore it afterwards."""
+    previous = csv.field_size_limit(min(size, _C_LONG_MAX))
+    try:
+        yield
+    finally:
+        csv.field_size_limit(previous)
 
 
 def _is_a_row(headings: Headings) -> bool:
@@ -191,11 +204,15 @@ class _Table:
 def _number_rows(rows: Any, draft: PartialHistory) -> Iterator[tuple[int, list[str]]]:
     """Yield each row with its first line number."""
     while True:
+        line = rows.line_num + 1
         try:
-            yield rows.line_num + 1, next(rows)
+            yield line, next(rows)
         except StopIteration:
             return
         except csv.Error as error:
+            if "field limit" in str(error):
+                what = "a quotation mark is missing, or a cell has more bytes"
+                raise draft.limits.exceeded("line_bytes_max", what, line=line) from error
             draft.skip_or_raise(
                 MalformedHistory(
                     f"invalid table row ({error})",
