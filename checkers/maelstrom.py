@@ -12,9 +12,9 @@ from ..specs.consistency.lattice import family
 from ..specs.consistency.models import MODELS
 from .assess import assess
 from .convergence.quiescence import Quiescence
-from .invariants import Set, SetFull
+from .invariants import SetFull
 from .invariants.invariant import quote
-from .verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
+from .verdict import Anomaly, Refuted, Upheld, Verdict, undecided_on
 
 STRICT: Final = "isolation.serializable.strict"
 ELLE: Final = {
@@ -53,14 +53,14 @@ def check_consistency(model: str | None, default: str | None, history: History, 
 
 
 def check_delivery(add: str, history: History) -> Verdict:
-    """Check that every added element eventually reached every node. An element missing from the final reads is lost."""
+    """Check that every added element eventually reached every node. An element missing from a final read is lost."""
     quiescence = Quiescence(history)
     adds, reads = ([each for each in history.operations if each.action == action] for action in (add, "read"))
-    if reason := quiescence.why_not_quiescent(adds) or quiescence.why_final_state_unknown(reads, adds):
+    if reason := quiescence.why_not_quiescent(adds):
         return undecided_on(history, reason, checker=SetFull.name)
     verdict = SetFull(adds=(add,)).check(history)
-    if isinstance(verdict, Undecided) and isinstance(final_verdict := Set(adds=(add,)).check(history), Refuted):
-        return final_verdict
+    if not isinstance(verdict, Refuted) and (reason := quiescence.why_final_state_unknown(reads, adds)):
+        return undecided_on(history, reason, checker=SetFull.name)
     if isinstance(verdict, Upheld) and not adds:
         return undecided_on(history, "no element was added", checker=SetFull.name, is_vacuous=True)
     return verdict

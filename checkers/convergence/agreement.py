@@ -1,6 +1,7 @@
 """Checkers for final reads: they agree (`Convergent`) and reflect every acknowledged update (`Lossless`).
 
-Both apply only if the history declares quiescence and the declaration holds.
+Both apply only if the history has final reads, and any declared phases hold. Final reads need not agree on an element
+that is updated after the first of them began.
 
 For an element that was both added and removed, only what all replicated set semantics (add-wins, remove-wins,
 last-writer-wins) agree on is required. An update *covers* another if it was invoked after the other was acknowledged at
@@ -11,16 +12,18 @@ acknowledged remove if it covers every add. All other elements are *contested*: 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
-from itertools import pairwise
-from typing import NamedTuple
 
 from ...histories.event import Kind, Operation
 from ...histories.values import identity, to_json
-from ..grouping import element_of
+from ..grouping import by_key, element_of, group_by
 from ..verdict import Anomaly, CheckResult
+from .anomalies import build_anomaly, explain_loss, format_extent, format_place, format_share
 from .base import CollectionChecker
-from .collection import CollectionHistory, CollectionRead, format_elements, replica_of
+from .collection import CollectionHistory, CollectionRead, format_count, replica_of
+from .last_reads import LastReads
+from .losses import Extent, RequiredUpdate, Requirements
 
 
 class Convergent(CollectionChecker):
@@ -28,55 +31,61 @@ class Convergent(CollectionChecker):
 
     name = "convergent"
     preserved_operations = 2
+    needs_quiescence = True
 
     def find_violation(self, record: CollectionHistory) -> CheckResult:
         reason = record.why_not_quiescent()
         if reason:
             return reason
-        pairs = [pair for reads in record.finals.values() for pair in pairwise(reads)]
-        for one, other in pairs:
-            if not one.has_same_elements(other):
-                return self._explain_difference(one, other)
-        return record.why_final_state_unknown() or (None if pairs else "no collection has two final reads to compare")
+        for first, *others in record.finals.values():
+            for other in others:
+                if not first.has_same_elements(other) and (disputed := _disputed(record, (first, other))):
+                    return self._explain_difference(record, first, other, disputed[0])
+        is_compared = record.quiescence.is_marked or any(len(reads) > 1 for reads in record.finals.values())
+        if reason := record.why_final_state_unknown() or ("" if record.finals else "no final read succeeded"):
+            return reason
+        return None if is_compared else "no collection has two final reads to compare"
 
-    @staticmethod
-    def _explain_difference(one: CollectionRead, other: CollectionRead) -> Anomaly:
-        def describe_surplus(read: CollectionRead, compared: CollectionRead) -> str:
-            counts, compared_counts = read.counts, compared.counts
-            surplus = [
-                value
-                for value, element in zip(read.elements, read.identities, strict=True)
-                if counts[element] > compared_counts[element]
-            ]
-            return f"  returned more often by {read}: {format_elements(surplus)}" if surplus else ""
+    def measure(self, record: CollectionHistory) -> dict[str, int]:
+        """Return the number of elements on which the final reads disagree."""
+        return {"divergent": sum(len(_disputed(record, reads)) for reads in record.finals.values())}
 
-        lines = (
-            "These two final reads differ although the system was quiescent:",
-            describe_surplus(one, other),
-            describe_surplus(other, one),
+    def _explain_difference(
+        self, record: CollectionHistory, one: CollectionRead, other: CollectionRead, element: Hashable
+    ) -> Anomaly:
+        value = (one if element in one.shown else other).value_of(element)
+        text, key = to_json(value), one.key
+        remarks = {
+            read.operation.invocation: f"contains {text} {format_count(count)}" if count else f"lacks {text}"
+            for read in (one, other)
+            for count in (read.counts[element],)
+        }
+        total = len({(read.key, each) for read in record.final_reads for each in read.shown})
+        share = format_share(self.measure(record)["divergent"], total, "element", "differs", "differ")
+        return build_anomaly(
+            "divergent-finals",
+            f"The final reads{format_place(one.operation)} and{format_place(other.operation)} disagree about {text}:",
+            (one.operation, other.operation),
+            record.history,
+            closing=[f"{share} between the {len(record.final_reads):,} final reads."],
+            remarks=remarks,
+            element=value,
+            beside=(*record.additions.get((key, element), ())[-1:], *record.removals.get((key, element), ())[-1:]),
         )
-        return Anomaly(
-            kind="divergent-finals",
-            explanation=tuple(line for line in lines if line),
-            operations=(one.operation, other.operation),
-        )
 
 
-class RequiredUpdate(NamedTuple):
-    """An acknowledged update that every final read of its collection must reflect.
-
-    `because` holds the updates of the same element that it covers, and any read that proves this.
-    """
-
-    update: Operation
-    is_add: bool
-    because: tuple[Operation, ...] = ()
+def _disputed(record: CollectionHistory, reads: Sequence[CollectionRead]) -> list[Hashable]:
+    """Return the settled elements that these reads of one collection do not all return equally often."""
+    votes = Counter(pair for read in reads for pair in read.counts.items())
+    elements = dict.fromkeys(element for (element, _), count in votes.items() if count < len(reads))
+    return [element for element in elements if (reads[0].key, element) not in record.unsettled]
 
 
 class Lossless(CollectionChecker):
-    """Checks that every final read reflects every acknowledged update. O(updates + total size of the reads)."""
+    """Checks that every final read reflects every update acknowledged before it. O(updates + total size of the reads)."""
 
     name = "lossless"
+    needs_quiescence = True
 
     def find_violation(self, record: CollectionHistory) -> CheckResult:
         reason = record.why_not_quiescent()
@@ -84,35 +93,43 @@ class Lossless(CollectionChecker):
             return reason
         if not record.final_reads:
             return "no final read succeeded"
-        for required in required_updates(record):
-            update, finals = required.update, record.finals.get(identity(required.update.key), [])
-            if not finals:
-                return f"no final read covers the collection of {update}"
-            element = identity(update.argument)
-            violating_read = next((read for read in finals if (element in read.shown) is not required.is_add), None)
-            if violating_read is not None:
-                return self._explain_lost_update(
-                    required, violating_read, [read for read in finals if (element in read.shown) is required.is_add]
-                )
+        required = _required_by_key(record)
+        extent = _measure_losses(record, required)
+        if extent.losses:
+            loss = min(extent.losses, key=lambda each: (not each.required.is_add, each.required.update.began))
+            finals, element, is_add = record.finals[loss.read.key], loss.required.element, loss.required.is_add
+            other = next((read.operation for read in finals if (element in read.shown) is is_add), None)
+            closing = [format_extent(extent, "final read")]
+            return explain_loss("missing-update", loss, "final read", record.history, closing=closing, other=other)
+        if record.quiescence.is_marked:
+            return _why_unconfirmed(record, required) or None
+        uncovered = next((updates[0].update for key, updates in required.items() if key not in record.finals), None)
+        if uncovered is not None:
+            return f"no final read covers the collection of {uncovered}"
         return record.why_final_state_unknown() or None
 
-    @staticmethod
-    def _explain_lost_update(
-        required: RequiredUpdate, violating_read: CollectionRead, others: Sequence[CollectionRead]
-    ) -> Anomaly:
-        update, element = required.update, to_json(required.update.argument)
-        does, does_not = ("does", "does not contain") if required.is_add else ("does not", "contains")
-        summary = f"No final read contains {element}" if required.is_add else f"Every final read contains {element}"
-        return Anomaly(
-            kind="missing-update",
-            explanation=(
-                *(f"{each} completed at event {each.completion}" for each in required.because),
-                f"{update} was acknowledged at event {update.completion}",
-                f"{violating_read.capitalized()} is final and {does_not} {element}",
-                f"{others[0].capitalized()} is final and {does}" if others else summary,
-            ),
-            operations=(update, *required.because, violating_read.operation, *(read.operation for read in others[:1])),
-        )
+    def measure(self, record: CollectionHistory) -> dict[str, int]:
+        """Return the numbers of lost updates and incomplete reads."""
+        return _measure_losses(record, _required_by_key(record)).evidence()
+
+
+def _required_by_key(record: CollectionHistory) -> dict[Hashable, list[RequiredUpdate]]:
+    return group_by(required_updates(record), lambda each: identity(each.update.key))
+
+
+def _measure_losses(record: CollectionHistory, required: dict[Hashable, list[RequiredUpdate]]) -> Extent:
+    collections = ((Requirements(required.get(key, ())), reads) for key, reads in record.finals.items())
+    return Extent.measure(record.updates, collections)
+
+
+def _why_unconfirmed(record: CollectionHistory, required: dict[Hashable, list[RequiredUpdate]]) -> str:
+    """Return why marked reads that miss nothing do not show that every replica has every update, or "" if they do."""
+    operations, reads = by_key(record.history.operations), group_by(record.reads, lambda read: read.key)
+    for key in record.finals:
+        last_reads = LastReads(reads[key], operations[key], record.read, record.quiescence.final_reads)
+        if reason := last_reads.why_unconfirmed(Requirements(required.get(key, ()))):
+            return reason
+    return ""
 
 
 def required_updates(record: CollectionHistory) -> Iterator[RequiredUpdate]:

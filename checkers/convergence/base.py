@@ -8,7 +8,10 @@ from typing import Any, ClassVar
 from ...histories.history import History
 from ..minimal import minimal_history
 from ..verdict import Anomaly, CheckResult, Refuted, Verdict, conclude
+from .anomalies import extent_of
 from .collection import CollectionHistory
+from .final_reads import with_final_actions
+from .uncovered import cover_final_reads
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -27,6 +30,8 @@ class CollectionChecker:
     name: ClassVar[str]
     preserved_operations: ClassVar[int] = 1
     """The number of leading operations of an anomaly that shrinking must preserve."""
+    needs_quiescence: ClassVar[bool] = False
+    """Whether the property is about final reads."""
 
     def check(self, history: History, /) -> Verdict:
         """Return the verdict.
@@ -34,6 +39,7 @@ class CollectionChecker:
         Raises:
             MalformedHistory: A read did not return an array.
         """
+        history = with_final_actions(history)
         record = self.record(history)
         result = self.find_violation(record)
         metadata: dict[str, Any] = {
@@ -42,7 +48,10 @@ class CollectionChecker:
             "evidence": counts(record),
             "notes": history.remarks,
         }
+        if self.needs_quiescence:
+            metadata["coverage"] = cover_final_reads(history, record.read_operations, record.updates, result)
         if isinstance(result, Anomaly):
+            metadata["evidence"] |= self.measure(record) | extent_of(result)
             return Refuted(self.shrink(result, history), **metadata)
         return conclude(undecided_reason=result or "", **metadata)
 
@@ -52,6 +61,10 @@ class CollectionChecker:
     def find_violation(self, record: CollectionHistory) -> CheckResult:
         """Return an anomaly, the reason why the verdict is undecided, or None if the property holds."""
         raise NotImplementedError
+
+    def measure(self, record: CollectionHistory) -> dict[str, int]:  # noqa: ARG002
+        """Return the extent of a violation, as evidence for the verdict."""
+        return {}
 
     def shrink(self, anomaly: Anomaly, history: History) -> Anomaly:
         """Shrink the anomaly's history, preserving its kind and its leading operations."""

@@ -1,8 +1,7 @@
 """The client history of a replicated collection: its adds, removes, reads and phases.
 
-A collection is any object whose reads return all of its elements, such as a set, a broadcast or a chat. The history
-declares the phases `heal`, `quiet` and `final` as events of the process "phases". Reads invoked after `final` are
-final.
+A collection is any object whose reads return all of its elements, such as a set, a broadcast or a chat. Its final
+reads are defined in `final_reads.py`.
 
 An operation's replica is the node that the history names. A session without a node is assumed to stay with one replica.
 """
@@ -67,27 +66,24 @@ class CollectionRead:
         """Return the original value of a hashable element key."""
         return next(value for value in self.elements if identity(value) == element)
 
-    def __str__(self) -> str:
-        where = f" at {self.operation.node}" if self.operation.node else ""
-        return f"the read of process {self.operation.process}{where} (event {self.operation.invocation})"
-
-    def capitalized(self) -> str:
-        """Return `str(self)` with a capital first letter."""
-        text = str(self)
-        return text[0].upper() + text[1:]
-
 
 class CollectionHistory:
     """The updates, reads and declared phases of a collection history."""
 
     def __init__(self, history: History, *, adds: Collection[str], removes: Collection[str], read: str) -> None:
-        self.history = history
-        self._quiescence = Quiescence(history)
+        self.history, self.read = history, read
+        self.quiescence = Quiescence(history)
         self.adds = [operation for operation in history.operations if operation.action in adds]
         self.removes = [operation for operation in history.operations if operation.action in removes]
-        self._read_operations = [operation for operation in history.operations if operation.action == read]
-        self.reads = _successful_reads(self._read_operations, history)
-        self.final_reads = [each for each in self.reads if self._quiescence.is_final(each.operation)]
+        self.updates = (*self.adds, *self.removes)
+        self.read_operations = [operation for operation in history.operations if operation.action == read]
+        self.reads = successful_reads(self.read_operations, history)
+        finals = {
+            each.invocation
+            for reads in self.quiescence.successful_finals(self.read_operations).values()
+            for each in reads
+        }
+        self.final_reads = [each for each in self.reads if each.operation.invocation in finals]
 
     @property
     def initial(self) -> tuple[Value, ...]:
@@ -122,16 +118,22 @@ class CollectionHistory:
 
     # --- quiescence
 
+    @cached_property
+    def unsettled(self) -> frozenset[tuple[Hashable, Hashable]]:
+        """The (collection, element) pairs that were updated after the first final read began."""
+        late = self.quiescence.late_updates(self.read_operations, self.updates)
+        return frozenset(map(element_of, late))
+
     def why_not_quiescent(self) -> str:
         """Return why the system was not quiescent during the final reads, or "" if it was."""
-        return self._quiescence.why_not_quiescent((*self.adds, *self.removes))
+        return self.quiescence.why_not_quiescent(self.updates)
 
     def why_final_state_unknown(self) -> str:
         """Return why some replica's final state is unknown, or "" if all are known."""
-        return self._quiescence.why_final_state_unknown(self._read_operations, (*self.adds, *self.removes))
+        return self.quiescence.why_final_state_unknown(self.read_operations, self.updates)
 
 
-def _successful_reads(operations: Sequence[Operation], history: History) -> list[CollectionRead]:
+def successful_reads(operations: Sequence[Operation], history: History) -> list[CollectionRead]:
     """Return the successful reads. Reads with equal results share their derived sets."""
     reads: list[CollectionRead] = []
     by_result: dict[int, CollectionRead] = {}  # keyed by id(), because a history interns equal values
@@ -170,7 +172,7 @@ def elements_of(read: Operation, history: History) -> tuple[Value, ...]:
 def format_elements(elements: Sequence[Value]) -> str:
     """Format up to three distinct elements, in order."""
     different = list({identity(element): element for element in elements}.values())
-    more = f" and {len(different) - 3} more" if len(different) > 3 else ""
+    more = f" and {len(different) - 3:,} more" if len(different) > 3 else ""
     return ", ".join(to_json(element) for element in different[:3]) + more
 
 

@@ -52,6 +52,8 @@ def check_converged(history: History, *, adds: Collection[str], read: str) -> Co
     begins_empty = history.header.initial in (MISSING, None, ())
     if history.header.order == "time" or not begins_empty or quiescence.why_not_quiescent(()):
         return None
+    if quiescence.final_reads.has_marks:
+        return None
     _, quiet, final = quiescence.places
     operations = _Operations(history, adds, read)
     is_final = operations.is_read & (operations.invoked > final)

@@ -12,17 +12,21 @@ from ...histories.values import Value, identity
 from ..reads_from.relation import READS, WRITES, Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude, finding_fields
 from .agreement import Convergent, Lossless, count_contested
+from .anomalies import extent_of
 from .base import CollectionChecker, counts
 from .collection import CollectionHistory
 from .columns import check_converged
 from .elements import DuplicateFree, PhantomFree
+from .final_reads import with_final_actions
 from .latency import visibility_latencies
 from .registers import RegisterRecord
+from .uncovered import cover_final_reads
 from .witness import FinalState
 
 ADDS: Final = ("add", "broadcast")
 REMOVES: Final = ("remove",)
 READ: Final = "read"
+COUNTER_UPDATES: Final = ("add", "increment", "subtract", "decrement")
 FINAL_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (Lossless, Convergent)
 _METHOD: Final = "final reads after quiescence, and every read checked against the adds"
 EVERY_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (DuplicateFree, PhantomFree)
@@ -33,12 +37,15 @@ def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing"
 
     A collection has eventual visibility if, after quiescence, the final reads agree and reflect every acknowledged
     update, and no read returns a phantom or duplicate element. A register has it if the final reads agree, and return a
-    written value if any write was acknowledged. A violation also refutes strong convergence. Upholding strong
-    convergence requires replica states, which a history does not contain.
+    written value if any write was acknowledged. A counter has it if they agree and count every acknowledged addition.
+
+    A violation also refutes strong convergence. Upholding that requires knowing which updates each replica had when it
+    was read. Only a collection without removes reveals this, because a read of it lists the updates.
 
     Raises:
         MalformedHistory: The events cannot be paired.
     """
+    history = with_final_actions(history)
     visibility = _visibility(history, outside)
     return {name: visibility if name == "eventual.visibility" else _strong(visibility) for name in ids}
 
@@ -61,10 +68,14 @@ def _visibility(history: History, outside: Outside) -> Verdict:
         return _check_collections(history, outside, metadata)
     if actions <= {*WRITES, *READS}:
         return _check_registers(history, outside, metadata)
+    if actions <= {*COUNTER_UPDATES, READ} and all(map(_is_counter_operation, history.operations)):
+        return _check_counters(history, outside, metadata)
     unsupported = next(
         each for each in history.operations if each.action not in {READ, *ADDS, *REMOVES} or _is_scalar_read(each)
     )
-    return Undecided(f"not applicable: {unsupported} is neither a collection nor a register operation", **metadata)
+    return Undecided(
+        f"not applicable: {unsupported} is not an operation on a collection, register or counter", **metadata
+    )
 
 
 def _check_collections(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
@@ -82,14 +93,22 @@ def _check_collections(history: History, outside: Outside, metadata: dict[str, A
             continue
         result = checker.find_violation(record)
         if isinstance(result, Anomaly):
-            return Refuted(checker.shrink(result, history), **metadata)
+            metadata["evidence"] |= checker.measure(record) | extent_of(result)
+            coverage = cover_final_reads(history, record.read_operations, record.updates, result)
+            return Refuted(checker.shrink(result, history), **metadata, coverage=coverage)
         reason = reason or result or ""
+    metadata["coverage"] = cover_final_reads(history, record.read_operations, record.updates, None)
     if reason or not record.adds:
         return Undecided(reason or "no operation adds to the collection", is_vacuous=not reason, **metadata)
+    if (
+        all(element in record.unsettled or element[0] not in record.finals for element in record.additions)
+        and record.additions
+    ):
+        return Undecided("no add completed before the final reads began", is_vacuous=True, **metadata)
     latencies = visibility_latencies(record)
     metadata["evidence"] |= latencies.evidence()
     shown = {key: reads[0].elements for key, reads in record.finals.items()}
-    return Upheld(**metadata, witness=_witness(shown))
+    return Upheld(**metadata, witness=replace(_witness(shown), unsettled=record.unsettled))
 
 
 def _check_registers(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
@@ -102,19 +121,51 @@ def _check_registers(history: History, outside: Outside, metadata: dict[str, Any
     if outside == "start":
         metadata["notes"] = (*history.remarks, "a value that no operation wrote is assumed to be the initial value")
     result = registers.find()
+    metadata["coverage"] = cover_final_reads(history, registers.reads, registers.writes, result)
     if result is None and registers.writes:
         return Upheld(**metadata, witness=registers.final_values)
     if isinstance(result, Anomaly):
+        metadata["evidence"] |= extent_of(result)
         return Refuted(result, **metadata)
     return conclude(undecided_reason=result or "", vacuous="no operation writes", **metadata)
 
 
+def _check_counters(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
+    from .counters import find_counter_violation  # noqa: PLC0415  # the invariant checkers are slow to import
+
+    if outside == "start":
+        return Undecided("not applicable: the final sum of a counter depends on its unknown initial value", **metadata)
+    reads = [each for each in history.operations if each.action == READ]
+    updates = [each for each in history.operations if each.action != READ]
+    result, extent = find_counter_violation(history, reads, updates)
+    metadata |= {
+        "method": "final reads after quiescence, checked against the additions",
+        "evidence": {"adds": len(updates), "reads": len(reads), **extent},
+        "coverage": cover_final_reads(history, reads, updates, result),
+    }
+    return (
+        Refuted(result, **metadata)
+        if isinstance(result, Anomaly)
+        else conclude(undecided_reason=result or "", **metadata)
+    )
+
+
 def _strong(visibility: Verdict) -> Verdict:
     """Derive the verdict on strong convergence from that on eventual visibility, which it implies."""
-    if isinstance(visibility, Upheld):
-        reason = "not applicable: needs replica states, which a trace records but a history does not"
+    if isinstance(visibility, Upheld) and (
+        not isinstance(visibility.witness, FinalState) or "removes" in visibility.evidence
+    ):
+        reason = (
+            "not applicable: needs replica states, which a trace records but a history does not; "
+            "pass --consistency eventual.visibility to check only that the final reads converge"
+        )
         visibility = Undecided(reason, **finding_fields(visibility, evidence={}))
     return replace(visibility, consistency="eventual.strong")
+
+
+def _is_counter_operation(operation: Operation) -> bool:
+    value = operation.result if operation.action == READ else operation.argument
+    return type(value) is int or isinstance(value, Missing | None)
 
 
 def _is_scalar_read(operation: Operation) -> bool:
@@ -125,7 +176,7 @@ def _is_scalar_read(operation: Operation) -> bool:
 def _assumption_notes(record: CollectionHistory, outside: Outside) -> tuple[str, ...]:
     """Return notes on the assumptions of the verdict."""
     notes = []
-    nodeless = record.removes and any(each.node is None for each in (*record.adds, *record.removes))
+    nodeless = record.removes and any(each.node is None for each in record.updates)
     if nodeless:
         notes.append("a session without a named node is assumed to stay with one replica")
     if outside == "start":

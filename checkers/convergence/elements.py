@@ -5,16 +5,25 @@ They take O(total size of the reads). Elements that are unchanged between reads 
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections import Counter
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import ClassVar
+from typing import ClassVar, Final, TypeAlias
 
 from ...histories.event import Kind, Operation
+from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ..grouping import element_of, group_by
 from ..verdict import Anomaly, CheckResult
+from .anomalies import build_anomaly, format_place, format_share
 from .base import CollectionChecker
-from .collection import CollectionHistory, CollectionRead, format_count, replica_of
+from .collection import CollectionHistory, CollectionRead, format_count, format_elements, replica_of
+
+Additions: TypeAlias = Mapping[tuple[Hashable, Hashable], Sequence[Operation]]
+"""The adds that did not fail, by (collection, element)."""
+
+FAILED_ADDS_MAX: Final = 3
+"""The number of failed adds of a phantom element that an explanation lists."""
 
 
 class PhantomFree(CollectionChecker):
@@ -24,31 +33,68 @@ class PhantomFree(CollectionChecker):
     preserved_operations = 2
 
     def find_violation(self, record: CollectionHistory) -> CheckResult:
-        initial = frozenset(identity(element) for element in record.initial)
-        explained: dict[Hashable, set[Hashable]] = {}
-        for read in sorted(record.reads, key=lambda each: each.operation.ended or 0):
-            explained_elements = explained.setdefault(read.key, set(initial))
-            if read.shown <= explained_elements:
-                continue
-            for value, element in zip(read.elements, read.identities, strict=True):
-                if element not in explained_elements:
-                    adds = record.additions.get((read.key, element), ())
-                    if not invoked_before(adds, read):
-                        return self._explain_phantom(read, value, adds)
-                    explained_elements.add(element)
-        return None
+        phantoms = find_phantoms(record.reads, record.additions, record.initial)
+        return explain_phantoms("phantom", phantoms, record.adds, record.history) if phantoms else None
 
-    @staticmethod
-    def _explain_phantom(read: CollectionRead, element: Value, adds: Sequence[Operation]) -> Anomaly:
-        never_added = "It was never added, or every add of it failed"
-        return Anomaly(
-            kind="phantom",
-            explanation=(
-                f"{read.capitalized()} contains {to_json(element)}",
-                f"{adds[0]} was invoked only after the read completed" if adds else never_added,
-            ),
-            operations=(read.operation, *adds[:1]),
-        )
+    def measure(self, record: CollectionHistory) -> dict[str, int]:
+        """Return the number of phantom elements."""
+        return {"unexpected": len(find_phantoms(record.reads, record.additions, record.initial))}
+
+
+def find_phantoms(
+    reads: Iterable[CollectionRead], additions: Additions, initial: Iterable[Value]
+) -> list[tuple[CollectionRead, Value]]:
+    """Return each element that was read before any add of it began, with the first read that returned it."""
+    initial_elements = frozenset(map(identity, initial))
+    checked: dict[Hashable, set[Hashable]] = {}
+    phantoms = []
+    for read in sorted(reads, key=lambda each: each.operation.ended or 0):
+        if read.key not in checked:
+            checked[read.key] = set(initial_elements)
+        elements = checked[read.key]
+        if read.shown <= elements:
+            continue
+        for value, element in zip(read.elements, read.identities, strict=True):
+            if element not in elements and not invoked_before(additions.get((read.key, element), ()), read):
+                phantoms.append((read, value))
+            elements.add(element)
+    return phantoms
+
+
+def explain_phantoms(
+    kind: str,
+    phantoms: Sequence[tuple[CollectionRead, Value]],
+    adds: Sequence[Operation],
+    history: History,
+    *,
+    closing: Sequence[str] = (),
+) -> Anomaly:
+    """Return the anomaly of the first phantom. `adds` includes the failed ones, and `closing` precedes the extent."""
+    read, value = phantoms[0]
+    text = to_json(value)
+    attempts = [each for each in adds if element_of(each) == (read.key, identity(value))]
+    late = [each for each in attempts if each.outcome is not Kind.FAIL][:1]
+    failed = [each for each in attempts if each.outcome is Kind.FAIL][:FAILED_ADDS_MAX]
+    why = (
+        "had not been added by then" if late else "only failed operations tried to add" if failed else "was never added"
+    )
+    remarks = {read.operation.invocation: f"contains {text}"} | {
+        each.invocation: "began after the read" for each in late
+    }
+    listed = format_elements([each for _, each in phantoms])
+    extent = (
+        "1 element is unexpected." if len(phantoms) == 1 else f"{len(phantoms):,} elements are unexpected ({listed})."
+    )
+    return build_anomaly(
+        kind,
+        f"A read{format_place(read.operation)} returned {text}, which {why}:",
+        (read.operation, *late),
+        history,
+        closing=(*closing, extent),
+        remarks=remarks,
+        element=value,
+        beside=failed,
+    )
 
 
 class DuplicateFree(CollectionChecker):
@@ -58,33 +104,44 @@ class DuplicateFree(CollectionChecker):
     preserved_operations = 2
 
     def find_violation(self, record: CollectionHistory) -> CheckResult:
-        initial = [identity(element) for element in record.initial]
-        for read in record.reads:
-            if len(read.shown) == len(read.elements):
-                continue
-            for element, count in read.counts.items():
-                adds = invoked_before(record.additions.get((read.key, element), ()), read) if count > 1 else []
-                if count > max(1, len(adds) + initial.count(element)):
-                    return self._explain_duplicate(read, element, count, adds)
-        return None
-
-    @staticmethod
-    def _explain_duplicate(read: CollectionRead, element: Hashable, count: int, adds: Sequence[Operation]) -> Anomaly:
-        return Anomaly(
-            kind="duplicate",
-            explanation=(
-                f"{to_json(read.value_of(element))} was added {format_count(len(adds))} before the read completed"
-                + "".join(f": {add}" for add in adds[:1]),
-                f"{read.capitalized()} contains it {format_count(count)}",
-            ),
-            operations=(read.operation, *adds),
+        duplicates = list(_find_duplicates(record))
+        if not duplicates:
+            return None
+        read, element, adds = duplicates[0]
+        value, times = read.value_of(element), format_count(read.counts[element])
+        added = f"added {format_count(len(adds))}" if adds else "never added"
+        share = format_share(len(duplicates), len(record.reads), "read", "has", "have")
+        return build_anomaly(
+            "duplicate",
+            f"A read{format_place(read.operation)} returned {to_json(value)} {times}, but it was {added} by then:",
+            (read.operation, *adds),
+            record.history,
+            closing=[f"{share} duplicates."],
+            remarks={read.operation.invocation: f"contains {to_json(value)} {times}"},
+            element=value,
         )
+
+    def measure(self, record: CollectionHistory) -> dict[str, int]:
+        """Return the number of reads with duplicates."""
+        return {"reads_with_duplicates": sum(1 for _ in _find_duplicates(record))}
+
+
+def _find_duplicates(record: CollectionHistory) -> Iterator[tuple[CollectionRead, Hashable, list[Operation]]]:
+    """Yield each read that has a duplicate, with its first one and the adds of that element."""
+    initial = Counter(map(identity, record.initial))
+    for read in record.reads:
+        if len(read.shown) == len(read.elements):
+            continue
+        for element, count in read.counts.items():
+            adds = invoked_before(record.additions.get((read.key, element), ()), read) if count > 1 else []
+            if count > max(1, len(adds) + initial[element]):
+                yield read, element, adds
+                break
 
 
 def invoked_before(updates: Sequence[Operation], read: CollectionRead) -> list[Operation]:
     """Return the updates that were invoked before the read completed."""
-    ended = read.operation.ended
-    return [update for update in updates if ended is not None and update.began < ended]
+    return [update for update in updates if not read.operation.precedes(update)]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -105,23 +162,29 @@ class Retained(CollectionChecker):
     def find_violation(self, record: CollectionHistory) -> CheckResult:
         retained = (add for add in record.adds if add.outcome is Kind.OK and element_of(add) not in record.removals)
         added = group_by(retained, lambda add: (identity(add.key), replica_of(add)))
-        checked = 0
+        checked, first, lost = 0, None, set()
         for key, replica, reads in record.by_replica():
             for add in added.get((key, replica), ()):
                 for read in reads:
                     if add.precedes(read.operation) and (not self.own or add.session == read.operation.session):
                         checked += 1
                         if identity(add.argument) not in read.shown:
-                            return self._explain_missing(add, read)
-        return None if checked else "no read followed an add at the same replica"
+                            first = first or (add, read.operation)
+                            lost.add(add.invocation)
+                            break
+        if first is None:
+            return None if checked else "no read followed an add at the same replica"
+        return self._explain_missing(*first, len(lost), record)
 
     @staticmethod
-    def _explain_missing(add: Operation, read: CollectionRead) -> Anomaly:
-        return Anomaly(
-            kind="not-retained",
-            explanation=(
-                f"{add} was acknowledged{f' by {add.node}' if add.node else ''} at event {add.completion}",
-                f"{read.capitalized()} was invoked after that and does not contain {to_json(add.argument)}",
-            ),
-            operations=(add, read.operation),
+    def _explain_missing(add: Operation, read: Operation, lost: int, record: CollectionHistory) -> Anomaly:
+        element, acknowledged = to_json(add.argument), sum(each.outcome is Kind.OK for each in record.adds)
+        share = format_share(lost, acknowledged, "acknowledged write", "is", "are")
+        return build_anomaly(
+            "not-retained",
+            f"{element} was acknowledged{f' by {add.node}' if add.node else ''}, but a later read{format_place(read)} lacks it:",
+            (add, read),
+            record.history,
+            closing=[f"{share} missing from a later read at the same replica."],
+            remarks={read.invocation: f"lacks {element}"},
         )

@@ -51,7 +51,7 @@ class MergedEverywhere:
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         updates = [operation for operation in evidence.history.operations if operation.action in self.updates]
-        not_quiescent = Quiescence(evidence.history).why_not_quiescent(updates)
+        not_quiescent = Quiescence(evidence.history).why_phases_do_not_hold(updates)
         timeline = Timeline(evidence)
         heal, quiet, final = map(timeline.begin_ns, DECLARED)
         reason = not_quiescent or "the phases have no timestamps to compare with the notes"

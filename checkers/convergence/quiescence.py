@@ -1,33 +1,44 @@
-"""Validation of the quiescence that a history declares.
+"""Validation of the quiescence that a history declares, by phases or by marking reads as final.
 
 Phases are events of the process "phases", in the order `heal`, `quiet`, `final`. Verdicts on the final state require
 all three. No faults are injected after `heal`, no updates are invoked after `quiet`, and reads after `final` are final.
 A permanent crash (`forsake`) does not count as a fault after the heal, and that node needs no final read.
+
+A history without a final phase is quiescent during its marked reads. What they do not cover is reported in the
+verdict's coverage (see `uncovered.py`).
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Hashable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
 from ...histories.event import Event, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
+from ...histories.values import identity
+from ..grouping import by_key
 from ..runs.notes import milliseconds
 from ..runs.timeline import Timeline
 from ..verdict import RunChecker, Undecided, Verdict
+from .faults import position_of
+from .final_reads import FinalReads
 
 DECLARED: Final = ("heal", "quiet", "final")
 """The phases that a history must declare, in this order, before convergence can be checked."""
 
 
 class Quiescence:
-    """The positions of a history's phases, as line indices or timestamps according to the header's order."""
+    """The positions of a history's phases, as line indices or timestamps according to the header's order.
+
+    Attributes:
+        final_reads: The final reads.
+    """
 
     def __init__(self, history: History) -> None:
         self._timeline = Timeline(Evidence(history))
-        self._by_time = history.header.order == "time"
+        self._history, self.final_reads = history, FinalReads(history)
         phases = self._timeline.phases.items()
         self._phase_positions = {phase: self._place(event.index, event.time) for phase, event in phases}
 
@@ -38,17 +49,48 @@ class Quiescence:
         return heal, quiet, final
 
     def _place(self, index: int, time: int | None) -> int:
-        return time if self._by_time and time is not None else index
+        return position_of(self._history, index, time)
 
     def _began(self, operation: Operation) -> int:
         return self._place(operation.invocation, operation.invoked_ns)
 
+    @property
+    def is_marked(self) -> bool:
+        """Whether quiescence is declared by marked reads, and not by phases."""
+        return not self.final_reads.has_phase and self.final_reads.has_marks
+
     def is_final(self, operation: Operation) -> bool:
-        """Return whether the operation was invoked in the final phase."""
-        return "final" in self._phase_positions and self._began(operation) > self._phase_positions["final"]
+        """Return whether a read is final."""
+        return operation in self.final_reads
+
+    def successful_finals(self, reads: Sequence[Operation]) -> dict[Hashable, list[Operation]]:
+        """Return the final reads that succeeded and carry information, by key."""
+        is_null_informative = self._history.header.nil_read == "absent"
+        finals = (each for each in reads if each.outcome is Kind.OK and self.is_final(each))
+        return by_key(each for each in finals if each.result is not None or is_null_informative)
+
+    def late_updates(self, reads: Sequence[Operation], updates: Sequence[Operation]) -> list[Operation]:
+        """Return the updates that were still running, or not yet invoked, when the first final read of their key began."""
+        finals = (each for each in reversed(reads) if each.outcome is Kind.OK and self.is_final(each))
+        first = {identity(each.key): self._began(each) for each in finals}
+        return [
+            each
+            for each in updates
+            if each.outcome is not Kind.FAIL
+            and (began := first.get(identity(each.key))) is not None
+            and (each.completion is None or self._place(each.completion, each.completed_ns) > began)
+        ]
 
     def why_not_quiescent(self, updates: Sequence[Operation]) -> str:
         """Return why the system was not quiescent during the final reads, or "" if it was."""
+        if self.is_marked:
+            return ""
+        if not self._phase_positions:
+            return f"there are no final reads: {self.final_reads.advice}"
+        return self.why_phases_do_not_hold(updates)
+
+    def why_phases_do_not_hold(self, updates: Sequence[Operation]) -> str:
+        """Return why the phases do not declare a quiescence that holds, or "" if they do."""
         missing = [phase for phase in DECLARED if phase not in self._phase_positions]
         if missing:
             return f"quiescence is not declared: there is no phase {missing[0]!r}"
@@ -73,7 +115,12 @@ class Quiescence:
         return self._began(update) > quiet or ended is None or ended > final
 
     def why_final_state_unknown(self, reads: Sequence[Operation], updates: Sequence[Operation]) -> str:
-        """Return why some replica's final state is unknown (a failed or missing final read), or "" if all are known."""
+        """Return why some replica's final state is unknown (a failed or missing final read), or "" if all are known.
+
+        With marked reads, such replicas are reported in the coverage instead, where the user can accept them.
+        """
+        if self.is_marked:
+            return ""
         finals = [read for read in reads if self.is_final(read)]
         unsuccessful = next((read for read in finals if read.outcome is not Kind.OK), None)
         if unsuccessful is not None:

@@ -1,23 +1,23 @@
 """Eventual visibility of registers: after quiescence, all replicas return the same written value.
 
 Every final read sees every acknowledged write, so all return the last write in one arbitration order. Any order is
-allowed. O(n).
+allowed. A final read may instead return a write that had not completed when the first final read began. O(n).
 """
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from itertools import pairwise
 
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
-from ..grouping import by_key, element_of
+from ..grouping import element_of
 from ..minimal import minimal_history
 from ..reads_from.relation import READS, WRITES
 from ..verdict import Anomaly, CheckResult, Refuted, Verdict, conclude
+from .anomalies import build_anomaly, extent_of, format_place, format_share
 from .quiescence import Quiescence
 from .witness import InvalidFinalState
 
@@ -37,7 +37,7 @@ class FinalValues:
         for key, reads in RegisterRecord(history).finals.items():
             for read in reads:
                 if identity(read.result) != self.values[key]:
-                    raise InvalidFinalState(f"{_format_read(read)} returned another value")
+                    raise InvalidFinalState(f"the read at event {read.invocation} returned another value")
 
 
 @dataclass(frozen=True)
@@ -62,11 +62,18 @@ class RegisterRecord:
         return [each for each in self.history.operations if each.action in READS]
 
     @cached_property
+    def quiescence(self) -> Quiescence:
+        return Quiescence(self.history)
+
+    @cached_property
     def finals(self) -> dict[Hashable, list[Operation]]:
-        """The successful, informative final reads of each register."""
-        quiescence = Quiescence(self.history)
-        successful = (read for read in self.reads if read.outcome is Kind.OK and _is_informative(read, self.history))
-        return by_key(filter(quiescence.is_final, successful))
+        """The successful, informative final reads of each register, except those that returned a late write."""
+        late = {element_of(write) for write in self.quiescence.late_updates(self.reads, self.writes)}
+        settled = {
+            key: [read for read in reads if (key, identity(read.result)) not in late]
+            for key, reads in self.quiescence.successful_finals(self.reads).items()
+        }
+        return {key: reads for key, reads in settled.items() if reads}
 
     @property
     def final_values(self) -> FinalValues:
@@ -88,74 +95,88 @@ class RegisterRecord:
         return replace(result, history=minimal_history(excerpt, fails))
 
     def _find_violation(self) -> CheckResult:
-        quiescence = Quiescence(self.history)
+        quiescence = self.quiescence
         reason = quiescence.why_not_quiescent(self.writes)
         if reason:
             return reason
-        pairs = [pair for reads in self.finals.values() for pair in pairwise(reads)]
-        divergent = next(((one, two) for one, two in pairs if identity(one.result) != identity(two.result)), None)
-        if divergent is not None:
-            return _explain_divergence(*divergent)
-        written = {element_of(write) for write in self.writes}
-        acknowledged = {identity(write.key): write for write in reversed(self.writes) if write.outcome is Kind.OK}
-        for key, (read, *_) in self.finals.items():
-            is_initial = not self.is_initial_known or _is_initial(read, self.history)
-            if (key, identity(read.result)) not in written and not (is_initial and key not in acknowledged):
-                return _explain_invalid_read(read, acknowledged[key] if is_initial else None)
+        if (divergence := find_divergence(self.finals, self.writes, self.history)) is not None:
+            return divergence
+        acknowledged: dict[Hashable, Operation] = {}
+        for write in sorted(
+            (each for each in self.writes if each.outcome is Kind.OK), key=lambda each: each.ended or 0
+        ):
+            acknowledged.setdefault(identity(write.key), write)
+        if invalid := self._find_invalid_reads(acknowledged):
+            return self._explain_invalid_reads(invalid)
+        if quiescence.is_marked:
+            return None if self.finals else "no final read succeeded and returned a settled value"
         unread = next((write for key, write in acknowledged.items() if key not in self.finals), None)
         if unread is not None:
             return f"no final read covers the register of {unread}"
+        is_compared = any(len(reads) > 1 for reads in self.finals.values())
         return quiescence.why_final_state_unknown(self.reads, self.writes) or (
-            None if pairs else "no register has two final reads to compare"
+            None if is_compared else "no register has two final reads to compare"
         )
 
+    def _find_invalid_reads(
+        self, acknowledged: Mapping[Hashable, Operation]
+    ) -> list[tuple[Operation, Operation | None]]:
+        """Return a final read of each register that holds no written value, with the write that it lost, if any."""
+        written = {element_of(write) for write in self.writes}
+        invalid: list[tuple[Operation, Operation | None]] = []
+        for key, reads in self.finals.items():
+            if (key, identity(reads[0].result)) in written:  # the reads agree
+                continue
+            if self.is_initial_known and not _is_initial(reads[0], self.history):
+                invalid.append((reads[0], None))
+            elif (write := acknowledged.get(key)) is not None:
+                invalid += [(read, write) for read in reads if write.precedes(read)][:1]
+        return invalid
 
-def _is_informative(read: Operation, history: History) -> bool:
-    """Return whether a read carries information. A null read does not if the header says so."""
-    return read.result is not None or history.header.nil_read == "absent"
+    def _explain_invalid_reads(self, invalid: Sequence[tuple[Operation, Operation | None]]) -> Anomaly:
+        read, write = invalid[0]
+        opening = f"The final read{format_place(read)} returned {to_json(read.result)}"
+        if write is None:
+            share = format_share(sum(each is None for _, each in invalid), len(self.finals), "register", "ends", "end")
+            headline = f"{opening}, which was never written, or only by writes that failed:"
+            return build_anomaly("phantom", headline, (read,), self.history, closing=[f"{share} with such a value."])
+        keys = {identity(each.key) for each, lost in invalid if lost is not None}
+        acknowledged = [each for each in self.writes if each.outcome is Kind.OK]
+        lost = sum(
+            identity(each.key) in keys and each.precedes(self.finals[identity(each.key)][-1]) for each in acknowledged
+        )
+        share = format_share(lost, len(acknowledged), "acknowledged write", "is", "are")
+        headline = f"{opening}, the initial value, although a write was acknowledged before it:"
+        return build_anomaly("missing-update", headline, (write, read), self.history, closing=[f"{share} lost."])
+
+
+def find_divergence(
+    finals: Mapping[Hashable, Sequence[Operation]], writes: Sequence[Operation], history: History
+) -> Anomaly | None:
+    """Return the anomaly of two final reads of one key that returned different values, with the writes of those values."""
+    others = (
+        (reads[0], next((each for each in reads if identity(each.result) != identity(reads[0].result)), None))
+        for reads in finals.values()
+    )
+    pairs = [(one, other) for one, other in others if other is not None]
+    if not pairs:
+        return None
+    one, other = pairs[0]
+    by_value = {element_of(write): write for write in writes}
+    sources = (by_value.get((identity(read.key), identity(read.result))) for read in (one, other))
+    return build_anomaly(
+        "divergent-finals",
+        f"The final reads{format_place(one)} and{format_place(other)} returned different values:",
+        (one, other),
+        history,
+        closing=[f"{format_share(len(pairs), len(finals), 'key', 'has', 'have')} final reads that disagree."],
+        beside=[write for write in sources if write is not None],
+    )
 
 
 def _is_initial(read: Operation, history: History) -> bool:
     initial = history.header.initial
     return bool(identity(read.result) == (None if isinstance(initial, Missing) else identity(initial)))
-
-
-def _explain_divergence(one: Operation, other: Operation) -> Anomaly:
-    return Anomaly(
-        kind="divergent-finals",
-        explanation=(
-            "These two final reads differ although the system was quiescent:",
-            f"  {_format_read(one)}",
-            f"  {_format_read(other)}",
-        ),
-        operations=(one, other),
-    )
-
-
-def _explain_invalid_read(read: Operation, write: Operation | None) -> Anomaly:
-    if write is None:
-        return Anomaly(
-            kind="phantom",
-            explanation=(
-                f"{_format_read(read, capitalize=True)} is final",
-                f"{to_json(read.result)} was never written, or every write of it failed",
-            ),
-            operations=(read,),
-        )
-    return Anomaly(
-        kind="missing-update",
-        explanation=(
-            f"{write} was acknowledged at event {write.completion}",
-            f"{_format_read(read, capitalize=True)} is final and returns the initial value",
-        ),
-        operations=(write, read),
-    )
-
-
-def _format_read(read: Operation, *, capitalize: bool = False) -> str:
-    where = f" at {read.node}" if read.node else ""
-    text = f"{read}{where} (event {read.invocation})"
-    return text[0].upper() + text[1:] if capitalize else text
 
 
 class NewestWins:
@@ -173,7 +194,7 @@ class NewestWins:
             previous = newest.get(identity(write.key))
             if write.outcome is Kind.OK and (previous is None or write.began > previous.began):
                 newest[identity(write.key)] = write
-        checked = 0
+        checked, older = 0, []
         for key, reads in registers.finals.items():
             for read in reads:
                 returned, last = writes.get((key, identity(read.result))), newest.get(key)
@@ -181,12 +202,22 @@ class NewestWins:
                     continue
                 checked += 1
                 if returned.precedes(last) and last.precedes(read):
-                    lines = (
-                        f"{returned} completed at event {returned.completion}",
-                        f"{last} was invoked after that and was acknowledged at event {last.completion}",
-                        f"{read} is final, and returns the older value {to_json(read.result)}",
-                    )
-                    anomaly = Anomaly("older-write-wins", lines, operations=(returned, last, read))
-                    return Refuted(anomaly, checker="newest-wins", operations=checked)
-        vacuous = "" if checked else "no final read returns a write"
-        return conclude(vacuous=vacuous, checker="newest-wins", operations=checked)
+                    older.append((returned, last, read))
+        if not older:
+            vacuous = "" if checked else "no final read returns a write"
+            return conclude(vacuous=vacuous, checker="newest-wins", operations=checked)
+        _, last, read = older[0]
+        anomaly = build_anomaly(
+            "older-write-wins",
+            f"The final read{format_place(read)} returns the older value {to_json(read.result)}, although "
+            f"{to_json(last.argument)} was written after it:",
+            older[0],
+            history,
+            closing=[f"{format_share(len(older), checked, 'final read', 'returns', 'return')} an overwritten value."],
+        )
+        return Refuted(
+            anomaly,
+            checker="newest-wins",
+            operations=checked,
+            evidence={"overwritten": len(older), **extent_of(anomaly)},
+        )

@@ -10,6 +10,7 @@ from typing import Any
 from ...histories.event import Event, Kind
 from ...histories.history import History
 from ...histories.values import Value, identity
+from .final_reads import FinalReads, with_final_actions
 
 
 class InvalidFinalState(AssertionError):
@@ -25,12 +26,14 @@ class FinalState:
         adds: The actions that add an element.
         removes: The actions that remove an element.
         read: The action that reads a collection.
+        unsettled: The (collection, element) pairs that were updated during the final reads, which may differ in them.
     """
 
     shown: Mapping[Hashable, tuple[Value, ...]]
     adds: tuple[str, ...]
     removes: tuple[str, ...]
     read: str
+    unsettled: frozenset[tuple[Hashable, Hashable]] = frozenset()
 
     def recheck(self, history: History) -> None:
         """Validate the witness independently of the checker, in time linear in the history.
@@ -39,6 +42,7 @@ class FinalState:
             InvalidFinalState: A final read differs from it, it lacks an acknowledged add that was never removed, or it
                 has an element that was never added.
         """
+        history = with_final_actions(history)
         finals, added, acknowledged, removed = 0, set(self._initial(history)), set[Any](), set[Any]()
         for invocation, completion in _event_pairs(history):
             key_and_element = (identity(invocation.key), identity(invocation.value))
@@ -49,24 +53,19 @@ class FinalState:
                     acknowledged.add(key_and_element)
             elif invocation.action in self.removes and not failed:
                 removed.add(key_and_element)
-        shown = {key: Counter(map(identity, elements)) for key, elements in self.shown.items()}
-        by_time = history.header.order == "time"
-        final = next((event for event in history.nemesis() if event.action == "final"), None)
-        for invocation, completion in _event_pairs(history):
-            if (
-                invocation.action == self.read
-                and completion is not None
-                and completion.kind is Kind.OK
-                and _follows(final, invocation, by_time)
-            ):
+        shown = {key: self._settled(key, elements) for key, elements in self.shown.items()}
+        final_reads = FinalReads(history)
+        for read in history.operations:
+            is_informative = read.result is not None or history.header.nil_read == "absent"
+            if read.action == self.read and read.outcome is Kind.OK and is_informative and read in final_reads:
                 finals += 1
-                elements = completion.value if isinstance(completion.value, tuple) else ()
-                _require(
-                    Counter(map(identity, elements)) == shown[identity(invocation.key)], f"event {invocation.index}"
-                )
+                key, elements = identity(read.key), read.result if isinstance(read.result, tuple) else ()
+                _require(self._settled(key, elements) == shown.get(key), f"event {read.invocation}")
         _require(finals > 0, "there is no final read")
+        required = acknowledged - removed - self.unsettled
         _require(
-            all(shown[key][element] > 0 for key, element in acknowledged - removed), "an acknowledged add is missing"
+            all(shown[key][element] > 0 if key in shown else not final_reads.has_phase for key, element in required),
+            "an acknowledged add is missing",
         )
         _require(
             all(
@@ -76,6 +75,9 @@ class FinalState:
             ),
             "an element was never added",
         )
+
+    def _settled(self, key: Hashable, elements: tuple[Value, ...]) -> Counter[Hashable]:
+        return Counter(each for each in map(identity, elements) if (key, each) not in self.unsettled)
 
     @staticmethod
     def _initial(history: History) -> Iterator[tuple[Hashable, Hashable]]:
@@ -96,13 +98,6 @@ def _event_pairs(history: History) -> Iterator[tuple[Event, Event | None]]:
             yield pending.pop(event.process), event
     for event in pending.values():
         yield event, None
-
-
-def _follows(final: Event | None, invocation: Event, by_time: bool) -> bool:  # noqa: FBT001  # private, one caller
-    """Return whether a read was invoked after the final phase began."""
-    if final is None:
-        return False
-    return (invocation.time or 0) > (final.time or 0) if by_time else invocation.index > final.index
 
 
 def _require(holds: object, what: str) -> None:

@@ -8,10 +8,11 @@ from graphlib import CycleError, TopologicalSorter
 from itertools import pairwise
 from typing import ClassVar, NamedTuple
 
-from ...histories.event import Kind, Operation
+from ...histories.event import MISSING, Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ...specs.objects.grow_only_map import entry
+from ..convergence.anomalies import build_anomaly, extent_of, format_share
 from ..grouping import by_key
 from ..verdict import Anomaly
 from .invariant import Invariant, ScanResult, not_failed
@@ -62,7 +63,8 @@ class GrowOnly(Invariant):
     """Checks that a `GrowOnlyMap` is linearizable. Entry names must be unique. O(n^2) for n operations on one map.
 
     A result shows for each entry whether it was created earlier, which orders the read relative to that creation. The
-    history is linearizable if and only if these constraints and real-time order form no cycle.
+    history is linearizable if and only if these constraints and real-time order form no cycle. Every read counts,
+    so a final read needs no special treatment.
     """
 
     name: ClassVar[str] = "grow-only"
@@ -77,31 +79,63 @@ class GrowOnly(Invariant):
             if len(created) < sum(step.creates is not None for step in steps):
                 return ScanResult(undecided_reason="not applicable: two operations create entries with the same name")
             checked += len(steps) - len(created)
-            anomaly = self._find_unexpected(steps, set(created.values())) or self._find_cycle_anomaly(steps)
+            anomaly = self._find_unexpected(steps, set(created.values()), history) or self._find_cycle_anomaly(
+                steps, history
+            )
             if anomaly is not None:
-                return ScanResult(anomaly=anomaly, checked=checked)
+                return ScanResult(anomaly=anomaly, checked=checked, evidence=extent_of(anomaly))
         return ScanResult(checked=checked)
 
-    def _find_unexpected(self, steps: Sequence[_Step], created: set[Hashable]) -> Anomaly | None:
+    def _find_unexpected(self, steps: Sequence[_Step], created: set[Hashable], history: History) -> Anomaly | None:
         """Return an anomaly for a result with an entry that was never created."""
-        for step in steps:
-            unexpected = next((value for item, value in step.returned.items() if item not in created), None)
-            if unexpected is not None:
-                headline = f"{to_json(unexpected)} was returned, but was never created under this key:"
-                return self.violation("unexpected-element", headline, step.operation)
-        return None
+        unexpected = {
+            item: (step, value)
+            for step in reversed(steps)
+            for item, value in step.returned.items()
+            if item not in created
+        }
+        if not unexpected:
+            return None
+        step, value = min(unexpected.values(), key=lambda pair: pair[0].operation.began)
+        count = f"{len(unexpected):,} entries of this map are" if len(unexpected) > 1 else "1 entry of this map is"
+        return build_anomaly(
+            "unexpected-element",
+            f"{to_json(value)} was returned, but was never created under this key:",
+            (step.operation,),
+            history,
+            closing=(self.rule, f"{count} unexpected."),
+            element=value,
+        )
 
-    def _find_cycle_anomaly(self, steps: Sequence[_Step]) -> Anomaly | None:
+    def _find_cycle_anomaly(self, steps: Sequence[_Step], history: History) -> Anomaly | None:
         """Return an anomaly for a cycle of ordering constraints."""
         cycle = _find_cycle(steps)
         if not cycle:
             return None
+        in_order = sorted(cycle, key=lambda step: step.operation.began)
+        numbers = {step.operation.invocation: number for number, step in enumerate(in_order, 1)}
         edges = [
-            f"event {one.operation.invocation} must precede event {other.operation.invocation}: {one.comes_before(other)}"
+            f"Operation {numbers[one.operation.invocation]} must precede operation "
+            f"{numbers[other.operation.invocation]}: {one.comes_before(other)}."
             for one, other in pairwise((*cycle, cycle[0]))
         ]
-        operations = [step.operation for step in cycle]
-        return self.violation("not-linearizable", "These operations have no valid order:", *operations, more=edges)
+        acknowledged = [step for step in steps if step.creates and step.operation.outcome is Kind.OK]
+        missed = sum(
+            any(read.observes(step) is False and step.operation.precedes(read.operation) for read in steps)
+            for step in acknowledged
+        )
+        lost = (
+            f"{format_share(missed, len(acknowledged), 'acknowledged write', 'is', 'are')} missing from a later read."
+        )
+        extent = lost if missed else f"The cycle has {len(cycle)} of the {len(steps):,} operations on this map."
+        return build_anomaly(
+            "not-linearizable",
+            "These operations have no valid order:",
+            [step.operation for step in cycle],
+            history,
+            closing=(*edges, self.rule, extent),
+            element=next((step.creates for step in cycle if step.creates), MISSING),
+        )
 
 
 def _find_cycle(steps: Sequence[_Step]) -> Sequence[_Step]:

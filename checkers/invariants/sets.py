@@ -1,29 +1,67 @@
-"""Invariants of grow-only sets: added elements persist, and reads return only elements that were added."""
+"""Invariants of grow-only sets: added elements persist, and reads return only elements that were added.
+
+Every final read (see `convergence/final_reads.py`) must contain every element that was acknowledged before it began.
+
+A set without final reads is judged by its *closing* reads: the last read of each replica, if it began after every add.
+Any of them might be the one that the test meant as its result, so the history is refuted only if all of them lack an
+element. With a single read at the end, this is Jepsen's `set` checker. If only some lack an element, it may be lost or
+delayed, and the verdict is undecided. No verdict depends on the order of the closing reads.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
-from typing import Any, ClassVar, NamedTuple
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import ClassVar, Final
 
+from ...histories.coverage import Coverage
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
-from ..convergence.collection import CollectionRead, elements_of, format_elements
+from ..convergence.anomalies import build_anomaly, explain_loss, extent_of, format_extent, format_place, format_share
+from ..convergence.collection import CollectionRead, elements_of, format_count, replica_of, successful_reads
+from ..convergence.elements import explain_phantoms, find_phantoms
+from ..convergence.final_reads import FinalReads, with_final_actions
+from ..convergence.last_reads import LastReads
+from ..convergence.losses import Extent, Loss, RequiredUpdate, Requirements
+from ..convergence.uncovered import account_for_faults, account_for_final_reads
 from ..grouping import by_key, element_of, group_by
-from ..verdict import Anomaly
-from .invariant import (
-    QUOTED_MAX,
-    Invariant,
-    ScanResult,
-    completed,
-    completion_position,
-    endpoints,
-    failed_attempts,
-    key_suffix,
-    not_failed,
-)
+from ..verdict import Anomaly, Refuted, Verdict
+from .invariant import Invariant, ScanResult, completion_position, not_failed
+from .set_timelines import Timeline, first_adds, first_sightings, summarize, timelines
+
+LOST: Final = "lost-element"
+
+
+@dataclass(frozen=True)
+class _Set:
+    """One set's adds that may have taken effect and its successful reads, both in invocation order."""
+
+    adds: Sequence[Operation]
+    reads: Sequence[CollectionRead]
+    ending: LastReads
+
+    @cached_property
+    def acknowledged(self) -> list[RequiredUpdate]:
+        return [RequiredUpdate(each) for each in self.adds if each.outcome is Kind.OK]
+
+    @cached_property
+    def sightings(self) -> dict[Hashable, Operation]:
+        return first_sightings(self.reads)
+
+    def known_before(self, reads: Sequence[CollectionRead]) -> list[RequiredUpdate]:
+        """Return the acknowledged adds, and the others whose element was returned before any of `reads` began."""
+        began = min((each.operation.began for each in reads), default=-1)
+        observed = (
+            RequiredUpdate(add, observed_by=seen)
+            for element, add in first_adds(self.adds).items()
+            if (seen := self.sightings.get(element)) is not None
+            and completion_position(seen) < began
+            and (add.ended is None or add.ended > began)
+        )
+        return [*self.acknowledged, *observed]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -40,23 +78,34 @@ class SetInvariant(Invariant):
 
     requires: ClassVar[str] = "completed read"
 
-    def _sets(self, history: History) -> Iterator[_Set]:
-        """Yield each set that was read, with its reads in invocation order."""
-        reads: dict[Hashable, list[CollectionRead]] = {}
-        for operation in completed(history, self.read):
-            if operation.result is not None or history.header.nil_read == "absent":
-                reads.setdefault(identity(operation.key), []).append(
-                    CollectionRead(operation, elements_of(operation, history))
-                )
-        adds = by_key(not_failed(history, self.adds))
-        header_initial = history.header.initial
-        initial = (
-            frozenset(identity(element) for element in header_initial)
-            if isinstance(header_initial, tuple)
-            else frozenset()
-        )
-        for key, key_reads in reads.items():
-            yield _Set(initial, adds.get(key, []), key_reads)
+    def check(self, history: History, /) -> Verdict:
+        """Check `history`, and record in the verdict's coverage what the final reads do not cover.
+
+        Raises:
+            MalformedHistory: A read did not return an array.
+        """
+        history = with_final_actions(history)
+        verdict = super().check(history)
+        reads = [each for each in history.operations if each.action == self.read]
+        adds = [each for each in history.operations if each.action in self.adds]
+        entries = account_for_final_reads(history, reads, adds, needs_all=False)
+        if isinstance(verdict, Refuted) and self._assumes_convergence(verdict.anomaly, reads, FinalReads(history)):
+            entries += account_for_faults(history, verdict.anomaly, [verdict.anomaly.operations[1]])
+        has_extent = isinstance(verdict, Refuted) and verdict.anomaly.explanation[-1] != self.rule
+        extent = extent_of(verdict.anomaly) if isinstance(verdict, Refuted) and has_extent else {}
+        return replace(verdict, evidence={**verdict.evidence, **extent}, coverage=Coverage(tuple(entries)))
+
+    def _assumes_convergence(self, anomaly: Anomaly, reads: Sequence[Operation], final_reads: FinalReads) -> bool:
+        """Return whether a fault that kept the replicas apart could explain the anomaly.
+
+        It cannot if the same replica had the element, or in Jepsen's `set` test, which has one unmarked read.
+        """
+        if anomaly.kind != LOST or final_reads.has_phase:
+            return False
+        _, read, *others = anomaly.operations
+        had_it = any(replica_of(each) == replica_of(read) and each.precedes(read) for each in others)
+        successful = [each for each in reads if each.outcome is Kind.OK and identity(each.key) == identity(read.key)]
+        return not had_it and (read in final_reads or len(successful) > 1)
 
     def sources(self, history: History, operations: Sequence[Operation]) -> Iterable[Operation]:
         """Return the adds of the elements that the reads among `operations` returned."""
@@ -66,129 +115,114 @@ class SetInvariant(Invariant):
         }
         return [each for each in history.operations if each.action in self.adds and element_of(each) in returned]
 
+    def _sets(self, history: History) -> Iterator[_Set]:
+        """Yield each set that was read."""
+        final_reads, is_null_informative = FinalReads(history), history.header.nil_read == "absent"
+        relevant = (each for each in history.operations if each.action == self.read or each.action in self.adds)
+        for operations in by_key(relevant).values():
+            attempts = [each for each in operations if each.action == self.read]
+            reads = successful_reads(
+                [each for each in attempts if each.result is not None or is_null_informative], history
+            )
+            adds = [each for each in operations if each.action != self.read and each.outcome is not Kind.FAIL]
+            if reads:
+                yield _Set(adds, reads, LastReads(reads, operations, self.read, final_reads))
+
+    def _required(self, observed: _Set, reads: Sequence[CollectionRead]) -> list[RequiredUpdate]:  # noqa: ARG002
+        """Return the adds that these final or closing reads must reflect."""
+        return observed.acknowledged
+
+    def _closing_reads(self, observed: _Set) -> Sequence[CollectionRead]:
+        """Return the reads that stand in for final reads if they all lack an element, and otherwise none."""
+        reads = observed.ending.closing or observed.ending.trailing
+        return reads if len(Requirements(observed.acknowledged).losses(reads)) == len(reads) else ()
+
+    def _find_loss(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
+        """Return the violation if a final read, or every closing read of a set without final reads, lacks an element."""
+        final_reads = FinalReads(history)
+        may_stand_in = not final_reads.has_marks and final_reads.settling is None  # else the user has chosen the reads
+        judged = [(each, each.ending.final or (self._closing_reads(each) if may_stand_in else ())) for each in sets]
+        collections = ((Requirements(self._required(each, reads)), reads) for each, reads in judged if reads)
+        extent = Extent.measure(not_failed(history, self.adds), collections)
+        if not extent.losses:
+            return None
+        loss = min(extent.losses, key=lambda each: each.required.known_at)
+        observed = next(each for each in sets if each.reads[0].key == loss.read.key)
+        name = "final read" if observed.ending.final else "last read"
+        closing = (self.rule, format_extent(extent, name))
+        anomaly = explain_loss(LOST, loss, name, history, closing=closing, other=_find_contrast(observed, loss))
+        return ScanResult(anomaly=anomaly, checked=extent.reads, evidence=extent.evidence())
+
     def _find_unexpected(self, observed: _Set, history: History) -> Anomaly | None:
-        """Return an anomaly for a read that returned an element before any add of it that may have taken effect began."""
-        by_invocation = {read.operation.invocation: read for read in observed.reads}
-        invoked_adds = set(observed.initial)
-        for is_invocation, operation in endpoints([*observed.adds, *(read.operation for read in observed.reads)]):
-            read = by_invocation.get(operation.invocation)
-            if read is None and is_invocation:
-                invoked_adds.add(identity(operation.argument))
-            elif read is not None and not is_invocation and not invoked_adds >= read.shown:
-                element = next(each for each in read.elements if identity(each) not in invoked_adds)
-                late = [each for each in observed.adds if identity(each.argument) == identity(element)]
-                headline = (
-                    f"A read{key_suffix(operation)} returned {to_json(element)}, which had not been added by then:"
-                )
-                beside = failed_attempts(history, self.adds, operation, element)
-                return self.violation("unexpected-element", headline, operation, *late, beside=beside)
-        return None
+        """Return the anomaly of `_scan_unexpected` for one set, if any."""
+        violation = self._scan_unexpected([observed], history)
+        return None if violation is None else violation.anomaly
 
+    def _scan_unexpected(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
+        """Return the violation if a read returned an element before any add of it that may have taken effect began."""
+        reads, initial = [read for each in sets for read in each.reads], history.header.initial
+        additions = group_by((add for each in sets for add in each.adds), element_of)
+        phantoms = find_phantoms(reads, additions, initial if isinstance(initial, tuple) else ())
+        if not phantoms:
+            return None
+        adds = [each for each in history.operations if each.action in self.adds]
+        anomaly = explain_phantoms("unexpected-element", phantoms, adds, history, closing=(self.rule,))
+        return ScanResult(anomaly=anomaly, checked=len(reads), evidence={"unexpected": len(phantoms)})
 
-class _Set(NamedTuple):
-    """One set's initial elements, the adds that may have taken effect, and the reads."""
-
-    initial: frozenset[Hashable]
-    adds: Sequence[Operation]
-    reads: Sequence[CollectionRead]
+    def _why_unconfirmed(self, sets: Sequence[_Set], history: History) -> str:
+        """Return why an element may be lost although no read refutes, or "" if none may be."""
+        if FinalReads(history).has_marks and not any(each.ending.final for each in sets):
+            return "no final read succeeded; repeat each final read until it does"
+        required = ((each.ending, self._required(each, each.ending.final or each.ending.trailing)) for each in sets)
+        return next(filter(None, (ending.why_unconfirmed(Requirements(adds)) for ending, adds in required)), "")
 
 
 @dataclass(frozen=True, kw_only=True)
 class Set(SetInvariant):
-    """Checks that the last read has all previously acknowledged elements, and no read has one that was never added.
+    """Checks that the reads at the end have all previously acknowledged elements, and no read has one that was never added.
 
-    The last read is the completed read that was invoked last. O(n log n + e) for e elements in all results.
+    These are the final reads, or else the closing reads, or else the reads after which no other began.
+    O(n log n + e) for e elements in all results.
     """
 
     name: ClassVar[str] = "set"
-    rule: ClassVar[str] = "The last read of a set must return every acknowledged element, and none that was not added."
+    rule: ClassVar[str] = "A set must end with every acknowledged element, and with none that was not added."
 
     def scan(self, history: History) -> ScanResult:
+        sets = list(self._sets(history))
+        if violation := self._find_loss(sets, history) or self._scan_unexpected(sets, history):
+            return violation
         evidence: Counter[str] = Counter(acknowledged=0, recovered=0, after=0)
-        checked = 0
-        for observed in self._sets(history):
-            last = observed.reads[-1]
-            checked += 1
-            lost: list[Operation] = []
+        for observed in sets:
+            reads = observed.ending.final or observed.ending.trailing
+            returned = frozenset[Hashable]().union(*(each.shown for each in reads))
             for add in observed.adds:
-                is_returned = identity(add.argument) in last.shown
-                if add.precedes(last.operation) and add.outcome is Kind.OK and not is_returned:
-                    lost.append(add)
+                is_returned = identity(add.argument) in returned
                 evidence["acknowledged"] += add.outcome is Kind.OK
                 evidence["recovered"] += add.outcome is not Kind.OK and is_returned
                 evidence["after"] += add.outcome is Kind.OK and not is_returned
-            if lost:
-                return ScanResult(
-                    anomaly=self._explain_lost(lost, last.operation), checked=checked, evidence={"lost": len(lost)}
-                )
-            unexpected = self._find_unexpected(observed, history)
-            if unexpected is not None:
-                return ScanResult(anomaly=unexpected, checked=checked)
-        return ScanResult(checked=checked, evidence=dict(evidence))
-
-    def _explain_lost(self, lost: Sequence[Operation], last: Operation) -> Anomaly:
-        names, which = format_elements([each.argument for each in lost]), "them" if len(lost) > 1 else "it"
-        were = "were" if len(lost) > 1 else "was"
-        headline = f"{names} {were} acknowledged before the last read{key_suffix(last)}, which lacks {which}:"
-        return self.violation("lost-element", headline, *lost[: QUOTED_MAX - 1], last)
-
-
-class _Timeline(NamedTuple):
-    """The visibility of one element at one node.
-
-    Attributes:
-        add: Its first acknowledged add, or else the first that may have taken effect.
-        known_since: The add or read that first proved that it was in the set.
-        absent: The last read at the node that began after `known_since` and lacks it, or None.
-        present: A read at the node that began after `absent` and returned it, or None.
-        seen: A read at any node that returned it, or None.
-    """
-
-    add: Operation
-    known_since: Operation
-    absent: Operation | None
-    present: Operation | None
-    seen: Operation | None
-
-    @property
-    def status(self) -> str:
-        """`stable`, `stale` (missing for a while), `lost`, `never-read`, or `unread` (there was no later read)."""
-        if self.absent is None:
-            return "unread" if self.present is None else "stable"
-        if self.present is not None:
-            return "stale"
-        return "never-read" if self.seen is None else "lost"
-
-    @property
-    def lag_ns(self) -> int | None:
-        """A lower bound on how long the element was missing after it was known, or None without timestamps."""
-        if self.absent is None:
-            return 0
-        if self.known_since.completed_ns is None or self.absent.invoked_ns is None:
-            return None
-        return max(0, self.absent.invoked_ns - self.known_since.completed_ns)
+        return ScanResult(
+            checked=len(sets), undecided_reason=self._why_unconfirmed(sets, history), evidence=dict(evidence)
+        )
 
 
 @dataclass(frozen=True, kw_only=True)
 class SetFull(SetInvariant):
-    """Tracks each element at each node, like Jepsen's `set-full`, and checks that no visible element is lost.
+    """Tracks each element at each node, like Jepsen's `set-full`, and checks that no element is lost.
 
-    If the history has no nodes, all reads count as one node. An element is known once its add is acknowledged or a read
-    returns it. At each node it is then one of:
+    An element is known once its add is acknowledged or a read returns it. The history is refuted if
 
-    - `stable`: all later reads return it.
-    - `stale`: it is missing at first, and returned from some read on.
-    - `lost`: it is missing from the last read, although some read at some node returned it.
-    - `never-read`: it was acknowledged, but no read returns it.
-    - `unread`: there is no later read.
+    - a final read lacks a known element;
+    - there are no final reads, and every closing read lacks a known element that some read returned;
+    - a replica returned an element, and lacks it in its last read; or
+    - an element is returned twice by one read, or without being added.
 
-    The history is refuted if an element is lost, returned twice by one read, or returned without being added. With
-    `linearizable`, a stale or never-read element also refutes it. Otherwise a never-read element makes it undecided,
-    since the element may only be delayed. O(n log n + e + k p) for e elements in all results, k added elements and p
-    nodes.
+    Any other read may be stale. If it is a replica's last, the verdict is undecided. The evidence counts the (element,
+    node) pairs that are `stable`, `stale` (missing at first) and `unread` (without a later read). O(n log n + e + k p)
+    for e elements in all results, k added elements and p nodes.
 
     Attributes:
-        linearizable: Whether a known element must be visible immediately.
+        linearizable: Whether a known element must be visible immediately, so that every stale read refutes.
     """
 
     linearizable: bool = False
@@ -197,114 +231,143 @@ class SetFull(SetInvariant):
     rule: ClassVar[str] = "An added element must stay in the set, appear once, and be visible at every node."
 
     def scan(self, history: History) -> ScanResult:
-        statuses: Counter[str] = Counter()
-        lags: list[int] = []
-        never_read: _Timeline | None = None
-        checked = 0
-        for observed in self._sets(history):
-            checked += len(observed.reads)
-            for timeline in _timelines(observed):
-                statuses[timeline.status] += 1
-                lags += [
-                    lag for lag in (timeline.lag_ns,) if timeline.status in {"stable", "stale"} and lag is not None
-                ]
-                if timeline.status == "lost" or (self.linearizable and timeline.status in {"stale", "never-read"}):
-                    return ScanResult(
-                        anomaly=self._explain(timeline), checked=checked, evidence=_summarize(statuses, lags)
-                    )
-                never_read = timeline if never_read is None and timeline.status == "never-read" else never_read
-            unexpected = self._find_duplicate(observed) or self._find_unexpected(observed, history)
-            if unexpected is not None:
-                return ScanResult(anomaly=unexpected, checked=checked)
-        undecided_reason = (
-            ""
-            if never_read is None
-            else f"{to_json(never_read.add.argument)} was added but never read: it may be lost or only delayed"
+        sets = list(self._sets(history))
+        violation = (
+            self._find_stale(sets, history)
+            if self.linearizable
+            else self._find_loss(sets, history) or self._find_regression(sets, history)
         )
-        return ScanResult(checked=checked, undecided_reason=undecided_reason, evidence=_summarize(statuses, lags))
+        if violation := violation or self._find_duplicate(sets, history) or self._scan_unexpected(sets, history):
+            return violation
+        return ScanResult(
+            checked=sum(len(each.reads) for each in sets),
+            undecided_reason="" if self.linearizable else self._why_unconfirmed(sets, history),
+            evidence=summarize([timeline for each in sets for timeline in timelines(each.adds, each.reads)]),
+        )
 
-    def _find_duplicate(self, observed: _Set) -> Anomaly | None:
-        for read in observed.reads:
-            if len(read.shown) < len(read.elements):
-                element, times = read.counts.most_common(1)[0]
-                headline = (
-                    f"A read{key_suffix(read.operation)} returned {to_json(read.value_of(element))} {times} times:"
-                )
-                return self.violation("duplicate-element", headline, read.operation)
-        return None
+    def shows(self, history: History, kind: str) -> bool:
+        """Return whether `history` has an anomaly of the given kind.
 
-    def _explain(self, timeline: _Timeline) -> Anomaly:
+        An excerpt lacks the reads that returned a lost element, so it also counts if `Set` refutes it.
+        """
+        is_classic = kind == LOST and not self.linearizable and Set(adds=self.adds, read=self.read).shows(history, kind)
+        return is_classic or super().shows(history, kind)
+
+    def _assumes_convergence(self, anomaly: Anomaly, reads: Sequence[Operation], final_reads: FinalReads) -> bool:
+        return not self.linearizable and super()._assumes_convergence(anomaly, reads, final_reads)
+
+    def _required(self, observed: _Set, reads: Sequence[CollectionRead]) -> list[RequiredUpdate]:
+        return observed.known_before(reads)
+
+    def _closing_reads(self, observed: _Set) -> Sequence[CollectionRead]:
+        reads = observed.ending.closing
+        seen = Requirements(each for each in observed.known_before(reads) if each.element in observed.sightings)
+        return reads if len(seen.losses(reads)) == len(reads) else ()
+
+    def _find_regression(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
+        """Return the violation if the last read of a replica lacks an element that an earlier read there returned."""
+        found = [(observed, regressions) for observed in sets if (regressions := _regressions(observed))]
+        if not found:
+            return None
+        lost = {
+            (read.key, each.element): each
+            for _, regressions in found
+            for read, all_lost in regressions
+            for each in all_lost
+        }
+        losses = [Loss(all_lost[0], read) for _, regressions in found for read, all_lost in regressions]
+        acknowledged = sum(each.outcome is Kind.OK for each in not_failed(history, self.adds))
+        extent = Extent(acknowledged, list(lost.values()), sum(len(each.ending.last) for each in sets), losses)
+        closing = (self.rule, format_extent(extent, "last read"))
+        anomaly = explain_loss(LOST, losses[0], "last read", history, closing=closing)
+        return ScanResult(anomaly=anomaly, checked=extent.reads, evidence=extent.evidence())
+
+    def _find_duplicate(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
+        reads = [(observed, read) for observed in sets for read in observed.reads]
+        duplicates = [(observed, read) for observed, read in reads if len(read.shown) < len(read.elements)]
+        if not duplicates:
+            return None
+        observed, read = duplicates[0]
+        element, times = read.counts.most_common(1)[0]
+        value = read.value_of(element)
+        anomaly = build_anomaly(
+            "duplicate-element",
+            f"A read{format_place(read.operation)} returned {to_json(value)} {format_count(times)}:",
+            (read.operation,),
+            history,
+            closing=(self.rule, f"{format_share(len(duplicates), len(reads), 'read', 'has', 'have')} duplicates."),
+            element=value,
+            beside=[each for each in observed.adds if identity(each.argument) == element][:1],
+        )
+        return ScanResult(anomaly=anomaly, checked=len(reads), evidence={"reads_with_duplicates": len(duplicates)})
+
+    def _find_stale(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
+        """Return the violation if any read lacks an element that was known before it began."""
+        stale = [each for observed in sets for each in timelines(observed.adds, observed.reads) if each.absent]
+        if not stale:
+            return None
+        adds = {each.add.invocation for each in stale}
+        total = sum(len(first_adds(each.adds)) for each in sets)
+        extent = f"{format_share(len(adds), total, 'added element', 'is', 'are')} missing from a later read."
+        evidence = {**summarize(stale), "missing": len(adds)}
+        checked = sum(len(each.reads) for each in sets)
+        return ScanResult(anomaly=self._explain_stale(stale[0], extent, history), checked=checked, evidence=evidence)
+
+    def _explain_stale(self, timeline: Timeline, extent: str, history: History) -> Anomaly:
         element, status = to_json(timeline.add.argument), timeline.status
         assert timeline.absent is not None, "a lost, stale or never-read element is missing from a read"
-        where = f" at {timeline.absent.node}" if timeline.absent.node else ""
+        where = format_place(timeline.absent)
         headlines = {
             "lost": f"{element} was in the set, but is missing from the last read{where}, which began later:",
             "stale": f"{element} was in the set, but is missing from a later read{where}:",
             "never-read": f"{element} was acknowledged, but no read returned it:",
         }
         involved = (timeline.add, timeline.known_since, timeline.absent, timeline.present, timeline.seen)
-        by_invocation = {each.invocation: each for each in involved if each is not None}
-        kind = {"lost": "lost-element", "stale": "stale-element"}.get(status, status)
-        return self.violation(kind, headlines[status], *(by_invocation[number] for number in sorted(by_invocation)))
+        return build_anomaly(
+            {"lost": LOST, "stale": "stale-element"}.get(status, status),
+            headlines[status],
+            sorted((each for each in involved if each is not None), key=lambda each: each.invocation),
+            history,
+            closing=(self.rule, extent),
+            remarks={timeline.absent.invocation: f"lacks {element}"},
+            element=timeline.add.argument,
+        )
 
 
-def _summarize(statuses: Mapping[str, int], lags: Sequence[int]) -> dict[str, Any]:
-    """Return the counts of (element, node) pairs by status, and quantiles of the visibility lag."""
-    ordered = sorted(lags)
-    quantiles = {"lag_median_ns": 50, "lag_p99_ns": 99, "lag_max_ns": 100}
-    lag_quantiles = (
-        {name: ordered[(len(ordered) - 1) * share // 100] for name, share in quantiles.items()} if ordered else {}
+def _find_contrast(observed: _Set, loss: Loss) -> Operation | None:
+    """Return an earlier read at the same replica, or else another final read, that contains the lost element."""
+    read = loss.read.operation
+    earlier = (
+        each
+        for each in observed.reads
+        if each.operation.precedes(read) and replica_of(each.operation) == replica_of(read)
     )
-    return {**dict(sorted(statuses.items())), **lag_quantiles}
+    return next(
+        (each.operation for each in (*earlier, *observed.ending.final) if loss.required.element in each.shown), None
+    )
 
 
-def _timelines(observed: _Set) -> Iterator[_Timeline]:
-    """Yield the timeline of each added element at each node."""
-    by_node = group_by(observed.reads, lambda read: read.operation.node)
-    first_seen: dict[Hashable, Operation] = {}
-    for read in sorted(observed.reads, key=lambda read: completion_position(read.operation)):
-        for element in read.identities:
-            first_seen.setdefault(element, read.operation)
-    positions = {node: _read_positions(reads) for node, reads in by_node.items()}
-    for element, add in _first_adds(observed.adds).items():
-        seen = first_seen.get(element)
-        witnesses = [each for each in (add if add.outcome is Kind.OK else None, seen) if each is not None]
-        if witnesses:
-            known_since = min(witnesses, key=completion_position)
-            for node, reads in by_node.items():
-                absent, present = _last_absent(reads, positions[node].get(element, []), known_since)
-                yield _Timeline(add, known_since, absent, present, seen)
+def _regressions(observed: _Set) -> list[tuple[CollectionRead, list[RequiredUpdate]]]:
+    """Return each replica's last read that lacks elements that the replica had returned, with the adds of those.
 
-
-def _read_positions(reads: Sequence[CollectionRead]) -> dict[Hashable, list[int]]:
-    """Return for each element the positions of the reads that returned it."""
-    rows: dict[Hashable, list[int]] = {}
-    for row, read in enumerate(reads):
-        for element in read.shown:
-            rows.setdefault(element, []).append(row)
-    return rows
-
-
-def _last_absent(
-    reads: Sequence[CollectionRead], rows: Sequence[int], known_since: Operation
-) -> tuple[Operation | None, Operation | None]:
-    """Return the last read after `known_since` that lacks the element, and the last read after that one that has it."""
-    row, at = len(reads) - 1, len(rows) - 1
-    while at >= 0 and rows[at] == row:
-        row, at = row - 1, at - 1
-    present = reads[-1].operation if row < len(reads) - 1 else None
-    absent = reads[row].operation if row >= 0 and known_since.precedes(reads[row].operation) else None
-    return absent, present
-
-
-def _first_adds(adds: Sequence[Operation]) -> dict[Hashable, Operation]:
-    """Return for each element its first acknowledged add, or else the first add that may have taken effect."""
-    first: dict[Hashable, Operation] = {}
-    for add in adds:
-        name = identity(add.argument)
-        current = first.setdefault(name, add)
-        if add.outcome is Kind.OK and (
-            current.outcome is not Kind.OK or completion_position(add) < completion_position(current)
-        ):
-            first[name] = add
-    return first
+    A read in the middle of the run counts only for the elements that no later read returns.
+    """
+    adds, closing = first_adds(observed.adds), {each.operation.invocation for each in observed.ending.closing}
+    by_replica = group_by(observed.reads, lambda read: replica_of(read.operation))
+    last_seen: dict[Hashable, Operation] = {}
+    for read in reversed(observed.reads):
+        last_seen |= dict.fromkeys(read.shown.difference(last_seen), read.operation)
+    regressions = []
+    for read in (*observed.ending.last, *observed.ending.final):
+        reads, last = by_replica[replica_of(read.operation)], read.operation
+        if read is not reads[-1]:
+            continue
+        lost = [
+            RequiredUpdate(adds[element], observed_by=seen)
+            for element, seen in first_sightings(reads).items()
+            if element not in read.shown and element in adds and seen.precedes(last)
+            if (last.invocation in closing and not observed.ending.final) or not last.precedes(last_seen[element])
+        ]
+        if lost:
+            regressions.append((read, sorted(lost, key=lambda each: each.update.began)))
+    return regressions

@@ -119,7 +119,7 @@ def test_in_the_end(history: History, convergent: str, lossless: str) -> None:
 
 
 RESTLESS = {
-    "no phases": (ADDED, "there is no phase 'heal'"),
+    "no phases": (ADDED, "there are no final reads: mark the reads"),
     "no final phase": (ADDED + "phases info heal\nphases info quiet\n", "there is no phase 'final'"),
     "phases in another order": (
         ADDED + "phases info quiet\nphases info heal\nphases info final\n",
@@ -217,41 +217,53 @@ def test_actions_may_have_other_names() -> None:
 # --- stories
 
 
-def test_the_story_of_a_missing_element() -> None:
-    verdict = Lossless().check(final("[1,2]", "[2]"))
+@pytest.mark.parametrize(
+    ("checker", "shown", "headline", "actions", "extent"),
+    [
+        pytest.param(
+            Lossless(),
+            ("[1,2]", "[2]"),
+            "1 was acknowledged before the final read at n11, which lacks it:",
+            ["add(1)", "read() -> [1,2]", "read() -> [2]"],
+            "1 of 2 acknowledged writes is lost; 1 of 2 final reads is incomplete.",
+            id="missing element",
+        ),
+        pytest.param(
+            Convergent(),
+            ("[1,2]", "[2]"),
+            "The final reads at n10 and at n11 disagree about 1:",
+            ["add(1)", "read() -> [1,2]", "read() -> [2]"],
+            "1 of 2 elements differs between the 2 final reads.",
+            id="divergent reads",
+        ),
+        pytest.param(
+            DuplicateFree(),
+            ("[1,2,2]",),
+            "A read at n10 returned 2 twice, but it was added once by then:",
+            ["add(2)", "read() -> [1,2,2]"],
+            "1 of 1 read has duplicates.",
+            id="duplicate",
+        ),
+        pytest.param(
+            PhantomFree(),
+            ("[1,2,3,4]",),
+            "A read at n10 returned 3, which was never added:",
+            ["read() -> [1,2,3,4]"],
+            "2 elements are unexpected (3, 4).",
+            id="phantom",
+        ),
+    ],
+)
+def test_an_explanation_has_a_headline_numbered_operations_and_the_extent(
+    checker: Checker, shown: tuple[str, ...], headline: str, actions: list[str], extent: str
+) -> None:
+    verdict = checker.check(final(*shown))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.explanation == (
-        "process 0: add(1) was acknowledged at event 1",
-        "The read of process 11 at n11 (event 9) is final and does not contain 1",
-        "The read of process 10 at n10 (event 7) is final and does",
-    )
-
-
-def test_the_story_of_divergent_reads() -> None:
-    verdict = Convergent().check(final("[1,2]", "[2]"))
-    assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.explanation == (
-        "These two final reads differ although the system was quiescent:",
-        "  returned more often by the read of process 10 at n10 (event 7): 1",
-    )
-
-
-def test_the_story_of_a_duplicate() -> None:
-    verdict = DuplicateFree().check(final("[1,2,2]"))
-    assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.explanation == (
-        "2 was added once before the read completed: process 1: add(2)",
-        "The read of process 10 at n10 (event 7) contains it twice",
-    )
-
-
-def test_the_story_of_a_phantom() -> None:
-    verdict = PhantomFree().check(final("[1,2,3]"))
-    assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.explanation == (
-        "The read of process 10 at n10 (event 7) contains 3",
-        "It was never added, or every add of it failed",
-    )
+    first, *rows, last = verdict.anomaly.explanation
+    assert (first, last, verdict.evidence["extent"]) == (headline, extent, extent)
+    for number, (row, action) in enumerate(zip(rows, actions, strict=True), 1):
+        assert row.startswith(f"  {number}. ")
+        assert action in row
 
 
 # --- laws

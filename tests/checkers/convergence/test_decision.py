@@ -100,20 +100,22 @@ def test_eventual_visibility(text: str, expected: str) -> None:
     [
         ("0 invoke cas [1,2]\n0 ok cas true\n", "process 0: cas([1,2]) -> true"),
         ("0 invoke add 1\n0 ok add\n1 invoke write 1\n1 ok write\n", "process 1: write(1)"),
-        ("0 invoke add 1\n0 ok add\n1 invoke read\n1 ok read 1\n", "process 1: read() -> 1"),
+        ('0 invoke add 1\n0 ok add\n1 invoke read\n1 ok read "a"\n', 'process 1: read() -> "a"'),
     ],
-    ids=["another object", "two kinds of object", "a counter"],
+    ids=["another object", "two kinds of object", "a read of a string"],
 )
 def test_what_is_neither_a_collection_nor_a_register_names_the_operation(text: str, operation: str) -> None:
     verdict = visibility(text)
     assert isinstance(verdict, Undecided)
-    assert verdict.reason == f"not applicable: {operation} is neither a collection nor a register operation"
+    assert verdict.reason == f"not applicable: {operation} is not an operation on a collection, register or counter"
 
 
-def test_strong_convergence_is_refuted_with_visibility_and_cannot_be_upheld_by_a_history() -> None:
+def test_strong_convergence_is_refuted_with_visibility_and_upheld_only_if_reads_list_the_updates() -> None:
     fine = parse(CASES["all came"][0])
-    assert isinstance(decide(fine, BOTH)["eventual.visibility"], Upheld)
-    strong = decide(fine, BOTH)["eventual.strong"]
+    assert {name: kind_of(verdict) for name, verdict in decide(fine, BOTH).items()} == dict.fromkeys(BOTH, "upheld")
+    with_remove = parse("0 invoke remove 3 node=a\n0 ok remove node=a\n" + CASES["all came"][0])
+    assert isinstance(decide(with_remove, BOTH)["eventual.visibility"], Upheld)
+    strong = decide(with_remove, BOTH)["eventual.strong"]
     assert isinstance(strong, Undecided)
     assert "needs replica states" in strong.reason
     assert strong.consistency == "eventual.strong"

@@ -89,18 +89,17 @@ def test_the_history_of_an_anomaly_shows_it_by_itself(shown: tuple[str, str]) ->
     assert isinstance(verdict, Refuted)
     part = verdict.anomaly.history
     assert part is not None
-    assert len(part.operations) == len(verdict.anomaly.operations)
+    assert len(part.operations) == len(verdict.anomaly.operations) - len(verdict.anomaly.beside)
     assert kind_of(judged(part)) == verdict.anomaly.kind
 
 
 def test_the_story_of_two_replicas_that_differ() -> None:
     verdict = judged(parse(WRITTEN + QUIET + finals("1", "2")))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.explanation == (
-        "These two final reads differ although the system was quiescent:",
-        "  process 10: read() -> 1 at a (event 7)",
-        "  process 11: read() -> 2 at b (event 9)",
-    )
+    headline, *rows, extent = verdict.anomaly.explanation
+    assert headline == "The final reads at a and at b returned different values:"
+    assert all(each in row for each, row in zip(("write(1)", "write(2)", "-> 1", "-> 2"), rows, strict=True))
+    assert extent == "1 of 1 key has final reads that disagree."
 
 
 def test_the_witness_is_what_final_reads_return() -> None:

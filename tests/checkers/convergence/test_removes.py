@@ -74,12 +74,10 @@ def test_the_story_of_a_remove_that_does_not_arrive() -> None:
     text = update("add", 0) + update("remove", 1) + QUIET + read("[]") + read("[1]", 8, "b")
     verdict = Lossless().check(parse(text))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.explanation == (
-        "process 0: add(1) completed at event 1",
-        "process 1: remove(1) was acknowledged at event 3",
-        "The read of process 8 at b (event 9) is final and contains 1",
-        "The read of process 9 at a (event 7) is final and does not",
-    )
+    headline, *rows, extent = verdict.anomaly.explanation
+    assert headline == "The removal of 1 was acknowledged before the final read at b, which contains it:"
+    assert all(each in row for each, row in zip(("add(1)", "remove(1)", "lacks 1", "contains 1"), rows, strict=True))
+    assert extent == "1 of 2 acknowledged writes is lost; 1 of 2 final reads is incomplete."
     assert verdict.anomaly.history is not None
     assert [operation.action for operation in verdict.anomaly.history.operations] == ["add", "remove", "read"]
 

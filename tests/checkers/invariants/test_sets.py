@@ -10,6 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.checkers.invariants import Set, SetFull
+from upheld.checkers.verdict import Refuted
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
@@ -34,7 +35,7 @@ def history(text: str) -> History:
 
 def test_the_story_tells_of_an_add_that_failed_and_shows() -> None:
     told = story(Set().check(history("0 invoke add 1; 0 fail add; n1 [1]")))
-    assert "These operations tried to add it, but failed:" in told
+    assert "which only failed operations tried to add:" in told
     assert "add(1)" in told
 
 
@@ -71,12 +72,16 @@ def test_the_last_read_shows_what_was_acknowledged_and_nothing_else(text: str, e
         pytest.param("+1; n1 []; n1 [1]", "upheld", "stale-element", id="stale"),
         pytest.param("+1; n1 [1]; n1 []", "lost-element", "lost-element", id="lost"),
         pytest.param("+1; n1 []", "undecided", "never-read", id="never read"),
-        pytest.param("+1; n2 [1]; n1 []", "lost-element", "lost-element", id="lacking at the place that is read last"),
-        pytest.param("+1; n1 []; n2 [1]", "lost-element", "lost-element", id="lacking at the place that is read first"),
+        pytest.param("+1; n2 [1]; n1 []", "undecided", "lost-element", id="lacking at the place that is read last"),
+        pytest.param("+1; n1 []; n2 [1]", "undecided", "lost-element", id="lacking at the place that is read first"),
         pytest.param("n1 []; +1; n2 [1]", "upheld", "upheld", id="nobody looked at n1 any more"),
         pytest.param(
-            PENDING + "n2 [1]; n1 []", "lost-element", "lost-element", id="a pending one was seen, and is lost"
+            PENDING + "n1 [1]; n1 []", "lost-element", "lost-element", id="a pending one was seen, and is lost"
         ),
+        pytest.param(PENDING + "n2 [1]; n1 []", "undecided", "lost-element", id="a pending one was seen elsewhere"),
+        pytest.param("+1; +2; n1 [1]; n2 [2]", "lost-element", "lost-element", id="every last read lacks one"),
+        pytest.param("+1; n2 [1]; n1 []; +2", "undecided", "lost-element", id="the run ends after a stale read"),
+        pytest.param("+1; n2 [1]; n1 []; +2; n1 [1,2]", "upheld", "stale-element", id="stale in the middle"),
         pytest.param(PENDING + "n1 []; n2 [1]", "upheld", "upheld", id="a pending one came after n1 was read"),
         pytest.param(PENDING + "n1 []", "upheld", "upheld", id="a pending one never came"),
         pytest.param("+1; n1 [1,1]", "duplicate-element", "duplicate-element", id="shown twice"),
@@ -92,9 +97,11 @@ def test_an_element_stays_wherever_it_is_read(text: str, expected: str, lineariz
     assert small.judged(SetFull(linearizable=True), history(text)) == linearizable
 
 
-def test_where_no_node_is_named_all_reads_are_of_one_place() -> None:
-    text = "0 invoke add 1\n0 ok add\n1 invoke read\n1 ok read []\n2 invoke read\n2 ok read [1]\n"
-    assert outcome(SetFull().check(parse(text))) == "upheld"
+@pytest.mark.parametrize(("later", "expected"), [("", "undecided"), ("0 invoke add 2\n0 ok add\n", "upheld")])
+def test_a_process_stands_for_a_replica_only_after_the_last_add(later: str, expected: str) -> None:
+    result = "[1,2]" if later else "[1]"
+    text = f"0 invoke add 1\n0 ok add\n1 invoke read\n1 ok read []\n{later}2 invoke read\n2 ok read {result}\n"
+    assert outcome(SetFull().check(parse(text))) == expected
 
 
 def test_a_set_holds_at_first_what_the_header_says() -> None:
@@ -134,19 +141,32 @@ def test_fates_and_times_are_told() -> None:
     }
 
 
-def test_the_story_tells_who_saw_it_and_who_does_not() -> None:
-    assert story(SetFull().check(history("+1; n2 [1]; n1 []"))) == (
-        "1 was in the set, but is missing from the last read at n1, which began later:\n"
-        "  1. process 0           add(1) -> ok   events 0-1\n"
-        "  2. process 1  node n2  read() -> [1]  events 2-3\n"
-        "  3. process 1  node n1  read() -> []   events 4-5\n"
-        "An added element must stay in the set, appear once, and be visible at every node."
+def test_the_explanation_shows_the_add_and_the_read_that_had_the_element() -> None:
+    headline, *rows, rule, extent = story(SetFull().check(history("+1; n1 [1]; n1 []"))).split("\n")
+    assert headline == "1 was acknowledged before the last read at n1, which lacks it:"
+    assert all(each in row for each, row in zip(("add(1)", "contains 1", "lacks 1"), rows, strict=True))
+    assert (rule, extent) == (SetFull.rule, "1 of 1 acknowledged write is lost; 1 of 1 last read is incomplete.")
+
+
+def test_the_explanation_ends_with_the_extent() -> None:
+    verdict = Set().check(history("+1; +2; +3; +4; +5; n1 [2]"))
+    assert story(verdict).endswith(
+        "4 of 5 acknowledged writes are lost (1, 3, 4 and 1 more); 1 of 1 last read is incomplete."
     )
+    assert (verdict.evidence["lost"], verdict.evidence["acknowledged"]) == (4, 5)
 
 
-def test_all_elements_are_named_that_were_lost() -> None:
-    told = story(Set().check(history("+1; +2; +3; +4; +5; n1 [2]")))
-    assert told.startswith("1, 3, 4 and 1 more were acknowledged before the last read, which lacks them:\n")
+@pytest.mark.parametrize("checker", [Set(), SetFull()], ids=["set", "set-full"])
+@pytest.mark.parametrize(
+    ("replacement", "named"), [("", "lacks 234"), ("987654,234,", "987654")], ids=["lost", "extra"]
+)
+def test_the_element_in_question_is_named_in_a_long_list(checker: Set | SetFull, replacement: str, named: str) -> None:
+    shown = ",".join(map(str, range(500))).replace("234,", replacement)
+    adds = "; ".join(f"+{element}" for element in range(500))
+    verdict = checker.check(history(f"{adds}; 1 invoke final-read; 1 ok final-read [{shown}]"))
+    assert isinstance(verdict, Refuted)
+    assert any("read()" in line and named in line for line in verdict.anomaly.explanation)
+    assert len(story(verdict)) < 700
 
 
 def test_a_read_of_a_set_shows_an_array() -> None:
@@ -173,14 +193,38 @@ def is_strange(history: History) -> bool:
     )
 
 
+def last_reads(history: History) -> list[Any]:
+    """The last read at each node."""
+    return list({read.node: read for read in small.ok(history, "read")}.values())
+
+
+def closing_reads(history: History) -> list[Any]:
+    """The last reads that began after every add was invoked and, if it ever was, acknowledged."""
+    adds = small.possible(history, "add")
+    return [
+        read
+        for read in last_reads(history)
+        if all(add.began < read.began if add.is_pending else add.precedes(read) for add in adds)
+    ]
+
+
+def lacks(history: History, read: Any) -> bool:
+    return any(add.precedes(read) and add.argument not in read.result for add in small.ok(history, "add"))
+
+
 @given(small.histories(REQUESTS, answers, size=14))
 def test_a_set_is_its_definition(history: History) -> None:
-    reads = small.ok(history, "read")
-    lost = any(
-        add.precedes(reads[-1]) and add.argument not in reads[-1].result for add in small.ok(history, "add") if reads
-    )
-    expected = "lost-element" if lost else "unexpected-element" if is_strange(history) else "upheld"
-    assert small.judged(Set(), history) == (expected if reads else "undecided")
+    reads, last = small.ok(history, "read"), last_reads(history)
+    ending = closing_reads(history) or [read for read in last if not any(map(read.precedes, reads))]
+    if not reads:
+        expected = "undecided"
+    elif ending and all(lacks(history, read) for read in ending):
+        expected = "lost-element"
+    elif is_strange(history):
+        expected = "unexpected-element"
+    else:
+        expected = "undecided" if any(lacks(history, read) for read in last) else "upheld"
+    assert small.judged(Set(), history) == expected
 
 
 def fate(history: History, element: int, node: str) -> str:
@@ -209,14 +253,12 @@ def test_a_time_line_is_its_definition(history: History) -> None:
     twice = any(len(set(read.result)) < len(read.result) for read in reads)
     verdict, strict = small.judged(SetFull(), history), small.judged(SetFull(linearizable=True), history)
     late = fates & {"never-read", "stale"}
+    wrong = "duplicate-element" if twice else "unexpected-element" if strange else ""
     if "lost" in fates:
-        assert verdict == "lost-element"
+        assert verdict in {"lost-element", wrong or "undecided"} or not any(lacks(history, each) for each in reads)
         assert strict in {"lost-element", "never-read", "stale-element"}
-    elif strange or twice:
-        wrong = "duplicate-element" if twice else "unexpected-element"
-        assert verdict == wrong
-        assert strict in ({"never-read", "stale-element"} if late else {wrong})
     else:
-        assert verdict == ("undecided" if "never-read" in fates or not reads else "upheld")
-        allowed = {"never-read", "stale-element"} if late else {"upheld" if reads else "undecided"}
-        assert strict in allowed
+        assert verdict == (wrong or ("undecided" if "never-read" in fates or not reads else "upheld"))
+        assert strict in ({"never-read", "stale-element"} if late else {wrong or ("upheld" if reads else "undecided")})
+    if verdict == "upheld":
+        assert not any(lacks(history, read) for read in last_reads(history))
