@@ -1,36 +1,110 @@
-"""Eventual visibility of counters: the final reads agree, and count every acknowledged addition exactly once."""
+"""Eventual visibility of counters: the final reads agree, and count every acknowledged addition exactly once.
+
+An addition that is indeterminate, or concurrent with a read, may or may not be counted. Other reads are not checked.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import Final, NamedTuple
 
-from ...histories.event import Operation
+from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity
-from ..invariants.counter import Counter
-from ..verdict import CheckResult, Refuted, Undecided
-from .anomalies import extent_of
+from ..grouping import by_key
+from ..minimal import with_non_client_events
+from ..verdict import Anomaly, CheckResult
+from .anomalies import build_anomaly, format_place, format_share
 from .quiescence import Quiescence
 from .registers import find_divergence
 
+__all__ = ["COUNTER_UPDATES", "find_counter_violation"]
 
-def find_counter_violation(
-    history: History, reads: Sequence[Operation], updates: Sequence[Operation]
-) -> tuple[CheckResult, dict[str, str]]:
-    """Return an anomaly, the reason why the verdict is undecided, or None; and the anomaly's extent as evidence.
+COUNTER_UPDATES: Final = {"add": 1, "increment": 1, "subtract": -1, "decrement": -1}
+"""The sign of each action that changes a counter."""
 
-    Reads that are not final may miss any addition, and are not checked.
-    """
+SPAN_MAX: Final = 2**20
+"""If the possible sums span more than this, a read is compared only with the smallest and the largest."""
+
+LISTED_MAX: Final = 8
+"""The number of additions that an explanation lists."""
+
+
+class _Sums(NamedTuple):
+    """The possible values of a counter. Bit `i` of `bits` is set if `low + i` is one, unless the span is too large."""
+
+    low: int
+    high: int
+    bits: int = 1
+
+    def after(self, certain: Iterable[Operation], optional: Iterable[Operation]) -> _Sums:
+        total = sum(map(_amount, certain))
+        low, high, bits = self.low + total, self.high + total, self.bits
+        for amount in map(_amount, optional):
+            low, high = low + min(amount, 0), high + max(amount, 0)
+            bits = bits | bits << abs(amount) if high - low <= SPAN_MAX else 0
+        return _Sums(low, high, bits)
+
+    def allows(self, value: int) -> bool | None:
+        """Return whether the counter can have this value, or None if there are too many sums to tell."""
+        if not self.low < value < self.high:
+            return value in {self.low, self.high}
+        return bool(self.bits >> (value - self.low) & 1) if self.bits else None
+
+
+def _amount(update: Operation) -> int:
+    return COUNTER_UPDATES[update.action] * (update.argument if isinstance(update.argument, int) else 1)
+
+
+def find_counter_violation(history: History, reads: Sequence[Operation], updates: Sequence[Operation]) -> CheckResult:
+    """Return an anomaly, the reason why the verdict is undecided, or None."""
     quiescence = Quiescence(history)
     if reason := quiescence.why_not_quiescent(updates):
-        return reason, {}
-    verdict = Counter().check(history.without(each for each in reads if not quiescence.is_final(each)))
-    if isinstance(verdict, Refuted):
-        return verdict.anomaly, {name: text for name, text in verdict.evidence.items() if name == "extent"}
-    unsettled = {identity(each.key) for each in quiescence.late_updates(reads, updates)}
-    finals = {key: each for key, each in quiescence.successful_finals(reads).items() if key not in unsettled}
-    if (anomaly := find_divergence(finals, (), history)) is not None:
-        return anomaly, extent_of(anomaly)
-    if isinstance(verdict, Undecided):
-        return "no final read succeeded" if verdict.is_vacuous else verdict.reason, {}
-    return quiescence.why_final_state_unknown(reads, updates) or None, {}
+        return reason
+    finals, late = quiescence.successful_finals(reads), by_key(quiescence.late_updates(reads, updates))
+    effective = by_key(each for each in updates if each.outcome is not Kind.FAIL)
+    start = history.header.initial if type(history.header.initial) is int else 0
+    results: list[tuple[Operation, int, _Sums]] = []
+    for key, key_reads in finals.items():
+        key_late = late.get(key, [])
+        skipped = {each.invocation for each in key_late}
+        settled = _apply(
+            _Sums(start, start),
+            [each for each in effective.get(key, ()) if each.invocation not in skipped],
+            key_reads[0],
+        )
+        results += [
+            (read, read.result if isinstance(read.result, int) else start, _apply(settled, key_late, read))
+            for read in key_reads
+        ]
+    if wrong := [(read, value, sums) for read, value, sums in results if sums.allows(value) is False]:
+        extent = f"{format_share(len(wrong), len(results), 'final read', 'returns', 'return')} an impossible sum."
+        read, value, sums = wrong[0]
+        return _explain_wrong_sum(read, value, sums, effective.get(identity(read.key), []), history, extent=extent)
+    if divergence := find_divergence({key: each for key, each in finals.items() if key not in late}, (), history):
+        return divergence
+    if any(sums.allows(value) is None for _, value, sums in results):
+        return "too many sums are possible: the final reads were only compared with the smallest and the largest"
+    return quiescence.why_final_state_unknown(reads, updates) or (None if finals else "no final read succeeded")
+
+
+def _apply(sums: _Sums, updates: Sequence[Operation], read: Operation) -> _Sums:
+    """Return the values that `read` may return, given the values that were possible without `updates`."""
+    optional = (each for each in updates if not each.precedes(read) and not read.precedes(each))
+    return sums.after((each for each in updates if each.precedes(read)), optional)
+
+
+def _explain_wrong_sum(
+    read: Operation, value: int, sums: _Sums, updates: Sequence[Operation], history: History, *, extent: str
+) -> Anomaly:
+    certain = [_amount(each) for each in updates if each.precedes(read)]
+    low, high = sums.low - sum(max(each, 0) for each in certain), sums.high - sum(min(each, 0) for each in certain)
+    kind = "missing-update" if low <= value <= high else "phantom"  # no loss explains a value outside these bounds
+    allowed = f"{sums.low:,}" if sums.low == sums.high else f"a possible sum from {sums.low:,} to {sums.high:,}"
+    counted = [each for each in updates if not read.precedes(each)]
+    omitted = [f"  and {len(counted) - LISTED_MAX:,} more additions"] if len(counted) > LISTED_MAX else []
+    headline = f"The final read{format_place(read)} returned {value:,}, but must return {allowed}:"
+    anomaly = build_anomaly(kind, headline, (*counted[-LISTED_MAX:], read), history, closing=(*omitted, extent))
+    operations = (*counted, read)
+    return replace(anomaly, operations=operations, history=with_non_client_events(history, operations))

@@ -16,6 +16,7 @@ from .anomalies import extent_of
 from .base import CollectionChecker, counts
 from .collection import CollectionHistory
 from .columns import check_converged
+from .counters import COUNTER_UPDATES, find_counter_violation
 from .elements import DuplicateFree, PhantomFree
 from .final_reads import with_final_actions
 from .latency import visibility_latencies
@@ -26,7 +27,6 @@ from .witness import FinalState
 ADDS: Final = ("add", "broadcast")
 REMOVES: Final = ("remove",)
 READ: Final = "read"
-COUNTER_UPDATES: Final = ("add", "increment", "subtract", "decrement")
 FINAL_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (Lossless, Convergent)
 _METHOD: Final = "final reads after quiescence, and every read checked against the adds"
 EVERY_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (DuplicateFree, PhantomFree)
@@ -131,23 +131,20 @@ def _check_registers(history: History, outside: Outside, metadata: dict[str, Any
 
 
 def _check_counters(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
-    from .counters import find_counter_violation  # noqa: PLC0415  # the invariant checkers are slow to import
-
     if outside == "start":
         return Undecided("not applicable: the final sum of a counter depends on its unknown initial value", **metadata)
     reads = [each for each in history.operations if each.action == READ]
     updates = [each for each in history.operations if each.action != READ]
-    result, extent = find_counter_violation(history, reads, updates)
+    result = find_counter_violation(history, reads, updates)
     metadata |= {
         "method": "final reads after quiescence, checked against the additions",
-        "evidence": {"adds": len(updates), "reads": len(reads), **extent},
+        "evidence": {"adds": len(updates), "reads": len(reads)},
         "coverage": cover_final_reads(history, reads, updates, result),
     }
-    return (
-        Refuted(result, **metadata)
-        if isinstance(result, Anomaly)
-        else conclude(undecided_reason=result or "", **metadata)
-    )
+    if isinstance(result, Anomaly):
+        metadata["evidence"] |= extent_of(result)
+        return Refuted(result, **metadata)
+    return conclude(undecided_reason=result or "", **metadata)
 
 
 def _strong(visibility: Verdict) -> Verdict:

@@ -40,7 +40,25 @@ HOW_TO_MARK: Final = (
 _MARKER: Final = "final"
 _MARKER_FIELDS: Final = (["final"], ["is", "final"], ["final", "read"], ["is", "final", "read"])
 _TRUE: Final = frozenset({"true", "t", "yes", "y", "1", "1.0", "final"})
-_READ_WORDS: Final = frozenset({"read", "get", "list", "value", "members", "elements", "contains", "lookup", "count"})
+_READ_WORDS: Final = frozenset(
+    {
+        "read",
+        "get",
+        "list",
+        "value",
+        "members",
+        "elements",
+        "contains",
+        "lookup",
+        "count",
+        "fetch",
+        "load",
+        "scan",
+        "select",
+        "query",
+        "smembers",
+    }
+)
 _SETTLE: Final = ("run", "settle")
 """The kind and name of the coverage entry that records the effect of a settling time."""
 

@@ -207,6 +207,19 @@ def test_registers_counters_and_removes(parts: tuple[Any, ...], expected: str) -
     assert verdict_name(check(build(*parts), VISIBILITY)) == expected
 
 
+@pytest.mark.parametrize("seed", range(10))
+def test_a_counter_may_end_with_any_subset_of_the_indeterminate_additions(seed: int) -> None:
+    rng = random.Random(seed)
+    adds = [(rng.randint(-5, 5), rng.choice(("ok", "info", "info", "fail"))) for _ in range(5)]
+    sums = {sum(amount for amount, outcome in adds if outcome == "ok")}
+    for amount, outcome in adds:
+        sums |= {each + amount for each in sums if outcome == "info"}
+    before = [add(amount, outcome, process) for process, (amount, outcome) in enumerate(adds)]
+    for value in range(min(sums) - 1, max(sums) + 2):
+        verdict = decide(build(*before, final(8, value), final(9, value)), [VISIBILITY])[VISIBILITY]
+        assert isinstance(verdict, Upheld if value in sums else Refuted)
+
+
 def test_final_sums_take_marked_reads() -> None:
     assert isinstance(FinalSums().check(build(add(2), final(1, 0), final(2, 2))), Refuted)
 
