@@ -97,10 +97,8 @@ class _Assessor:
 
     def __init__(self, history: History, question: Question, *, is_part: bool = False) -> None:
         _require_clients(history)
-        if question.settle_ns is not None and not is_part:
-            from .convergence.final_reads import mark_settled_reads  # noqa: PLC0415  # rarely needed
-
-            history = mark_settled_reads(history, question.settle_ns)
+        if not is_part:
+            history = _with_final_marks(history, question)
         self.question, self.recorded, self.is_part = question, history, is_part
         self.inferred = infer(history, question.model, actions=question.actions)
         self.history = (
@@ -292,6 +290,19 @@ class _Assessor:
             )
         except MalformedHistory:  # invalid initial value for this model: a queue holds [7], not 7
             return False
+
+
+def _with_final_marks(history: History, question: Question) -> History:
+    """Return the history with a marker field on the reads that are final by their action or by the settling time."""
+    if question.settle_ns is None and not any("final" in action.lower() for action in history.columns.actions):
+        return history
+    from .convergence.final_reads import mark_settled_reads, with_final_actions  # noqa: PLC0415  # rarely needed
+
+    if isinstance(question.model, str | None):  # a user's own model gets its actions as recorded
+        history = with_final_actions(history)
+    if question.settle_ns is None:
+        return history
+    return mark_settled_reads(history, question.settle_ns, actions=question.actions)
 
 
 def _require_clients(history: History) -> None:

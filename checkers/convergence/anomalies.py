@@ -4,22 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from types import MappingProxyType
-from typing import Final
-
-import msgspec
 
 from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.values import Value, identity, to_json
+from ...histories.values import Value, to_json
 from ..operation_table import format_operation_table
 from ..verdict import Anomaly
 from .collection import format_elements
 from .losses import Extent, Loss
 
 __all__ = ["build_anomaly", "explain_loss", "extent_of", "format_extent", "format_place", "format_share"]
-
-ELEMENTS_MAX: Final = 8
-"""The number of elements of a result that an explanation shows."""
 
 
 def build_anomaly(
@@ -47,29 +41,15 @@ def build_anomaly(
     """
     proof = {each.invocation: each for each in operations}
     context = tuple(each for each in beside if each.invocation not in proof)
-    listed, comments = [], dict(remarks)
-    for each in sorted((*proof.values(), *context), key=lambda each: each.began):
-        if isinstance(each.result, tuple) and len(each.result) > ELEMENTS_MAX:
-            size = f"showing {ELEMENTS_MAX} of {len(each.result):,} elements"
-            comments[each.invocation] = "; ".join(filter(None, (remarks.get(each.invocation), size)))
-            listed.append(msgspec.structs.replace(each, result=_excerpt(each.result, element)))
-        else:
-            listed.append(each)
-    explanation = (headline, *format_operation_table(listed, history, comments), *closing)
+    listed = sorted((*proof.values(), *context), key=lambda each: each.began)
+    summary = headline if isinstance(element, Missing) else to_json(element)
+    explanation = (headline, *format_operation_table(listed, history, remarks, summary=summary), *closing)
     return Anomaly(kind, explanation, (*proof.values(), *context), beside=context)
 
 
 def extent_of(anomaly: Anomaly) -> dict[str, str]:
     """Return the closing sentence of an anomaly from `build_anomaly`, as evidence for the verdict."""
     return {"extent": anomaly.explanation[-1]}
-
-
-def _excerpt(elements: tuple[Value, ...], element: Value | Missing) -> tuple[Value, ...]:
-    """Return ELEMENTS_MAX consecutive elements, around `element` if it is among them."""
-    wanted = None if isinstance(element, Missing) else (identity(element),)
-    at = next((at for at, each in enumerate(elements) if (identity(each),) == wanted), 0)
-    begin = max(0, min(at - ELEMENTS_MAX // 2, len(elements) - ELEMENTS_MAX))
-    return elements[begin : begin + ELEMENTS_MAX]
 
 
 def format_place(read: Operation) -> str:

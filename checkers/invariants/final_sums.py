@@ -30,11 +30,12 @@ class FinalSums(Counter):
         quiescence = Quiescence(history)
         if not any(read.outcome is Kind.OK for read in reads):
             return ScanResult()
-        if undecided_reason := quiescence.why_not_quiescent(updates) or quiescence.why_final_state_unknown(
-            reads, updates
-        ):
+        if undecided_reason := quiescence.why_not_quiescent(updates):
             return ScanResult(undecided_reason=undecided_reason)
-        return super().scan(history.without(read for read in reads if not quiescence.is_final(read)))
+        result = super().scan(history.without(read for read in reads if not quiescence.is_final(read)))
+        if result.anomaly is None and (undecided_reason := quiescence.why_final_state_unknown(reads, updates)):
+            return ScanResult(undecided_reason=undecided_reason)
+        return result
 
     def extent(self, history: History, anomaly: Anomaly) -> str:
         """Count the final reads that return an impossible sum."""

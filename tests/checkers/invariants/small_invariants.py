@@ -66,8 +66,8 @@ def shows_its_evidence(checker: Invariant, verdict: Verdict, history: History) -
     anomaly = verdict.anomaly
     assert set(anomaly.operations) <= set(history.operations)
     places = format_places([(each.invocation, each.completion) for each in anomaly.operations], None)
-    assert all(any(line.endswith(f"  {place}") for line in anomaly.explanation) for place in places)
-    assert str(anomaly).endswith(checker.rule)
+    assert all(any(f"  {place} " in f"{line} " for line in anomaly.explanation) for place in places)
+    assert checker.rule in anomaly.explanation[-2:]
     smaller = anomaly.history
     assert smaller is not None, str(anomaly)
     assert checker.shows(smaller, anomaly.kind), render(smaller)
