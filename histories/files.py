@@ -32,6 +32,7 @@ def read_history(
     failed_cas: FailedCas = "drop",
     nil_read: NilRead = "absent",
     columns: Mapping[str, str] | None = None,
+    outcomes: Mapping[str, str] | None = None,
     order: Order | None = None,
     clock_error_ns: int | None = None,
     encoding: str | None = None,
@@ -50,6 +51,8 @@ def read_history(
             the current value differed from the expected one.
         nil_read: `absent` treats an ok read of null as observing absence. `unknown` treats it as observing nothing.
         columns: A table's column names by role, such as `{"process": "worker"}`.
+        outcomes: The meanings of status and error words, such as `{"ErrBusy": "fail"}`: `ok`, `fail` (no effect), `info`
+            (indeterminate) or `absent` (a read found nothing, and an update had no effect).
         order: Whether `lines` or `time` determines real-time order. It overrides the file's header. By default events
             are ordered by index if each has a distinct one, and otherwise by line.
         clock_error_ns: The maximum skew between the clocks that recorded the times.
@@ -58,7 +61,7 @@ def read_history(
         limits: Size limits for the input.
 
     Raises:
-        UsageError: The file cannot be read, or the format is unknown.
+        UsageError: The file cannot be read, or the format or an outcome is unknown.
         MalformedHistory: The input is not a valid history. The message gives the line, the field and a suggested fix.
     """
     return ReadingOptions(
@@ -69,6 +72,7 @@ def read_history(
         failed_cas=failed_cas,
         nil_read=nil_read,
         columns=columns or {},
+        outcomes=outcomes or {},
         order=order,
         clock_error_ns=clock_error_ns,
         encoding=encoding,

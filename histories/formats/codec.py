@@ -6,13 +6,13 @@ from array import array
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 from types import MappingProxyType
-from typing import Any, Final, Literal, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, Literal, Protocol, TypeAlias
 
 import msgspec
 import numpy as np
 
 from ..columnar.builder import ColumnsBuilder
-from ..columnar.columns import NO_TIME, Columns, reorder, sort_order
+from ..columnar.columns import CODES, NO_TIME, Columns, reorder, sort_order
 from ..columnar.native_table import NativeTable
 from ..columnar.pages import PageBuffer, Paged, PageList
 from ..coverage import CoverageEntry
@@ -20,24 +20,44 @@ from ..errors import MalformedHistory
 from ..event import MISSING, NOTHING, Event, Kind, Missing, Process, fields_of, may_be_client
 from ..header import EMPTY_HEADER, Header
 from ..io.sources import Limits, Source
+from ..outcomes.words import Meaning, is_mismatch, parse_overrides
+from ..tally import Tally
 from ..values import Map, Value
-from .parsing.cas_errors import is_mismatch
 from .parsing.dates import DateOrder
 from .parsing.key_value_pairs import are_pairs, split_pairs
+
+if TYPE_CHECKING:
+    from ..outcomes.events import TypeOverrider
 
 FailedCas: TypeAlias = Literal["drop", "observe"]
 
 SORTED_BY_INDEX_NOTE: Final = "the lines are not in index order; events were sorted by index"
+OTHER_LOG_LINES: Final = CoverageEntry(
+    kind="line", name="other log lines", treatment="ignored", reason="they are not events"
+)
+_SKIPPED: Final = CoverageEntry(
+    kind="line", name="malformed", treatment="accepted", reason="skipped, as --lenient allows"
+)
+_PAIRS: Final = CoverageEntry(
+    kind="value", name="[key value]", treatment="interpreted", reason="every value is a pair of a key and a value"
+)
+_FAILED_CAS: Final[Mapping[FailedCas, CoverageEntry]] = {
+    "drop": CoverageEntry(
+        kind="outcome",
+        name="failed cas",
+        treatment="ignored",
+        reason="has no effect, and observes nothing",
+        remedy="pass --failed-cas observe if it found another value",
+    ),
+    "observe": CoverageEntry(
+        kind="outcome", name="failed cas", treatment="interpreted", reason="treated as having found another value"
+    ),
+}
 
 
 def ignored_note(count: int, singular: str, plural: str) -> str:
     """Return the note that a reader ignored `count` parts of a file, such as "ignored 2 lines that are not rows"."""
     return f"ignored {count} {singular if count == 1 else plural}"
-
-
-def ignored_lines_note(count: int) -> str:
-    """Return the note that a reader ignored `count` lines of a log."""
-    return ignored_note(count, "log line that is not an event", "log lines that are not events")
 
 
 class Codec(Protocol):
@@ -74,6 +94,8 @@ class PartialHistory:
         header: The metadata given by the file or implied by its format.
         notes: Remarks for the user.
         coverage: What was interpreted or set aside.
+        tally: Counts the decisions that repeat. `finish` adds them to `coverage`.
+        outcomes: The meanings that the user gave to outcome words.
         lenient: Whether malformed lines are skipped with a note, instead of raising an error.
         failed_cas: Whether a failed cas is dropped, or observed with the result false.
         pairs: Whether client values are `[key value]` pairs; None to infer it from the events.
@@ -97,6 +119,9 @@ class PartialHistory:
         self.header: Header = EMPTY_HEADER
         self.notes: list[str] = []
         self.coverage: list[CoverageEntry] = []
+        self.tally = Tally()
+        self.outcomes: Mapping[str, Meaning] = {}
+        self._overrider: TypeOverrider | None = None
         self.pairs: bool | None = False
         self.anonymous, self.uses_index = False, True
         self.time_origin: int | None = None
@@ -106,6 +131,18 @@ class PartialHistory:
 
     def __len__(self) -> int:
         return len(self._lines)
+
+    def set_outcomes(self, outcomes: Mapping[str, str]) -> None:
+        """Set the meanings that the user gave to outcome words.
+
+        Raises:
+            UsageError: A meaning is unknown.
+        """
+        if outcomes:
+            from ..outcomes.events import TypeOverrider  # noqa: PLC0415  # rarely needed
+
+            self.outcomes = parse_overrides(outcomes)
+            self._overrider = TypeOverrider(self.outcomes, self.tally)
 
     def add(
         self,
@@ -122,15 +159,21 @@ class PartialHistory:
         error: Value = None,
         extra: Map = NOTHING,
         index: int | None = None,
+        is_decided: bool = False,
     ) -> None:
         """Append the event on `line`. `index` is the value of its `index` field, if any.
 
+        The user's meaning of a word in `error` or `extra` changes the kind, unless that is already so (`is_decided`).
         With `failed_cas="observe"`, a cas that failed because it saw another value becomes `ok` with the result false.
 
         Raises:
             MalformedHistory: The time is not a 64-bit integer, there are too many events, or (if lenient) a completion
                 has no invocation.
         """
+        if self._overrider is not None and not is_decided:
+            kind, value, error = self._overrider.apply(
+                line, process, kind, action, value=value, error=error, extra=extra, may_be_pair=self.pairs is not False
+            )
         if kind is Kind.FAIL and self.failed_cas == "observe" and action == "cas" and is_mismatch(error):
             kind, value = Kind.OK, False
         if time is not None and not NO_TIME < time < -NO_TIME:
@@ -160,7 +203,8 @@ class PartialHistory:
 
     def takes_all(self, events: int) -> bool:
         """Return whether `events` more events can be added in bulk: none needs repair or rewriting, and they fit the limit."""
-        return not self.lenient and self.failed_cas == "drop" and len(self) + events <= self.limits.events_max
+        is_rewritten = self.lenient or self.failed_cas != "drop" or bool(self.outcomes)
+        return not is_rewritten and len(self) + events <= self.limits.events_max
 
     def add_all(self, first: int, *, index: Sequence[int | None], **columns: Sequence[Any]) -> None:
         """Append the events of consecutive lines starting at line `first`; see `ColumnsBuilder.extend`."""
@@ -182,7 +226,7 @@ class PartialHistory:
         self._indices.frombytes(indices)
         self._after_add()
 
-    def add_rows(self, lines: Sequence[int], **columns: Sequence[Any]) -> None:
+    def add_rows(self, lines: Sequence[int], *, is_decided: bool = False, **columns: Sequence[Any]) -> None:
         """Append one event for each of `lines`, in bulk if possible."""
         if self.takes_all(len(lines)):
             self._builder.extend(**columns)
@@ -190,7 +234,7 @@ class PartialHistory:
             self._after_add()
             return
         for line, *fields in zip(lines, *columns.values(), strict=True):
-            self.add(line, **dict(zip(columns, fields, strict=True)))
+            self.add(line, is_decided=is_decided, **dict(zip(columns, fields, strict=True)))
 
     def add_event(self, line: int, event: Event) -> None:
         """Append `event` as the event on `line`, ignoring its index."""
@@ -216,6 +260,7 @@ class PartialHistory:
         if not self.lenient:
             raise problem
         self.notes.append(f"skipped: {problem}")
+        self.tally.add(_SKIPPED, problem.line)
 
     @property
     def lines(self) -> Sequence[int]:
@@ -227,20 +272,32 @@ class PartialHistory:
         columns, table = self._builder.finish()
         columns = self._sort_by_index(self._relative_times(columns))
         if self.pairs is None and are_pairs([(columns, table if isinstance(table, NativeTable) else table.values)]):
-            self._assume_pairs()
-        return (
-            split_pairs(columns, table) if self.pairs else msgspec.structs.replace(columns, values=tuple(table.values))
-        )
+            self.pairs = True
+        if self.pairs:
+            self.tally.add(_PAIRS, count=0)
+            columns = split_pairs(columns, table)
+        else:
+            columns = msgspec.structs.replace(columns, values=tuple(table.values))
+        self._count_failed_cas(columns)
+        self.coverage += self.tally.entries()
+        return columns
+
+    def _count_failed_cas(self, columns: Columns) -> None:
+        if "cas" not in columns.actions:
+            return
+        kind = Kind.FAIL if self.failed_cas == "drop" else Kind.OK
+        rows = np.flatnonzero(columns.has_action({"cas"}) & (columns.kind == CODES[kind]))
+        if kind is Kind.OK:
+            false = [code for code, value in enumerate(columns.values) if value is False]
+            rows = rows[np.isin(columns.value[rows], false)]
+        if len(rows):
+            self.tally.add(_FAILED_CAS[self.failed_cas], self._lines[rows[0]], count=len(rows))
 
     def _relative_times(self, columns: Columns) -> Columns:
         if not self.time_origin:
             return columns
         time = np.where(columns.time == NO_TIME, NO_TIME, columns.time - self.time_origin)
         return msgspec.structs.replace(columns, time=time)
-
-    def _assume_pairs(self) -> None:
-        self.pairs = True
-        self.notes.append("every value is a pair, so each is read as [key value]")
 
     def _sort_by_index(self, columns: Columns) -> Columns:
         """Sort the events by their `index` field, if each has a distinct one and the lines are in another order."""

@@ -13,7 +13,7 @@ import msgspec
 from ..columnar.pages import Paged, PageFile
 from ..errors import MalformedHistory
 from ..event import MISSING, Missing
-from ..formats.codec import FailedCas, PartialHistory, ignored_lines_note
+from ..formats.codec import OTHER_LOG_LINES, FailedCas, PartialHistory
 from ..formats.parsing.dates import DateOrder
 from ..formats.registry import CODECS, detect_format, empty_file_error, find_format, is_history
 from ..formats.tables.frames import add_frame
@@ -22,6 +22,7 @@ from ..history import History
 from ..io.encodings import validate_encoding
 from ..io.sources import DEFAULT_LIMITS, Limits, Source, open_source
 from ..values import Map, Value, freeze
+from ..outcomes.words import parse_overrides
 from .spilling import SpillingHistory
 
 D = TypeVar("D", bound=PartialHistory)
@@ -45,6 +46,9 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     dates: DateOrder | None = None
     limits: Limits = DEFAULT_LIMITS
 
+    def __post_init__(self) -> None:
+        parse_overrides(self.outcomes)
+
     def read(self, path: Path | str | Any) -> History:
         """Read the history in a file or data frame; see `read_history`."""
         return self._read_into(self._configure(PartialHistory(self.limits)), path, History.of_draft)
@@ -67,6 +71,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     def _configure(self, draft: D) -> D:
         draft.lenient, draft.failed_cas, draft.columns = self.lenient, self.failed_cas, self.columns
         draft.uses_index, draft.dates = self.order != "lines", self.dates
+        draft.set_outcomes(self.outcomes)
         return draft
 
     def _read_into(self, draft: D, path: Path | str | Any, finish: Callable[[D, Header, str | None], H]) -> H:
@@ -85,7 +90,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
             codec = detect_format(source, draft, CODECS if self.format is None else [find_format(self.format, CODECS)])
             codec.read(source, draft)
             if source.ignored_lines:
-                draft.notes.append(ignored_lines_note(source.ignored_lines))
+                draft.tally.add(OTHER_LOG_LINES, count=source.ignored_lines)
             if source.guessed_encoding:
                 draft.notes.append(
                     f"the file is not UTF-8 and was read as {source.guessed_encoding}; pass --encoding to override"
@@ -99,6 +104,8 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
         if not len(draft) and draft.header == EMPTY_HEADER:
             raise empty_file_error()
         header = msgspec.structs.replace(draft.header, **self._overrides())
+        if not isinstance(self.initial, Missing):
+            draft.tally.discard("initial")
         if self.order == "time" and header.clock_error_ns is None:
             draft.notes.append(
                 "timestamps are assumed to come from one clock; if there were several, pass their maximum skew "

@@ -53,6 +53,9 @@ class SpillingHistory(PartialHistory):
         Raises:
             MalformedHistory: The events cannot be paired.
         """
+        self.notes += [  # the written file cannot say that these were not understood
+            str(entry) for entry in self.tally.entries() if entry.treatment == "unchecked"
+        ]
         if len(self._file):
             self._spill()
             if (
@@ -99,7 +102,7 @@ class SpillingHistory(PartialHistory):
 
     def _build_streamed(self, header: Header, path: str | None) -> StreamedHistory:
         if self.pairs is None and are_pairs((page.columns, page.columns.values) for page in self._pages()):
-            self._assume_pairs()
+            self.pairs = True
         in_order = partial(self._in_real_time, header, path)
         where = partial(self._where, path)
         return StreamedHistory(

@@ -19,7 +19,7 @@ from ...errors import MalformedHistory
 from ...event import MISSING, Kind, Process
 from ...io.sources import Source
 from ...values import Value
-from ..codec import PartialHistory, ignored_lines_note
+from ..codec import OTHER_LOG_LINES, PartialHistory
 from ..line_based.fields import decode, fault_name, kind_of
 from ..line_based.native_lines import NativeLines
 from ..line_based.reader import read_lines
@@ -43,7 +43,7 @@ def recognize(head: bytes) -> bool:
 
 
 def read(source: Source, draft: PartialHistory) -> None:
-    """Add the events to `draft`. Lines from other loggers are ignored, and counted in a note."""
+    """Add the events to `draft`. Lines from other loggers are ignored, and counted in the coverage."""
     draft.pairs = None
     ignored = 0
 
@@ -57,7 +57,7 @@ def read(source: Source, draft: PartialHistory) -> None:
 
     read_lines(source, draft, line, native_lines=NativeLines("log", count=count), closed=False)
     if ignored:
-        draft.notes.append(ignored_lines_note(ignored))
+        draft.tally.add(OTHER_LOG_LINES, count=ignored)
 
 
 def _line(raw: bytes, number: int, draft: PartialHistory, *, may_be_truncated: bool) -> bool:

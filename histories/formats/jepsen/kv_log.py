@@ -11,6 +11,7 @@ from typing import Final
 
 import msgspec
 
+from ...coverage import CoverageEntry
 from ...errors import MalformedHistory
 from ...io.sources import Source
 from ...values import Map
@@ -35,6 +36,9 @@ def recognize(head: bytes) -> bool:
 def read(source: Source, draft: PartialHistory) -> None:
     """Add the events to `draft`, with the empty string as the initial value of every key."""
     draft.header = msgspec.structs.replace(draft.header, initial="")
+    reason = "an unwritten key reads as the empty string in this format"
+    entry = CoverageEntry(kind="initial", name='""', treatment="interpreted", reason=reason, remedy="pass --initial")
+    draft.tally.add(entry, count=0)
     read_lines(source, draft, _line, native_lines=NativeLines("edn"))
 
 

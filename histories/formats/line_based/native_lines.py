@@ -40,7 +40,7 @@ class NativeLines(msgspec.Struct, frozen=True):
         If few lines are plain, the yielded stretches grow exponentially.
         """
         is_within_limits = len(draft) + len(text) <= draft.limits.events_max and draft.limits.depth_max >= _DEPTH
-        if code_lines is None or draft.lenient or not is_within_limits:
+        if code_lines is None or draft.lenient or draft.outcomes or not is_within_limits:
             yield first, text
             return
         at, unparsed = 0, b""

@@ -19,11 +19,11 @@ import numpy as np
 
 from ...columnar.columns import ABSENT, NO_TIME, Columns
 from ...event import Event, Kind, Missing
+from ...outcomes.actions import READ_ACTIONS
 from ...values import Value, same, to_json
 from ..codec import PartialHistory
 from ..parsing.cells import parse_word
 from ..parsing.headings import TIME_ROLES
-from ..parsing.outcomes import READ_ACTIONS
 
 TRUNCATION_HINT: Final = "If the line is complete, add a newline; otherwise pass --lenient to skip it"
 """The hint for a last line that may be truncated."""

@@ -6,11 +6,13 @@ Matching ignores case and word separators (`startTime`, `Start Time`, `start_tim
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final
 
 from ...errors import MalformedHistory, UsageError
+from ...field_names import MESSAGES, SignalRole, field_role, is_container, signal_role
+from ...field_names import plain_name as _normalize
+from ...field_names import split_words as _words
 
 _NAMES_BY_ROLE: Final[Mapping[str, tuple[str, ...]]] = {
     "start": (
@@ -54,6 +56,7 @@ _EVENT_ROLES: Final = (
     "value",
     "expected",
     "result",
+    "status",
     "error",
     "time",
     "session",
@@ -69,8 +72,13 @@ _ROLE_DESCRIPTIONS: Final = {
     "start": "the start time",
     "end": "the end time",
 }
-_IGNORED_SILENTLY: Final = frozenset({"index", "extra", "unnamed0", "", "traceid", "spanid", "parentspanid"})
-"""Columns that are ignored without a note: row numbers, span IDs, and the additional columns of `History.to_pandas`."""
+_ROW_LABELS: Final = frozenset({"index", "unnamed0", "", "traceid", "spanid", "parentspanid"})
+"""Columns that can have no role, even under another name: row numbers and span IDs."""
+
+SIGNALS: Final = "upheld/signals"
+"""The name and role of a column in which another reader hands over the outcome fields that it decoded."""
+EXTRA: Final = "extra"
+"""The name of a column whose cells are the `Event.extra` of their rows, as in `History.to_pandas`."""
 
 _UNITS: Final = {
     "s": ("s", "sec", "secs", "second", "seconds"),
@@ -91,6 +99,9 @@ class Headings:
         names: All column names, as written in the table.
         indices: The column index for each role.
         units: For each time role, the unit given in the column's name.
+        signals: The kind of report and the name of each column that reports the outcome, by its role in `indices`.
+        extras: The name of each other column that is kept since it may matter, by its role in `indices`.
+        ignored: The names of the remaining columns.
         has_operation_rows: Whether each row is an operation with a start and an end, as opposed to an event.
     """
 
@@ -113,11 +124,45 @@ class Headings:
         roles = _OPERATION_ROLES if self.has_operation_rows else _EVENT_ROLES
         self.indices = {role: place for role, place in given.items() if role in roles}
         for role in roles:
+            if role == "status" and not self.has_operation_rows:
+                continue  # events have a type, so a column such as `state` is probably about something else
             if role not in self.indices and (index := self._find(role, self.indices.values())) is not None:
                 self.indices[role] = index
         for role in TIME_ROLES & self.indices.keys():
             if unit := _unit(self._words[self.indices[role]]):
                 self.units[role] = unit
+        self.signals: dict[str, tuple[SignalRole, str]] = {}
+        self.extras: dict[str, str] = {}
+        self.ignored: list[str] = []
+        self._assign_other_columns()
+
+    def _assign_other_columns(self) -> None:
+        """Find the columns that report outcomes, and sort those without a standard role into extra and ignored ones."""
+        names = [name.strip() for name in self.names]
+        for role in ("status", "error"):
+            if role in self.indices:
+                name = names[self.indices[role]]
+                self.signals[role] = signal_role(name) or role, name
+        used = {*self.indices.values()}
+        inside_used = tuple(f"{names[place]}." for place in used)
+        parents = {name.rpartition(".")[0] for name in names} & {*MESSAGES}
+        for place, name in enumerate(names):
+            if (
+                place in used
+                or not name
+                or name in parents
+                or (name.startswith(inside_used) and name.startswith(MESSAGES))
+            ):
+                continue
+            role = name if name == SIGNALS else f"column {place}"
+            if (kind := signal_role(name)) and not name.startswith("request."):
+                self.signals[role] = kind, name
+            elif _may_matter(name):
+                self.extras[role] = name
+            elif name != SIGNALS:
+                self.ignored.append(name)
+                continue
+            self.indices[role] = place
 
     @property
     def missing(self) -> str | None:
@@ -135,13 +180,8 @@ class Headings:
 
     @property
     def unused(self) -> list[str]:
-        """The names of the columns without a role."""
-        used = {*self.indices.values()}
-        return [
-            name
-            for place, name in enumerate(self.names)
-            if place not in used and _normalize(name) not in _IGNORED_SILENTLY
-        ]
+        """The names of the ignored columns that the user could give a role."""
+        return [name for name in self.ignored if _normalize(name) not in _ROW_LABELS]
 
     def missing_column_error(self) -> MalformedHistory:
         """Return the error for the missing column, with suggested names."""
@@ -177,6 +217,12 @@ class Headings:
         return matches[0]
 
 
+def _may_matter(name: str) -> bool:
+    """Return whether a column without a standard role is kept. Checkers of convergence read `final`."""
+    is_in_message = name.partition(".")[0] in MESSAGES
+    return is_in_message or field_role(name) is not None or is_container(name) or _normalize(name) in {EXTRA, "final"}
+
+
 def by_role(requested: Mapping[str, str]) -> dict[str, str]:
     """Return the user's column names by canonical role. A role may be given by a synonym (`client` for `process`).
 
@@ -209,16 +255,6 @@ def _first_places(normalized: Iterable[str]) -> dict[str, int]:
     for place, name in enumerate(normalized):
         indices.setdefault(name, place)
     return indices
-
-
-def _normalize(name: str) -> str:
-    return "".join(_words(name))
-
-
-def _words(name: str) -> list[str]:
-    """Split a name into lowercase words: `startTime (ms)` becomes start, time, ms."""
-    spaced = re.sub(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])", " ", name)
-    return re.findall(r"[^\W_]+", spaced.lower())
 
 
 def _without_unit(words: Sequence[str]) -> Sequence[str]:

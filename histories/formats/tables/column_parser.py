@@ -79,8 +79,8 @@ class ColumnParser:
     def times(self, *roles: str) -> list[list[int | None]]:
         """Return the parsed time columns, with None for empty cells. A duration can replace the start or the end."""
         time_columns = self._table.time_columns
-        self._draft.notes += time_columns.notes
-        time_columns.notes = []
+        for entry in time_columns.entries:
+            self._draft.tally.add(entry, count=0)
         by_role: dict[str, list[int | None]] = {}
         for role, parser in time_columns.by_role.items():
             by_role[role] = parser.parse_column(self._rows.columns[role]) or self.read(role, parser, None)

@@ -15,7 +15,7 @@ import msgspec
 
 from ...errors import MalformedHistory
 from ...io.sources import Source
-from ..codec import PartialHistory, ignored_lines_note
+from ..codec import OTHER_LOG_LINES, PartialHistory
 from ..line_based.fields import decode_lines
 from ..line_based.truncation import TRUNCATION_HINT, find_truncated_cell
 from ..parsing.cells import format_cell
@@ -49,18 +49,16 @@ def read(source: Source, draft: PartialHistory) -> None:
         MalformedHistory: A field is missing, or a value is invalid and reading is not lenient.
     """
     records = RecordTable(draft, is_text=True)
-    requested, ignored = {*draft.columns.values()}, 0
+    requested = {*draft.columns.values()}
     for first, lines in source.batches():
         for number, line in enumerate(decode_lines(lines, first).split("\n"), first):
             pairs = _pairs(line)
             if requested & pairs.keys() or may_be_row(pairs):
                 records.add(number, pairs)
-            else:
-                ignored += bool(line.strip())
+            elif line.strip():
+                draft.tally.add(OTHER_LOG_LINES, number)
     if not source.complete and records.lines[-1:] == [source.number]:
         _check_last_line(records, draft)
-    if ignored:
-        draft.notes.append(ignored_lines_note(ignored))
     records.end()
 
 

@@ -2,21 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import cache
 from typing import Any, Final
 
+from ...coverage import CoverageEntry
 from ...errors import MalformedHistory
 from ...event import MISSING, Kind
+from ...outcomes.actions import classify_action
+from ...outcomes.decision import is_outcome_word
+from ...outcomes.words import Meaning
 from ...values import Value
 from ..codec import PartialHistory
-from ..parsing.cells import is_empty
-from ..parsing.outcomes import is_failure_word, parse_outcome
 from .column_table import Cells, ColumnTable, RowBatch
+from .extra_columns import extra_cells, extra_column, is_in_request
 from .operation_sink import OperationSink
-from .row_reader import RowReader, error_or_none, is_read
+from .outcome_columns import OutcomeColumns
+from .row_reader import RowReader
 
 _SAME_CLOCK_HINT: Final = "Both times must use the same clock and unit"
+_VALUE_AS_RESULT: Final = CoverageEntry(
+    kind="value", name="value of a read without a result", treatment="interpreted", reason="read as its result"
+)
+_EMPTY_RESULT: Final = CoverageEntry(
+    kind="value", name="empty result of a read", treatment="interpreted", reason="read as null: nothing was found"
+)
+_VALUE_AS_ARGUMENT: Final = CoverageEntry(
+    kind="value", name="value of a read with a result", treatment="interpreted", reason="read as its argument"
+)
 
 
 def add_operations(table: ColumnTable, draft: PartialHistory) -> None:
@@ -29,7 +43,7 @@ def add_operations(table: ColumnTable, draft: PartialHistory) -> None:
     @cache
     def written() -> Collection[Value]:
         """Return the written values that look like failure words; as results they may be real values."""
-        return _failure_like_values(table, PartialHistory(draft.limits, lenient=True))
+        return _failure_like_values(table, PartialHistory(draft.limits, lenient=True), draft.outcomes)
 
     operations = OperationSink(draft)
     salvaged: list[dict[str, Any]] = []
@@ -53,12 +67,23 @@ def _select_rows(fields: dict[str, Any], rows: Sequence[int]) -> dict[str, Any]:
     return {name: [column[row] for row in rows] for name, column in fields.items()}
 
 
-def _failure_like_values(table: ColumnTable, draft: PartialHistory) -> Collection[Value]:
+def _failure_like_values(
+    table: ColumnTable, draft: PartialHistory, overrides: Mapping[str, Meaning]
+) -> Collection[Value]:
     values = set[Value]()
     for rows in table.batches():
         reader = RowReader(rows, table, draft)
-        values.update(each for each in reader.arguments(reader.action()) if is_failure_word(each))
+        action = reader.action()
+        for name, argument in zip(action, reader.arguments(action), strict=True):
+            if classify_action(name or "") != "read":
+                values.update(each for each in _scalars(argument) if is_outcome_word(each, overrides))
     return values
+
+
+def _scalars(value: Any) -> list[Any]:
+    if isinstance(value, tuple | Mapping):
+        return [each for inner in (value.values() if isinstance(value, Mapping) else value) for each in _scalars(inner)]
+    return [value]
 
 
 class _OperationBatch:
@@ -87,22 +112,14 @@ class _OperationBatch:
         reader, columns = self._reader, self._columns
         action = reader.action()
         argument, result = reader.arguments(action), columns.values("result")
-        error, status = [error_or_none(each) for each in columns.values("error")], columns.cells("status")
         start, end = columns.times("start", "end")
-        outcome = [Kind.OK] * columns.size
-        for row in range(columns.size):
-            word = status[row] if status else None
-            if is_empty(word) and is_failure_word(result[row]) and result[row] not in written():
-                word = result[row]
-            outcome[row] = _outcome(word, error[row], end[row])
-            if outcome[row] is not Kind.OK:
-                result[row] = MISSING
-            elif result[row] is MISSING and is_read(action[row]):
-                result[row], argument[row] = (None if argument[row] is MISSING else argument[row]), MISSING
+        outcome, error = self._outcomes(action, argument, result, end, written)
         self._validate_times(start, end)
         process = self._processes()
         self.salvaged = [
-            row for row in sorted(columns.invalid_rows) if action[row] is not None and not is_read(action[row])
+            row
+            for row in sorted(columns.invalid_rows)
+            if action[row] is not None and classify_action(action[row]) != "read"
         ]
         for row in self.salvaged:
             process[row], outcome[row], result[row] = f"line {self._rows.lines[row]}", Kind.INFO, MISSING
@@ -118,10 +135,64 @@ class _OperationBatch:
             "start": start,
             "end": end,
             "error": error,
+            **self._extras(),
             **reader.common(action),
         }
         self.salvaged = [row for row in self.salvaged if row not in columns.invalid_rows]
         return fields
+
+    def _outcomes(
+        self, action: Cells, argument: Cells, result: Cells, end: Cells, written: Callable[[], Collection[Value]]
+    ) -> tuple[list[Kind], list[Value]]:
+        """Return each row's outcome and error, and adjust `argument` and `result` to them."""
+        reader, size = self._reader, self._columns.size
+        fields = OutcomeColumns(reader, self._draft)
+        words = fields.words_in(result, written)
+        decisions = fields.decide([row for row in range(size) if end[row] is not None], action, argument, words)
+        decisions.update({row: fields.unfinished(row) for row in range(size) if end[row] is None})
+        outcome, error = [Kind.OK] * size, list[Value]([None]) * size
+        for row, decision in decisions.items():
+            if decision.kind is not Kind.OK or decision.is_absent:
+                reason = "the read found nothing" if decision.is_absent else "the operation is not ok"
+                reader.set_aside(row, "result", MISSING if row in words else result[row], reason)
+                outcome[row], error[row], result[row] = decision.kind, decision.error, MISSING
+            if decision.is_absent:
+                result[row] = None
+            elif row in words:
+                result[row] = MISSING
+        self._place_results(action, argument, result, outcome)
+        return outcome, error
+
+    def _place_results(self, action: Cells, argument: Cells, result: Cells, outcome: Sequence[Kind]) -> None:
+        """Give each ok read a result: its value if that is the only cell, and otherwise null."""
+        classes = {name: classify_action(name or "") for name in dict.fromkeys(action)}
+        has_results = "result" in self._rows.columns
+        moved, empty, kept = list[int](), list[int](), list[int]()
+        for row, name in enumerate(action):
+            kind = classes[name]
+            if outcome[row] is not Kind.OK or not (kind == "read" or (kind == "take" and has_results)):
+                continue
+            if result[row] is MISSING and (argument[row] is MISSING or argument[row] is None):
+                result[row], argument[row] = None, MISSING
+                empty.append(row)
+            elif result[row] is MISSING and kind == "read":
+                result[row], argument[row] = argument[row], MISSING
+                moved.append(row)
+            elif kind == "read" and argument[row] is not MISSING and argument[row] is not None:
+                kept.append(row)
+        for entry, rows in ((_VALUE_AS_RESULT, moved), (_EMPTY_RESULT, empty), (_VALUE_AS_ARGUMENT, kept)):
+            if rows:
+                self._draft.tally.add(entry, self._rows.lines[rows[0]], count=len(rows))
+
+    def _extras(self) -> dict[str, Any]:
+        """Return the extra fields of the invocations and of the completions, if the table can have any."""
+        if not self._reader.headings.extras and "expected" not in self._rows.columns:
+            return {}
+        requests, responses = defaultdict[int, dict[str, Value]](dict), defaultdict[int, dict[str, Value]](dict)
+        for row, name, value in extra_cells(self._reader):
+            (requests if is_in_request(name) else responses)[row][name] = value
+        size = self._columns.size
+        return {"request": extra_column(requests, size), "response": extra_column(responses, size)}
 
     def _validate_times(self, start: Cells, end: Cells) -> None:
         for row, (start_time, end_time) in enumerate(zip(start, end, strict=True)):
@@ -138,12 +209,3 @@ class _OperationBatch:
         if not self._first_row:
             self._draft.notes.append("no process column: each operation is treated as its own client")
         return [*range(self._first_row, self._first_row + self._columns.size)]
-
-
-def _outcome(status: Any, error: Value, end: int | None) -> Kind:
-    """Return an operation's outcome. It is indeterminate without an end time, or with an error and no status."""
-    if end is None:
-        return Kind.INFO
-    if not is_empty(status):
-        return parse_outcome(status)
-    return Kind.OK if error is None else Kind.INFO

@@ -48,7 +48,7 @@ class OperationSink:
         """Add operations, given their row numbers and their times in nanoseconds.
 
         `fields` holds the columns `lines`, `process`, `action`, `key`, `argument`, `session`, `node`, `outcome`,
-        `result` and `error`.
+        `result` and `error`. It may also hold `request` and `response`, the extra fields of the two events.
         """
         if rows:
             self._sorter.add(
@@ -81,10 +81,13 @@ class OperationSink:
             )
 
     def _add(self, events: Batch) -> None:
-        names = ("process", "kind", "action", "key", "value", "time", "session", "node", "error")
+        names: tuple[str, ...] = ("process", "kind", "action", "key", "value", "time", "session", "node", "error")
+        names += ("extra",) if "extra" in events else ()
         for begin in range(0, size_of(events), _BATCH_EVENTS):
             part = take(events, slice(begin, begin + _BATCH_EVENTS))
-            self._draft.add_rows(part["lines"].tolist(), **{name: part[name].tolist() for name in names})
+            self._draft.add_rows(
+                part["lines"].tolist(), is_decided=True, **{name: part[name].tolist() for name in names}
+            )
 
 
 def _events(
@@ -119,6 +122,8 @@ def _events(
             "row": 2 * interval["row"] + 1,
             "role": np.where(interval["end"] == NEVER, _INFERRED_END, _END),
         }
+        if "request" in page:
+            invocations["extra"], completions["extra"] = page["request"], page["response"]
         yield concatenate([invocations, take(completions, has_end)]), bound
 
 

@@ -3,7 +3,8 @@
     {"client": 0, "op": "put", "key": "x", "value": 1, "start": 100, "end": 200}
     {"client": 1, "op": "get", "key": "x", "result": 7, "start": 300, "end": 400}
 
-A nested field is named by its path: `--columns key=request.key`.
+A nested field is named by its path: `--columns key=request.key`. The table may also be one object, such as a pandas
+frame (see `documents`).
 """
 
 from __future__ import annotations
@@ -17,18 +18,22 @@ from ..codec import PartialHistory
 from ..json.objects import first_object, read_objects
 from ..parsing.headings import Headings
 from ..parsing.outcomes import parse_kind
+from .documents import is_document, read_document
 from .record_table import RecordTable
 
 NAME = "records"
 
-_EVENT_FIELDS: Final = frozenset({"type", "f"})
+_EVENT_FIELDS: Final = frozenset({"process", "type", "f"})
 """The fields that identify an event of another format, as opposed to a table row."""
 
 
 def recognize(head: bytes) -> bool:
-    """Return whether the first object is an operation, or an event with nonstandard field names."""
-    first = first_object(head)
-    return bool(first) and "upheld" not in first and not first.keys() >= _EVENT_FIELDS and is_row(first)
+    """Return whether the first object is an operation, an event with nonstandard field names, or a whole table."""
+    return _is_own_row(first_object(head)) or is_document(head, _is_own_row)
+
+
+def _is_own_row(fields: Mapping[str, Any]) -> bool:
+    return bool(fields) and "upheld" not in fields and not fields.keys() >= _EVENT_FIELDS and is_row(fields)
 
 
 def is_row(fields: Mapping[str, Any]) -> bool:
@@ -57,6 +62,9 @@ def has_operation_rows(head: bytes) -> bool:
 
 
 def read(source: Source, draft: PartialHistory) -> None:
+    if is_document(source.head(), _is_own_row, has_named_columns=bool(draft.columns)):
+        read_document(source, draft, _is_own_row)
+        return
     records = RecordTable(draft)
     is_flat = not any("." in name for name in draft.columns.values())
     for line, fields in read_objects(source, draft):

@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-import re
-from typing import Any, Final
+from typing import Any
 
+from ...coverage import CoverageEntry
 from ...event import MISSING, Missing, Process
+from ...outcomes.actions import classify_action
 from ...values import Value
 from ..codec import PartialHistory
 from ..parsing.cells import parse_process, parse_word
-from ..parsing.outcomes import READ_ACTIONS
 from .column_parser import ColumnParser
 from .column_table import Cells, ColumnTable, RowBatch
-
-_SWAPS: Final = re.compile(r"cas\b|compare|cmpxchg|test.?and.?set|replace", re.IGNORECASE)
-"""The actions that take an old and a new value."""
 
 
 class RowReader:
@@ -23,11 +20,14 @@ class RowReader:
     Attributes:
         rows: The raw rows.
         columns: The parser of their columns.
+        headings: The roles of the columns.
+        unplaced: The row, column name and value of each expected value of an action that is no compare-and-set.
     """
 
     def __init__(self, rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> None:
         self.rows, self.columns = rows, ColumnParser(rows, table, draft)
-        self._is_text = table.is_text
+        self.headings, self._is_text, self._draft = table.headings, table.is_text, draft
+        self.unplaced: list[tuple[int, str, Value]] = []
 
     def action(self) -> Cells:
         return self.columns.read("action", self._word)
@@ -37,11 +37,26 @@ class RowReader:
         values, expected = self.columns.values("value"), self.columns.values("expected")
         for row, old in enumerate(expected if "expected" in self.rows.columns else ()):
             new = values[row]
-            if (old is not MISSING or (new is not MISSING and type(new) is not tuple)) and _SWAPS.search(
-                str(action[row])
-            ):
+            if classify_action(action[row] or "") != "swap":
+                if old is not MISSING and old is not None:
+                    self.unplaced.append((row, self._name_of("expected"), old))
+            elif old is not MISSING or (new is not MISSING and type(new) is not tuple):
                 values[row] = (unless_missing(old), unless_missing(new))
         return values
+
+    def set_aside(self, row: int, role: str, cell: Value | Missing, reason: str) -> None:
+        """Record that a cell is not part of the history, unless it is empty or a zero value."""
+        if cell is not MISSING and cell:
+            entry = CoverageEntry(
+                kind="value",
+                name=f"{self._name_of(role)} where {reason}",
+                treatment="ignored",
+                reason="observes nothing",
+            )
+            self._draft.tally.add(entry, self.rows.lines[row])
+
+    def _name_of(self, role: str) -> str:
+        return self.headings.names[self.headings.indices[role]].strip()
 
     def processes(self) -> Cells:
         return self.columns.read("process", _process)
@@ -63,10 +78,6 @@ def _process(cell: Any) -> Process:
     if type(cell) is int:
         return cell
     return parse_process(str(cell))
-
-
-def is_read(action: Any) -> bool:
-    return str(action).lower() in READ_ACTIONS
 
 
 def error_or_none(error: Value | Missing) -> Value:

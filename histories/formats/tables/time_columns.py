@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, TypeAlias
 
+from ...coverage import CoverageEntry
 from ..parsing.cells import is_empty
 from ..parsing.dates import DateOrder
 from ..parsing.headings import Headings
@@ -22,7 +23,7 @@ class TimeColumns:
 
     Attributes:
         by_role: The parser for each time role.
-        notes: Descriptions of the inferred formats, for the user.
+        entries: The record of the inferred formats.
         are_absolute: Whether the timestamps are Unix times. A history's times are relative to its start.
     """
 
@@ -41,12 +42,16 @@ class TimeColumns:
             for role, sample in samples.items():
                 sample.take(part[role])
         parsers: dict[str | None, TimestampParser] = {}
-        self.notes: list[str] = []
+        self.entries: list[CoverageEntry] = []
         for unit in dict.fromkeys(units.values()):
             same_unit = [role for role in present if units[role] == unit]
             cells = [cell for role in same_unit for cell in samples[role].cells]
             parsers[unit] = TimestampParser(cells, unit, dates, _all_cells(parts, same_unit))
-            self.notes += [parsers[unit].note] if cells else []
+            names = [headings.names[headings.indices[role]].strip() for role in same_unit if samples[role].cells]
+            self.entries += [
+                CoverageEntry(kind="field", name=name, treatment="interpreted", reason=parsers[unit].note)
+                for name in names
+            ]
         self.by_role = {role: parsers[unit] for role, unit in units.items()}
         # Event times that are declared as nanoseconds stay unchanged, as in the other event formats.
         is_exact = present == ["time"] and default_unit == "ns"

@@ -1,0 +1,85 @@
+"""The columns of a table that report outcomes. They are handed to `outcomes.decision`, and its decisions are counted."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import Any, Final
+
+from ...coverage import CoverageEntry
+from ...event import MISSING, Kind, Missing
+from ...outcomes.actions import ActionClass, classify_action
+from ...outcomes.decision import SUCCESS, Decision, Signal, decide, is_outcome_word
+from ...values import Value, identities
+from ..codec import PartialHistory
+from ..parsing.headings import SIGNALS
+from .column_table import Cells
+from .row_reader import RowReader
+
+_UNFINISHED: Final = CoverageEntry(
+    kind="outcome", name="no end time", treatment="interpreted", reason="treated as indeterminate"
+)
+
+
+class OutcomeColumns:
+    """The outcome fields of a batch of rows."""
+
+    def __init__(self, reader: RowReader, draft: PartialHistory) -> None:
+        self._draft, self._lines = draft, reader.rows.lines
+        self._columns = [
+            (role, name, reader.columns.values(column)) for column, (role, name) in reader.headings.signals.items()
+        ]
+        self._decoded: Sequence[Any] = reader.columns.cells(SIGNALS) or ()
+
+    def signals(self, row: int) -> list[Signal]:
+        """Return the fields of one row that are not empty."""
+        signals = [Signal(role, name, cells[row]) for role, name, cells in self._columns if cells[row] is not MISSING]
+        return [*signals, *(self._decoded[row] if self._decoded else ())]
+
+    def decide(
+        self, rows: Sequence[int], action: Cells, argument: Cells, more: Mapping[int, Signal]
+    ) -> dict[int, Decision]:
+        """Return the decision for each of `rows` about which a field says something. `more` has a further field."""
+        if not self._columns and not self._decoded:
+            rows = [row for row in rows if row in more] if more else ()
+        columns = [cells for _, _, cells in self._columns]
+        keys = [*zip(action, *map(identities, map(tuple, columns)), *filter(None, [self._decoded]), strict=True)]
+        decisions, known, counts = dict[int, Decision](), dict[Any, tuple[int, Decision]](), Counter[Any]()
+        for row in rows:
+            key = keys[row], argument[row] is MISSING, more.get(row)
+            if key not in known:
+                signals = [*self.signals(row), *([more[row]] if row in more else ())]
+                known[key] = row, decide(signals, _classify(action[row], argument[row]), self._draft.outcomes)
+            counts[key] += 1
+            if (decision := known[key][1]) is not SUCCESS:
+                decisions[row] = decision
+        for key, (row, decision) in known.items():
+            if decision.entry is not None:
+                self._draft.tally.add(decision.entry, self._lines[row], count=counts[key])
+        return decisions
+
+    def unfinished(self, row: int) -> Decision:
+        """Return the decision for an operation without an end time."""
+        self._draft.tally.add(_UNFINISHED, self._lines[row])
+        errors = (each.value for each in self.signals(row) if each.role == "error" and each.value)
+        return Decision(Kind.INFO, error=next(errors, None))
+
+    def words_in(self, results: Cells, written: Callable[[], Collection[Value]]) -> dict[int, Signal]:
+        """Return the results, by row, that are words such as `timeout` and that no operation wrote as a value."""
+        texts = dict.fromkeys(each for each in results if type(each) is str)
+        words = {each for each in texts if is_outcome_word(each, self._draft.outcomes) and each not in written()}
+        return {
+            row: Signal("error", "result", each)
+            for row, each in enumerate(results if words else ())
+            if type(each) is str and each in words and not self._reports_success(row)
+        }
+
+    def _reports_success(self, row: int) -> bool:
+        decision = decide(self.signals(row), "write", self._draft.outcomes)
+        return decision.kind is Kind.OK and decision.entry is not None
+
+
+def _classify(action: str | None, argument: Value | Missing) -> ActionClass:
+    """Return the class of an action. An unknown one with an argument is taken for an update."""
+    known = classify_action(action or "")
+    return "write" if known == "other" and argument is not MISSING else known
