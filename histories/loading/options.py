@@ -13,7 +13,7 @@ import msgspec
 from ..columnar.pages import Paged, PageFile
 from ..errors import MalformedHistory
 from ..event import MISSING, Missing
-from ..formats.codec import OTHER_LOG_LINES, FailedCas, PartialHistory
+from ..formats.codec import ENCLOSING_OBJECT, OTHER_LOG_LINES, FailedCas, PartialHistory
 from ..formats.parsing.dates import DateOrder
 from ..formats.registry import CODECS, detect_format, empty_file_error, find_format, is_history
 from ..formats.tables.frames import add_frame
@@ -91,6 +91,8 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
             codec.read(source, draft)
             if source.ignored_lines:
                 draft.tally.add(OTHER_LOG_LINES, count=source.ignored_lines)
+            if source.is_enclosed:
+                draft.tally.add(ENCLOSING_OBJECT, count=0)
             if source.guessed_encoding:
                 draft.notes.append(
                     f"the file is not UTF-8 and was read as {source.guessed_encoding}; pass --encoding to override"

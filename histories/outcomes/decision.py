@@ -12,6 +12,8 @@ import shlex
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from msgspec.structs import replace
+
 from ..coverage import CoverageEntry, Treatment
 from ..event import Kind
 from ..field_names import SignalRole, plain_name
@@ -97,7 +99,7 @@ SUCCESS: Final = Decision(Kind.OK)
 def decide(signals: Sequence[Signal], action: ActionClass, overrides: Mapping[str, Meaning]) -> Decision:
     """Return the outcome that the signals of a completed operation report. `overrides` are the user's meanings."""
     readings = [reading for signal in signals if (reading := _read(signal, action, overrides))]
-    if any(each.signal.role != "span" for each in readings):  # instrumentation often leaves a span's status unset
+    if any(each.signal.role != "span" for each in readings):  # attributes are more specific than the status of a span
         readings = [each for each in readings if each.signal.role != "span" or each.meaning != "ok"]
     if any(each.meaning == "ok" for each in readings):  # a success may have a reason too, such as "cache hit"
         readings = [each for each in readings if each.meaning or plain_name(each.signal.field) != "reason"]
@@ -111,6 +113,10 @@ def decide(signals: Sequence[Signal], action: ActionClass, overrides: Mapping[st
         entry = outcome_entry(chosen.name, "unchecked", f"{doubt}, so it is treated as indeterminate")
         return Decision(Kind.INFO, error=_error(chosen, readings), entry=entry)
     entry = outcome_entry(chosen.name, "interpreted", _REASONS[meaning] + ", as requested" * chosen.is_given)
+    if meaning == "error":
+        entry = replace(
+            entry, remedy=f"if it proves that there was no effect, pass --outcomes {shlex.quote(chosen.name)}=fail"
+        )
     if meaning == "ok" or (meaning == "absent" and action in {*OBSERVERS, "other"}):
         return Decision(Kind.OK, meaning == "absent", None, entry, chosen.is_given)
     kind = Kind.INFO if meaning in {"info", "error"} else Kind.FAIL
@@ -121,6 +127,14 @@ def outcome_entry(name: str, treatment: Treatment, reason: str) -> CoverageEntry
     """Return the coverage entry for a word. An unchecked one says how to give its meaning."""
     remedy = f"pass --outcomes {shlex.quote(name)}={'|'.join(CHOICES)}" if treatment == "unchecked" else ""
     return CoverageEntry(kind="outcome", name=name, treatment=treatment, reason=reason, remedy=remedy)
+
+
+def presence_in(signals: Sequence[Signal]) -> tuple[str, bool] | None:
+    """Return the name of a flag such as `found`, and whether it says that the key was there; None if there is none."""
+    for role, field, value in signals:
+        if role in {"found", "missing"} and (truth := _TRUTH.get(word_of(value).lower())) is not None:
+            return field, truth == (role == "found")
+    return None
 
 
 def is_outcome_word(result: Value, overrides: Mapping[str, Meaning]) -> bool:
@@ -144,12 +158,16 @@ def _read(signal: Signal, action: ActionClass, overrides: Mapping[str, Meaning])
     if role in _FLAGS and truth is not None:
         name, meaning = f"{field}:{str(truth).lower()}", _FLAGS[role][truth]
         if meaning == "absent" and action not in OBSERVERS:
-            return None  # this is the result of an update, and not its outcome
+            return None  # for other actions this is a result, and not an outcome
         if meaning is None and role != "ambiguous" and key_of(name) not in overrides:
             return None
         if word == "1" and plain_name(field) == "timeout":
             meaning = None  # it may be a duration
-    elif (role == "error" and means_no_error(value)) or not word or (role == "unknown" and word[0].isdigit()):
+    elif (
+        (role == "error" and means_no_error(value))
+        or word.lower() in {"", "unset"}
+        or (role == "unknown" and word[0].isdigit())
+    ):
         return None
     elif role == "error" and truth:
         name, meaning = f"{field}:true", "error"
@@ -157,16 +175,20 @@ def _read(signal: Signal, action: ActionClass, overrides: Mapping[str, Meaning])
         name = GRPC_STATUSES[int(word)]
         signal, meaning = signal._replace(value=name), meaning_of(name)
     else:
-        meaning = "ok" if role == "span" and word == "unset" else meaning_of(word)
+        meaning = meaning_of(word)
     for spelling in (name, word, code_in(word)) if overrides else ():
         if spelling and key_of(spelling) in overrides:
             return _Reading(signal, name, overrides[key_of(spelling)], is_given=True)
     return _Reading(signal, name, meaning)
 
 
-def _precedence(reading: _Reading) -> tuple[bool, int]:
+def _precedence(reading: _Reading) -> tuple[bool, float]:
     """Rank the readings of one operation; the lowest decides."""
     order: tuple[Meaning | None, ...] = ("info", "conflict", "absent", "fail", None, "error", "ok")
+    if reading.is_given and reading.meaning == "ok":  # it overrules a general error, but not a specific one
+        return True, order.index("error") - 0.5
+    if reading.signal.role == "found" and not reading.is_given:  # it is also false if the request failed
+        return True, order.index("error") + 0.5
     return not reading.is_given, order.index(reading.meaning)
 
 

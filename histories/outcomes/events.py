@@ -19,7 +19,7 @@ import numpy as np
 
 from ..columnar.columns import ABSENT, CODES, KINDS
 from ..coverage import CoverageEntry
-from ..event import MISSING, NOTHING, Kind, Missing, Process
+from ..event import MISSING, NOTHING, Kind, Missing, Process, may_be_client
 from ..field_names import signal_role
 from ..tally import Tally
 from ..values import Map, Value
@@ -59,9 +59,10 @@ class TypeOverrider:
         """Return the kind, value and error of the next event. With `may_be_pair`, values may be `[key value]`."""
         if kind is Kind.INVOKE:
             self._arguments[process] = value
-        if kind is Kind.INVOKE or process not in self._arguments:
+        is_client = type(process) is int or kind is not Kind.INFO or process in self._arguments
+        if kind is Kind.INVOKE or not is_client or not may_be_client(process, action):
             return kind, value, error
-        argument, signals = self._arguments.pop(process), signals_of(error, extra)
+        argument, signals = self._arguments.pop(process, MISSING), signals_of(error, extra)
         decision = decide(signals, classify_action(action), self._overrides) if signals else SUCCESS
         if not decision.is_given or decision.entry is None:
             return kind, value, error

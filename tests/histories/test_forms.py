@@ -182,7 +182,7 @@ def test_events_are_found_in_what_a_logger_writes(tmp_path: Path, lines: list[st
     history = read_history(file(tmp_path, "\n".join([other, *lines[:2], other, *lines[2:]]) + "\n"))
     assert history == HISTORY
     assert list(history.lines) == [2, 3, 5, 6]
-    assert history.notes == ("ignored 2 log lines that are not events",)
+    assert [(entry.name, entry.count) for entry in history.coverage] == [("other log lines", 2)]
 
 
 @pytest.mark.parametrize("lines", [SHORT, JEPSEN], ids=["short", "jepsen"])

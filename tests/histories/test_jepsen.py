@@ -85,7 +85,7 @@ KEYED = """
 def test_pairs_are_keys_with_values_where_nothing_else_makes_sense(tmp_path: Path) -> None:
     history = read(tmp_path, KEYED)
     assert render(history) == "0 invoke cas x: [1,2]\n0 fail cas x: [1,2]\n1 invoke read y: null\n1 ok read y: 3\n"
-    assert history.notes == ("every value is a pair, so each is read as [key value]",)
+    assert [entry.name for entry in history.coverage] == ["[key value]", "failed cas"]
 
 
 def test_the_tag_of_a_key_is_believed(tmp_path: Path) -> None:
@@ -190,7 +190,7 @@ def test_the_text_for_people_has_the_error_after_the_value(tmp_path: Path) -> No
         "nemesis info start-partition majority",
         '0 info write 7 error="Connection lost: n1"',
     ]
-    assert history.notes == ("ignored 1 log line that is not an event",)
+    assert [(entry.name, entry.count) for entry in history.coverage] == [("other log lines", 1)]
 
 
 def test_the_log_of_a_test_names_the_worker_first(tmp_path: Path) -> None:

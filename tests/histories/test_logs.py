@@ -127,7 +127,7 @@ def test_lines_of_other_loggers_are_passed_over_and_counted(tmp_path: Path) -> N
     history = read_history(path)
     assert len(history) == 1
     assert history.lines[0] == 2
-    assert history.notes == ("ignored 2 log lines that are not events",)
+    assert [(entry.name, entry.count) for entry in history.coverage] == [("other log lines", 2)]
 
 
 @pytest.mark.parametrize(

@@ -85,8 +85,8 @@ def test_a_call_and_its_return_meet_by_their_id(tmp_path: Path) -> None:
 
 
 def test_an_operation_whose_name_nobody_knows_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(MalformedHistory, match=r"line 1, field 'Input': unknown operation code true. Write its name"):
-        read(tmp_path, [called(0, {"Op": True, "Value": 1}, {"Value": 1}, 1, 2)])
+    with pytest.raises(MalformedHistory, match=r"line 1, field 'Input': unknown operation code 17. Write its name"):
+        read(tmp_path, [called(0, {"Op": 17, "Value": 1}, {"Value": 1}, 1, 2)])
 
 
 # --- etcd
@@ -180,7 +180,7 @@ def test_a_span_is_an_operation_with_its_attributes(tmp_path: Path) -> None:
     other = exported(span("get", 5, 6, key="x", result=1), span("serve", 5, 6, kind=2), client="B")
     history = read(tmp_path, [one, other])
     assert told(history) == ['process A: put("x", 1)', 'process A: put("x", 2) -> ?', 'process B: get("x") -> 1']
-    assert "ignored 1 span that is not a client operation" in history.notes
+    assert ("other spans", 1) in [(entry.name, entry.count) for entry in history.coverage]
 
 
 def test_attributes_with_other_names_are_named(tmp_path: Path) -> None:

@@ -317,10 +317,12 @@ def test_a_read_may_have_what_it_saw_as_its_value(tmp_path: Path) -> None:
         ("100000000", "200000000", "start,end", "nanoseconds; for another unit, name the column like start_ms"),
     ],
 )
-def test_times_are_understood_and_a_note_says_how(tmp_path: Path, start: str, end: str, names: str, note: str) -> None:
+def test_times_are_understood_and_the_coverage_says_how(
+    tmp_path: Path, start: str, end: str, names: str, note: str
+) -> None:
     history = read(tmp_path, f'client,op,value,{names}\nA,put,1,"{start}","{end}"\n')
     assert history[1].time - history[0].time == 100_000_000
-    assert f"times are read as {note}" in history.notes
+    assert {entry.reason for entry in history.coverage} == {f"times are read as {note}"}
 
 
 def test_what_comes_first_in_a_date_may_be_said(tmp_path: Path) -> None:
@@ -438,7 +440,7 @@ def test_a_log_of_objects_may_have_others_among_them(tmp_path: Path) -> None:
     other = '{"level":"info","msg":"connected"}\n'
     history = read(tmp_path, other + "\n".join(OBJECTS) + "\n" + other)
     assert history == parse(TOLD)
-    assert "ignored 2 log lines that are not events" in history.notes
+    assert ("other log lines", 2) in [(entry.name, entry.count) for entry in history.coverage]
 
 
 def test_an_operation_in_a_log_may_have_no_end(tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""Reading a sequence of JSON objects: one per line, concatenated with any line layout, or in one array."""
+"""Reading a sequence of JSON objects: one per line, concatenated with any line layout, or in arrays."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ class _ObjectStream:
     def __iter__(self) -> Iterator[tuple[int, dict[str, Any]]]:
         self._skip()
         self._at += self._text.startswith("[", self._at)
-        while self._skip() and self._text[self._at] != "]":
+        while self._skip() and self._skip_end_of_array():
             line = self._line
             try:
                 value = self._parse_value()
@@ -90,6 +90,17 @@ class _ObjectStream:
                 yield line, value
             else:
                 self._draft.skip_or_raise(MalformedHistory(f"expected an object, got {abbreviate(value)}", line=line))
+
+    def _skip_end_of_array(self) -> bool:
+        """Skip the brackets between concatenated arrays, and return whether an element follows."""
+        while self._text[self._at] == "]":
+            self._at += 1
+            if self._source.is_enclosed or not self._skip():
+                return False
+            self._at += self._text[self._at] == "["
+            if not self._skip():
+                return False
+        return True
 
     def _skip(self) -> bool:
         """Skip separators, and return whether any text follows."""

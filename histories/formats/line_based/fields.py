@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 from ...columnar.columns import NO_TIME
+from ...coverage import CoverageEntry
 from ...errors import MalformedHistory
 from ...event import MISSING, NOTHING, Kind, Process
 from ...io.encodings import CODE_PAGE, ENCODING_HINT
@@ -17,6 +18,12 @@ from ..parsing.timestamps import TimestampParser
 FIELDS: Final = frozenset({"index", "process", "type", "f", "key", "value", "time", "session", "node", "error"})
 """The standard field names of an event in a file."""
 
+_SYNONYMS: Final = {
+    Kind.INVOKE: (("key", ("k", "register")), ("value", ("argument", "arg", "input", "val", "v"))),
+    Kind.OK: (("value", ("result", "output", "ret", "val", "v")),),
+}
+"""For each kind of event, the standard fields and their other names."""
+_ALL_SYNONYMS: Final = frozenset(name for each in _SYNONYMS.values() for _, names in each for name in names)
 _DATES: Final = TimestampParser(["2026-03-01T10:00:00Z"], None)
 _BYTE_ORDER_MARK: Final = "\ufeff"
 """The byte order mark. Concatenated files can have one in the middle."""
@@ -33,6 +40,8 @@ def add_fields(fields: Mapping[str, Any], line: int, draft: PartialHistory) -> N
     """
     depth_max = draft.limits.depth_max
     kind = kind_of(fields.get("type", MISSING))
+    if not fields.keys() <= FIELDS and not _ALL_SYNONYMS.isdisjoint(fields):
+        fields = _with_standard_names(fields, kind, line, draft)
     draft.add(
         line,
         _process(fields, "process"),
@@ -49,6 +58,20 @@ def add_fields(fields: Mapping[str, Any], line: int, draft: PartialHistory) -> N
         extra=NOTHING if fields.keys() <= FIELDS else _extra(fields, depth_max),
         index=_index(fields),
     )
+
+
+def _with_standard_names(fields: Mapping[str, Any], kind: Kind, line: int, draft: PartialHistory) -> dict[str, Any]:
+    """Rename the fields that hold the key or value under a name from tables, if the standard field is not set."""
+    renamed = dict(fields)
+    for standard, synonyms in _SYNONYMS.get(kind, ()):
+        name = next((each for each in synonyms if each in fields), None)
+        if name is not None and fields.get(standard) is None:
+            renamed[standard] = renamed.pop(name)
+            entry = CoverageEntry(
+                kind="field", name=f"{name} of {kind}", treatment="interpreted", reason=f"read as {standard}"
+            )
+            draft.tally.add(entry, line)
+    return renamed
 
 
 def fault_name(name: Any) -> str:

@@ -17,7 +17,7 @@ from typing import Any, Final
 
 from ...errors import MalformedHistory
 from ...io.sources import Source
-from ..codec import PartialHistory
+from ..codec import ENCLOSING_OBJECT, PartialHistory
 from ..json.json_array import LIST
 from ..json.jsonl import decode_object
 from ..json.objects import first_object
@@ -46,7 +46,7 @@ def is_document(head: bytes, is_row: IsRow, *, has_named_columns: bool = False) 
         return re.match(_FRAME, head) is not None or _has_list_of_rows(head, is_row)
     if (frame := _frame(first)) is not None:
         return (has_named_columns and len(frame) > 2) or name_of("action", frame) is not None
-    return first.keys().isdisjoint({"upheld", "f"}) and not is_row(first) and _has_list_of_rows(head, is_row)
+    return first.keys().isdisjoint({"upheld", "f"}) and not is_row(first) and bool(_lists_of_rows(first, is_row))
 
 
 def _has_list_of_rows(head: bytes, is_row: IsRow) -> bool:
@@ -64,25 +64,26 @@ def read_document(source: Source, draft: PartialHistory, is_row: IsRow) -> None:
     if (frame := _frame(document)) is not None:
         add_frame(frame, draft)
         return
-    lists = [each for each in _lists(document) if all(isinstance(row, dict) for row in each) and is_row(each[0])]
+    lists = _lists_of_rows(document, is_row)
     if len(lists) != 1:
         problem = (
             "found a second list of events" if lists else "the object is neither a data frame nor has a list of rows"
         )
         raise MalformedHistory(problem, hint="Put one table in each file")
+    draft.tally.add(ENCLOSING_OBJECT, count=0)
     records = RecordTable(draft)
     for number, row in enumerate(lists[0], 1):
         records.add(number, row)
     records.end()
 
 
-def _lists(document: Mapping[str, Any]) -> list[list[Any]]:
-    """Return the non-empty lists in an object and in the objects that it contains."""
+def _lists_of_rows(document: Mapping[str, Any], is_row: IsRow) -> list[list[Any]]:
+    """Return the lists of rows in an object and in the objects that it contains."""
     lists, objects = [], [document]
     for each in objects:
         lists += [value for value in each.values() if isinstance(value, list) and value]
         objects += [value for value in each.values() if isinstance(value, dict)]
-    return lists
+    return [each for each in lists if all(isinstance(row, dict) for row in each) and is_row(each[0])]
 
 
 def _is_nested(document: Mapping[str, Any]) -> bool:

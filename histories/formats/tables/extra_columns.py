@@ -64,6 +64,8 @@ def account_for_columns(headings: Headings, draft: PartialHistory) -> None:
         draft.tally.add(entry, count=0)
     for name in headings.ignored:
         draft.tally.add(ignored_field(name), count=0)
+    if headings.indices.keys() >= {"start", "end", "duration"}:
+        draft.tally.add(ignored_field(headings.names[headings.indices["duration"]].strip()), count=0)
     needed = ("key", "value", "result") if headings.has_operation_rows else ("key", "value")
     candidates = [name for name in headings.unused if not is_metadata(name)]
     if candidates and (lacking := [role for role in needed if role not in headings.indices]):

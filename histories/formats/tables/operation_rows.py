@@ -135,7 +135,7 @@ class _OperationBatch:
             "start": start,
             "end": end,
             "error": error,
-            **self._extras(),
+            **self._extras(end),
             **reader.common(action),
         }
         self.salvaged = [row for row in self.salvaged if row not in columns.invalid_rows]
@@ -158,8 +158,12 @@ class _OperationBatch:
                 outcome[row], error[row], result[row] = decision.kind, decision.error, MISSING
             if decision.is_absent:
                 result[row] = None
+                if "value" in self._rows.columns and "result" not in self._rows.columns:
+                    reader.set_aside(row, "value", argument[row], reason)
+                    argument[row] = MISSING
             elif row in words:
                 result[row] = MISSING
+        fields.place_presence(action, result, outcome)
         self._place_results(action, argument, result, outcome)
         return outcome, error
 
@@ -184,13 +188,18 @@ class _OperationBatch:
             if rows:
                 self._draft.tally.add(entry, self._rows.lines[rows[0]], count=len(rows))
 
-    def _extras(self) -> dict[str, Any]:
+    def _extras(self, end: Cells) -> dict[str, Any]:
         """Return the extra fields of the invocations and of the completions, if the table can have any."""
         if not self._reader.headings.extras and "expected" not in self._rows.columns:
             return {}
         requests, responses = defaultdict[int, dict[str, Value]](dict), defaultdict[int, dict[str, Value]](dict)
         for row, name, value in extra_cells(self._reader):
-            (requests if is_in_request(name) else responses)[row][name] = value
+            if is_in_request(name):
+                requests[row][name] = value
+            elif end[row] is not None:
+                responses[row][name] = value
+            else:
+                self._reader.set_aside_cell(row, name, value, "the operation has no end")
         size = self._columns.size
         return {"request": extra_column(requests, size), "response": extra_column(responses, size)}
 

@@ -8,8 +8,8 @@ from typing import Any, Final
 
 from ...coverage import CoverageEntry
 from ...event import MISSING, Kind, Missing
-from ...outcomes.actions import ActionClass, classify_action
-from ...outcomes.decision import SUCCESS, Decision, Signal, decide, is_outcome_word
+from ...outcomes.actions import OBSERVERS, ActionClass, classify_action
+from ...outcomes.decision import SUCCESS, Decision, Signal, decide, is_outcome_word, presence_in
 from ...values import Value, identities
 from ..codec import PartialHistory
 from ..parsing.headings import SIGNALS
@@ -25,7 +25,7 @@ class OutcomeColumns:
     """The outcome fields of a batch of rows."""
 
     def __init__(self, reader: RowReader, draft: PartialHistory) -> None:
-        self._draft, self._lines = draft, reader.rows.lines
+        self._draft, self._reader, self._lines = draft, reader, reader.rows.lines
         self._columns = [
             (role, name, reader.columns.values(column)) for column, (role, name) in reader.headings.signals.items()
         ]
@@ -63,6 +63,17 @@ class OutcomeColumns:
         self._draft.tally.add(_UNFINISHED, self._lines[row])
         errors = (each.value for each in self.signals(row) if each.role == "error" and each.value)
         return Decision(Kind.INFO, error=next(errors, None))
+
+    def place_presence(self, action: Cells, result: Cells, outcome: Sequence[Kind]) -> None:
+        """Make a flag such as `found` the result of an action such as delete or contains, if that has no other."""
+        for row, name in enumerate(action if any(role in {"found", "missing"} for role, _, _ in self._columns) else ()):
+            kind = classify_action(name or "")
+            if kind in OBSERVERS or outcome[row] is not Kind.OK or (presence := presence_in(self.signals(row))) is None:
+                continue
+            if kind in {"delete", "other"} and result[row] is MISSING:
+                result[row] = presence[1]
+            else:
+                self._reader.set_aside_cell(row, *presence, "the operation is an update")
 
     def words_in(self, results: Cells, written: Callable[[], Collection[Value]]) -> dict[int, Signal]:
         """Return the results, by row, that are words such as `timeout` and that no operation wrote as a value."""

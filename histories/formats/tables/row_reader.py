@@ -44,15 +44,16 @@ class RowReader:
                 values[row] = (unless_missing(old), unless_missing(new))
         return values
 
-    def set_aside(self, row: int, role: str, cell: Value | Missing, reason: str) -> None:
-        """Record that a cell is not part of the history, unless it is empty or a zero value."""
-        if cell is not MISSING and cell:
-            entry = CoverageEntry(
-                kind="value",
-                name=f"{self._name_of(role)} where {reason}",
-                treatment="ignored",
-                reason="observes nothing",
-            )
+    def set_aside(self, row: int, role: str, cell: Value | Missing, where: str) -> None:
+        """Record that the cell with a given role is not part of the history; see `set_aside_cell`."""
+        if cell is not MISSING:
+            self.set_aside_cell(row, self._name_of(role), cell, where)
+
+    def set_aside_cell(self, row: int, column: str, cell: Value | Missing, where: str) -> None:
+        """Record that a cell is not part of the history, unless it is a zero value. `where` describes its row."""
+        if cell:
+            name = f"{column} where {where}"
+            entry = CoverageEntry(kind="value", name=name, treatment="ignored", reason="observes nothing")
             self._draft.tally.add(entry, self.rows.lines[row])
 
     def _name_of(self, role: str) -> str:
