@@ -194,6 +194,14 @@ SHAPES = {
          kv("get", Value="a", Ok=True, Found=True)],
         ['put("k", "a") -> ""', 'put("k", "b") -> ?', 'get("k") -> ?', 'get("k") -> "a"'],
     ),
+    "only put failed": (
+        [kv("put", "a", Success=False), kv("get", Success=True), kv("get", Value="a", Success=True)],
+        ['put("k", "a") -> ?', 'get("k") -> ""', 'get("k") -> "a"'],
+    ),
+    "success is for cas": (
+        [kv("put", "a", Success=False), kv("cas", ["a", "b"], Success=True), kv("get", Value="b", Success=False)],
+        ['put("k", "a") -> ""', 'cas("k", ["a","b"]) -> true', 'get("k") -> "b"'],
+    ),
     "Go error": (
         [kv("put", "a", Err=None), kv("put", "b", Err={}), kv("get", Value="a", Err=None)],
         ['put("k", "a") -> ""', 'put("k", "b") -> ?', 'get("k") -> "a"'],
