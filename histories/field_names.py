@@ -49,9 +49,9 @@ _READ_MODES: Final = vocabulary(
     "atrevision atversion"
 )
 _CONDITIONS: Final = vocabulary("if expected expect condition conditions conditional precondition compare cas nx xx")
-_CONDITION_NAMES: Final = vocabulary("ifmatch ifnonematch createonly old oldvalue current currentvalue")
+_CONDITION_NAMES: Final = vocabulary("ifmatch ifnonematch createonly previndex old oldvalue current currentvalue")
 _VERSIONS: Final = vocabulary("version ver revision rev etag generation")
-_VERSION_NAMES: Final = vocabulary("modifyindex modifiedindex versionid versionnumber zxid mzxid")
+_VERSION_NAMES: Final = vocabulary("modifyindex modifiedindex versionid versionnumber zxid mzxid casid casunique")
 _SOFTWARE: Final = vocabulary(
     "agent api app application build client code distro driver format git go harness http java jvm kernel lib library "
     "log node os protocol python runtime schema scope sdk server service software telemetry test tls tool"
@@ -102,7 +102,7 @@ def field_role(name: str) -> FieldRole | None:
         return "expiry"
     if _CONSISTENCY.intersection(words) or last in _READ_MODES:
         return "consistency"
-    if _CONDITIONS.intersection(words) or last in _CONDITION_NAMES:
+    if (_CONDITIONS.intersection(words) and last not in {"casid", "casunique"}) or last in _CONDITION_NAMES:
         return "condition"
     is_version = last in _VERSION_NAMES or (words and words[-1] in _VERSIONS)
     if is_version and not name.startswith("@") and _SOFTWARE.isdisjoint(words):

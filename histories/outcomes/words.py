@@ -40,7 +40,7 @@ _WORDS: Final[Mapping[Meaning, str]] = {
     "failedprecondition conditionfailed conditionnotmet conditionalcheckfailed alreadyexists keyalreadyexists keyexists "
     "nodeexists casfailed casmismatch comparefailed didnotsucceed notstored",
     "fail": "fail rejected refused denied invalidargument permissiondenied accessdenied unauthenticated unauthorized "
-    "forbidden unimplemented outofrange badrequest toomanyrequests throttled ratelimited",
+    "forbidden unimplemented outofrange badrequest toomanyrequests throttled ratelimited notmodified",
     "info": "info unknown maybe pending indeterminate ambiguous crashed crash cancelled canceled aborted internal "
     "internalserver dataloss resourceexhausted wronggroup badgateway eof io",
     "error": "error err failed failure false no exception",
@@ -50,7 +50,7 @@ _HTTP_STATUSES: Final[Mapping[Meaning, tuple[int, ...]]] = {
     "ok": (200, 201, 203, 204, 205),  # 202 promises no effect yet, and 206 and 207 describe parts
     "absent": (404, 410),
     "conflict": (409, 412),
-    "fail": (307, 308, 400, 401, 403, 405, 406, 411, 413, 414, 415, 421, 422, 423, 428, 429, 431),
+    "fail": (304, 307, 308, 400, 401, 403, 405, 406, 411, 413, 414, 415, 421, 422, 423, 428, 429, 431),
     "info": (408, 499, *range(500, 600)),
 }
 _HTTP: Final = {str(code): meaning for meaning, codes in _HTTP_STATUSES.items() for code in codes}

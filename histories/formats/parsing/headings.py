@@ -79,6 +79,8 @@ SIGNALS: Final = "upheld/signals"
 """The name and role of a column in which another reader hands over the outcome fields that it decoded."""
 EXTRA: Final = "extra"
 """The name of a column whose cells are the `Event.extra` of their rows, as in `History.to_pandas`."""
+_KEPT: Final = frozenset({EXTRA, "final", "isfinal", "finalread", "isfinalread", "phase"})
+"""Columns that are kept although their names suggest no effect on a verdict. They may mark final reads."""
 
 _UNITS: Final = {
     "s": ("s", "sec", "secs", "second", "seconds"),
@@ -218,9 +220,9 @@ class Headings:
 
 
 def _may_matter(name: str) -> bool:
-    """Return whether a column without a standard role is kept. Checkers of convergence read `final`."""
+    """Return whether a column without a standard role is kept."""
     is_in_message = name.partition(".")[0] in MESSAGES
-    return is_in_message or field_role(name) is not None or is_container(name) or _normalize(name) in {EXTRA, "final"}
+    return is_in_message or field_role(name) is not None or is_container(name) or _normalize(name) in _KEPT
 
 
 def by_role(requested: Mapping[str, str]) -> dict[str, str]:
