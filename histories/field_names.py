@@ -1,4 +1,4 @@
-"""What the name of a field or column reveals about its effect on a verdict."""
+"""What the name of a field or column reveals about its effect on a verdict, and whether the field is set."""
 
 from __future__ import annotations
 
@@ -108,6 +108,11 @@ def field_role(name: str) -> FieldRole | None:
     if is_version and not name.startswith("@") and _SOFTWARE.isdisjoint(words):
         return "condition" if words[0] in {"prev", "old", "base", "from", "match"} else "version"
     return "result" if last in _RESULTS else None
+
+
+def is_zero(value: object) -> bool:
+    """Return whether a value is what Go writes for a field that was not set: null, false, 0, "" or a struct of these."""
+    return all(map(is_zero, value.values())) if isinstance(value, Mapping) else not value
 
 
 def is_container(name: str) -> bool:

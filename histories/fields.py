@@ -21,12 +21,12 @@ from msgspec.structs import replace
 from .columnar.columns import CODES
 from .coverage import CoverageEntry, Treatment
 from .event import Kind
-from .field_names import MESSAGES, field_role, is_metadata, plain_name, signal_role
+from .field_names import MESSAGES, field_role, is_metadata, is_zero, plain_name, signal_role
 from .history import History
 from .tally import Tally
 from .values import Map, Value
 
-__all__ = ["MESSAGES", "account_for_fields", "extra_fields", "is_zero"]
+__all__ = ["MESSAGES", "account_for_fields", "extra_fields"]
 
 _REASONS: Final[Mapping[str, tuple[Treatment, str]]] = {
     "condition": ("unchecked", "may be a condition of the request"),
@@ -59,11 +59,6 @@ def extra_fields(extra: Map) -> Iterator[tuple[str, Value]]:
             yield name, value
 
 
-def is_zero(value: object) -> bool:
-    """Return whether a value is what Go writes for a field that was not set: null, false, 0, "" or a struct of these."""
-    return all(map(is_zero, value.values())) if isinstance(value, Mapping) else not value
-
-
 def account_for_fields(history: History) -> list[CoverageEntry]:
     """Return an entry for each extra field of the client events, and for each error that bears on an event's type."""
     columns = history.columns
@@ -93,7 +88,7 @@ def account_for_fields(history: History) -> list[CoverageEntry]:
         else entry
         for entry in tally.entries()
     ]
-    return [*entries, *account_for_outcomes(history)]
+    return [*entries, *account_for_outcomes(columns, history.pairing, lines)]
 
 
 @lru_cache(maxsize=4096)

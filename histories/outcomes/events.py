@@ -12,12 +12,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import accumulate
 from math import inf
-from typing import TYPE_CHECKING
 
 import msgspec
 import numpy as np
 
-from ..columnar.columns import ABSENT, CODES, KINDS
+from ..columnar.columns import ABSENT, CODES, KINDS, Columns
+from ..columnar.pairing import Pairing
 from ..coverage import CoverageEntry
 from ..event import MISSING, NOTHING, Kind, Missing, Process, may_be_client
 from ..field_names import signal_role
@@ -26,9 +26,6 @@ from ..values import Map, Value
 from .actions import ActionClass, classify_action
 from .decision import SUCCESS, Decision, Signal, decide, outcome_entry
 from .words import Meaning, meaning_of_event_error
-
-if TYPE_CHECKING:
-    from ..history import History
 
 
 def signals_of(error: Value, extra: Map) -> tuple[Signal, ...]:
@@ -73,9 +70,8 @@ class TypeOverrider:
         return decision.kind, value, decision.error
 
 
-def account_for_outcomes(history: History) -> list[CoverageEntry]:
+def account_for_outcomes(columns: Columns, pairing: Pairing, lines: Sequence[int]) -> list[CoverageEntry]:
     """Return entries for the types that other fields contradict, and for the failed reads that found nothing."""
-    columns, pairing = history.columns, history.pairing
     operations = np.flatnonzero(pairing.completion != ABSENT)
     rows = pairing.completion[operations]
     reads = columns.has_action([action for action in columns.actions if classify_action(action) == "read"])
@@ -87,7 +83,7 @@ def account_for_outcomes(history: History) -> list[CoverageEntry]:
         index, kind, code = int(columns.index[row]), KINDS[columns.kind[row]], int(columns.value[row])
         action, error = classify_action(columns.actions[columns.action[row]]), columns.errors.get(index)
         decision = _decide(signals_of(error, columns.extras.get(index, NOTHING)), action)
-        line = history.lines[index] if index < len(history.lines) else None
+        line = lines[index] if index < len(lines) else None
         if decision.entry is None:
             continue
         if (
@@ -103,7 +99,7 @@ def account_for_outcomes(history: History) -> list[CoverageEntry]:
             else:
                 reason = f"casts doubt on the type {kind} of its event, which is kept"
                 tally.add(outcome_entry(decision.entry.name, "unchecked", reason), line, event=index)
-    for (_, name, line), follows_write in zip(not_found, _follow_writes(history, not_found), strict=True):
+    for (_, name, line), follows_write in zip(not_found, _follow_writes(columns, pairing, not_found), strict=True):
         tally.add(_not_found_entry(name, follows_write=follows_write), line)
     return tally.entries()
 
@@ -137,11 +133,10 @@ def _not_found_entry(name: str, *, follows_write: bool) -> CoverageEntry:
     return entry if follows_write else msgspec.structs.replace(entry, treatment="ignored")
 
 
-def _follow_writes(history: History, reads: Sequence[tuple[int, str, int | None]]) -> Iterator[bool]:
+def _follow_writes(columns: Columns, pairing: Pairing, reads: Sequence[tuple[int, str, int | None]]) -> Iterator[bool]:
     """Yield for each read whether it follows an acknowledged write of its key that nothing may have removed."""
     if not reads:
         return
-    columns, pairing = history.columns, history.pairing
     keys, arguments = columns.key[pairing.invocation], columns.value[pairing.invocation]
     kinds = np.where(pairing.completion == ABSENT, CODES[Kind.INFO], columns.kind[pairing.completion])
     ends = np.where(pairing.ended == ABSENT, inf, pairing.ended)
