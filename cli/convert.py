@@ -44,6 +44,9 @@ def convert(
         raise UsageError("--json and - both write to standard output; give an output file")
     output_format = to or format_of(target)
     result = convert_history(source, target, format=output_format, options=reading.options())
+    for remark in result.remarks:
+        if "--outcomes" in remark and not output.json:  # the written file cannot say that a word was not understood
+            output.print_error(remark)
     output.emit_json(
         {
             "path": source,

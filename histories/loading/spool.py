@@ -40,6 +40,7 @@ class Spool:
         """
         source = Source(io.BytesIO(self._flush()), self._name, self._options.limits, encoding=self._options.encoding)
         draft = PartialHistory(self._options.limits, failed_cas=self._options.failed_cas)
+        draft.set_outcomes(self._options.outcomes)
         codec = detect_format(source, draft)
         if codec.NAME not in BY_LINE:
             raise MalformedHistory(f"a {codec.NAME} line cannot be parsed without the preceding lines")

@@ -19,9 +19,10 @@ from contextlib import contextmanager
 from itertools import repeat
 from typing import Any, Final
 
+from ...coverage import CoverageEntry
 from ...errors import MalformedHistory
 from ...io.sources import HEAD_BYTES, Source
-from ..codec import PartialHistory, ignored_note
+from ..codec import PartialHistory
 from ..json.jsonl import add_header, decode_object
 from ..line_based.fields import decode_lines
 from ..line_based.truncation import STORAGE_ACTIONS, TRUNCATION_HINT, find_truncated_cell
@@ -177,7 +178,8 @@ class _Table:
             )
             return
         if self._ignored:
-            self._draft.notes.append(ignored_note(self._ignored, "line that is not a row", "lines that are not rows"))
+            entry = CoverageEntry(kind="line", name="other lines", treatment="ignored", reason="they are not rows")
+            self._draft.tally.add(entry, count=self._ignored)
         last = next((role for role, place in self._places.items() if place == self._width - 1), None)
         truncated = (
             find_truncated_cell(last, self.columns, self.earlier_rows.earlier_batches)
