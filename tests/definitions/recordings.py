@@ -18,13 +18,14 @@ NUMBERS = 6
 """Written values are below this number, so some repeat."""
 
 
-def model_of(name):
-    return MODELS[name](MODELS[name].call_mix.initial)
-
-
 def operations_of(name, seed, *, size=9, without=()):
     """Return overlapping operations of a correct object. For an odd seed, one result is copied from another operation."""
-    rng, model, states, operations = random.Random(f"{name} {seed}"), model_of(name), {}, []
+    rng, model, states, operations = (
+        random.Random(f"{name} {seed}"),
+        MODELS[name].for_generation(MODELS[name].call_mix.initial),
+        {},
+        [],
+    )
     while len(operations) < size:
         key, process = rng.choice("xy"), len(operations) % 3
         state = states.get(key, model.initial())

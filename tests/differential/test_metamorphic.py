@@ -6,9 +6,10 @@ import random
 
 import pytest
 from definitions.orders import is_linearizable
-from definitions.recordings import FORMATS, NUMBERS, history_of, model_of, operations_of, write
+from definitions.recordings import FORMATS, NUMBERS, history_of, operations_of, write
 
 from upheld import MalformedHistory, Refuted, Undecided, Upheld, check_linearizability, read_history
+from upheld.specs.model import with_initial_state
 from upheld.specs.objects.registry import MODELS
 
 SEEDS = range(40 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 2)
@@ -32,7 +33,11 @@ def verdict_of(operations, name, format_name, tmp_path):
 
 
 def is_valid(operations, name):
-    return is_linearizable(history_of(operations), model_of(name))
+    """Return whether brute force finds a linearization."""
+    if name == "unique-ids":  # its `step` yields only one of the possible IDs
+        return len({(each["key"], each["result"]) for each in operations}) == len(operations)
+    history, model = history_of(operations), MODELS[name](MODELS[name].call_mix.initial)
+    return is_linearizable(history, with_initial_state(model.reporting_changes() if name == "set" else model, history))
 
 
 def rename_values(operation, name, rename):

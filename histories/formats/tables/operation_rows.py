@@ -13,7 +13,7 @@ from ...event import MISSING, Kind
 from ...outcomes.actions import classify_action
 from ...outcomes.decision import is_outcome_word
 from ...outcomes.words import Meaning
-from ...values import Value
+from ...values import Value, same
 from ..codec import PartialHistory
 from .column_table import Cells, ColumnTable, RowBatch
 from .extra_columns import extra_cells, extra_column, is_in_request
@@ -168,16 +168,30 @@ class _OperationBatch:
         return outcome, error
 
     def _place_results(self, action: Cells, argument: Cells, result: Cells, outcome: Sequence[Kind]) -> None:
-        """Give each ok read a result: its value if that is the only cell, and otherwise null."""
+        """Give each ok read a result: its value if that is the only cell, and otherwise null.
+
+        If some read has a value and a different result, then values are arguments, such as the offset in a log.
+        """
         classes = {name: classify_action(name or "") for name in dict.fromkeys(action)}
         has_results = "result" in self._rows.columns
         moved, empty, kept = list[int](), list[int](), list[int]()
+        has_arguments = has_results and any(
+            classes[name] == "read"
+            and each is not MISSING
+            and value is not MISSING
+            and value is not None
+            and not same(value, each)
+            for name, value, each in zip(action, argument, result, strict=True)
+        )
         for row, name in enumerate(action):
             kind = classes[name]
             if outcome[row] is not Kind.OK or not (kind == "read" or (kind == "take" and has_results)):
                 continue
             if result[row] is MISSING and (argument[row] is MISSING or argument[row] is None):
                 result[row], argument[row] = None, MISSING
+                empty.append(row)
+            elif result[row] is MISSING and kind == "read" and has_arguments:
+                result[row] = None
                 empty.append(row)
             elif result[row] is MISSING and kind == "read":
                 result[row], argument[row] = argument[row], MISSING
