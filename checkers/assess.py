@@ -132,6 +132,7 @@ class _Assessor:
             with time_limit(self.question.timeout_s):
                 self._decide()
                 self._confirm_counterexamples()
+                self._find_weakest_violated()
         except TimeUp:
             self._mark_undecided(f"the time limit of {self.question.timeout_s:g} s ran out; raise it with --timeout")
         except KeyboardInterrupt:
@@ -183,6 +184,18 @@ class _Assessor:
                 self.models.found[conclusion.because] = make_self_contained(
                     self.recorded, refuted, check_part, by_any_kind=is_implied
                 )
+
+    def _find_weakest_violated(self) -> None:
+        question, assessment = self.question, self.assessment
+        if not question.weakest or assessment.own is not None or not isinstance(verdict := assessment.verdict, Refuted):
+            return
+        from .weakest import find_weakest_violated, weakest_known_violated  # noqa: PLC0415  # only for a refutation
+
+        assessment.also_violated = (
+            weakest_known_violated(self.models, question.ids)
+            if question.frontier or question.consistency is not None
+            else find_weakest_violated(self.models, verdict)
+        )
 
     def _verdict_on(self, name: str, part: History) -> Verdict:
         return self._assess_part(part).models.verdict_on(name).verdict

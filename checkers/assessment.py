@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
 from ..histories.coverage import Coverage
 from ..histories.errors import UsageError, no_such
@@ -17,6 +17,9 @@ from .inference import InferenceResult
 from .linearizability.conditions import CONDITIONS
 from .reads_from.relation import Outside
 from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
+
+if TYPE_CHECKING:
+    from .weakest import ViolatedModel
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -36,6 +39,8 @@ class Question:
         outside: What may explain values that no recorded operation wrote: `nothing`, `start` (an unknown initial
             state) or `anything` (also clients that were not recorded).
         frontier: Whether to also find the weakest violated and the strongest satisfied consistency models.
+        weakest: Whether to name one weak consistency model that a refuted history also violates. This is much cheaper
+            than `frontier`.
         actions: The standard name of each recorded action, where it is not detected: `{"addFirst": "push-front"}`.
         accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
         settle_ns: The time that the system needs to converge. Reads that begin this long after the last heal and the
@@ -52,6 +57,7 @@ class Question:
     assumed_initial: bool = False
     outside: Outside = "nothing"
     frontier: bool = False
+    weakest: bool = False
     actions: Mapping[str, str] = field(default_factory=dict, hash=False)
     accept: Collection[str] = ()
     settle_ns: int | None = None
@@ -84,6 +90,7 @@ class Assessment:
         contradiction: A description of two verdicts that contradict each other, or "" if all agree.
         interrupted: Whether the user interrupted the check after all requested models were decided.
         coverage: How each part of the input was treated before it reached a checker.
+        also_violated: A weakest violated model that was not requested, if `question.weakest` is set and one was found.
     """
 
     question: Question
@@ -93,6 +100,7 @@ class Assessment:
     contradiction: str = ""
     interrupted: bool = False
     coverage: Coverage = field(default_factory=Coverage)
+    also_violated: ViolatedModel | None = None
 
     @property
     def model_verdicts(self) -> list[ModelVerdict]:
@@ -128,7 +136,11 @@ class Assessment:
     def to_json(self) -> dict[str, Any]:
         """Return the assessment as a JSON object."""
         verdicts = [{**describe(each.verdict), "implied_by": each.implied_by} for each in self.model_verdicts]
-        return {"verdicts": verdicts, "frontier": self._frontier() if self.includes_frontier else None}
+        return {
+            "verdicts": verdicts,
+            "frontier": self._frontier() if self.includes_frontier else None,
+            "also_violated": None if self.also_violated is None else self.also_violated._asdict(),
+        }
 
     def _frontier(self) -> dict[str, Any]:
         """Return the frontier as JSON, with those of its notes that the requested verdicts do not already have."""

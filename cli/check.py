@@ -65,7 +65,7 @@ def check(
     """Check histories against a consistency model.
 
     Without --model and --consistency, upheld infers the model from the history's header or actions, checks
-    linearizability, and lists the consistency models that are violated and satisfied. The exit status is then that of
+    linearizability, and names a weaker consistency model that is also violated. The exit status is then that of
     linearizability: 0 if upheld, 1 if refuted, 2 on invalid input and 3 if undecided.
     """
     start_quickly()
@@ -80,7 +80,8 @@ def check(
         timeout_s=parse_seconds(timeout, "--timeout"),
         assumed_initial=reading.assumes_initial,
         outside="anything" if excerpt else reading.outside,
-        frontier=consistency is not None or model is None,
+        frontier=details or (output.json and (consistency is not None or model is None)),
+        weakest=output.json or not output.quiet,
         actions=parse_pairs(actions, "--actions", "NAME=ACTION", "addFirst=push-front"),
         accept=tuple(name.strip() for name in (accept or "").split(",") if name.strip()),
         settle_ns=parse_nanoseconds(settle, "--settle"),
@@ -156,7 +157,8 @@ class _Session:
             raise UsageError("--follow takes one file; run a separate command for each file")
         with self.output.progress(f"following {paths[0]}") as line, report_model_errors(self.question.model):
             verdict, self.interrupted = follow_file(paths[0], self.reading.options(), self.question, line)
-        report = {"verdicts": [{**describe(verdict), "implied_by": ""}], "frontier": None, "jepsen": None}
+        verdicts = [{**describe(verdict), "implied_by": ""}]
+        report = {"verdicts": verdicts, "frontier": None, "also_violated": None, "jepsen": None}
         self.results.append({"path": paths[0], **report})
         self.output.show(lambda: _render_details(paths[0], report))
 
@@ -208,7 +210,7 @@ def _render_briefly(path: str, assessment: dict[str, Any]) -> RenderableType:
 
 def _render_details(path: str, assessment: dict[str, Any]) -> RenderableType:
     from ..reports.text import Passage
-    from ..reports.verdicts import render_frontier, render_jepsen_result, render_verdict
+    from ..reports.verdicts import render_also_violated, render_frontier, render_jepsen_result, render_verdict
 
     verdicts, frontier = assessment["verdicts"], assessment["frontier"]
     requested = [verdict.get("consistency", "") for verdict in verdicts]
@@ -217,6 +219,7 @@ def _render_details(path: str, assessment: dict[str, Any]) -> RenderableType:
     jepsen_lines = [render_jepsen_result(assessment["jepsen"])] if assessment["jepsen"] else []
     return Passage(
         *(render_verdict(path, verdict) for verdict in shown),
+        *([render_also_violated(assessment["also_violated"])] if assessment["also_violated"] else []),
         *([frontier_lines] if frontier_lines else []),
         *jepsen_lines,
     )

@@ -62,6 +62,11 @@ def render_totals(outcomes: Sequence[str], errors: int = 0, *, interrupted: bool
 # --- the position of a history among all consistency models
 
 
+def render_also_violated(violated: Mapping[str, Any]) -> Prose:
+    """Render the weakest violated model in words (`also_violated` in `check --json`)."""
+    return indented([f"It also violates {violated['description']}."])
+
+
 def render_frontier(frontier: Mapping[str, Any], requested: Collection[str]) -> Prose | None:
     """Render the weakest consistency models that are violated, the strongest satisfied, and the undecided ones.
 

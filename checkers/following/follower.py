@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Collection, Hashable, Iterable
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Final, Self
 
+from msgspec import structs
+
+from ...histories.coverage import NO_COVERAGE, Coverage, CoverageEntry
 from ...histories.errors import UpheldError, UsageError
 from ...histories.event import Event, Missing
+from ...histories.fields import extra_fields
 from ...histories.formats.json.jsonl import encode_event
 from ...histories.history import History
 from ...histories.loading.options import DEFAULT_OPTIONS, ReadingOptions
@@ -15,8 +21,11 @@ from ...histories.loading.spool import Spool
 from ...specs.model import Model, get_with_initial, model_name
 from ..assess import assess
 from ..assessment import Assessment, Question
+from ..coverage import with_coverage
 from ..linearizability.observed import unread_notes
 from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
+from .shapes import shapes_of
+from .tail import StateTooLarge
 from .tails import Tails
 
 WINDOW: Final = 8192
@@ -25,9 +34,12 @@ WINDOW: Final = 8192
 STEPS_PER_EVENT: Final = 200
 """Steps per event of a window that a tail may use before the whole history is checked."""
 
+REREADS_MAX: Final = 8
+"""How often each line may be reread on average. Beyond that, the tails are not rebuilt until the history has grown."""
+
 
 class Follower:
-    """Checks a history while it is being recorded, in memory that does not grow with its length.
+    """Checks a history while it is being recorded, in time linear in its length.
 
         with Follower("kv") as follower:
             for event in events:
@@ -36,7 +48,8 @@ class Follower:
             print(follower.verdict())
 
     Events are stored in a temporary file. Before a violation is reported, the whole file is checked again to confirm
-    it.
+    it. Memory does not grow with the length of the history, unless the state of an object does, as that of a log. The
+    whole file is then checked whenever it has grown by half.
 
     Args:
         model: A model, the name of a built-in model, or None to infer it from the history.
@@ -58,12 +71,14 @@ class Follower:
         reading: ReadingOptions = DEFAULT_OPTIONS,
         name: str = "the history",
     ) -> None:
-        self._question = replace(question or Question(model=model), frontier=False, timeout_s=None)
+        self._question = replace(question or Question(model=model), frontier=False, weakest=False, timeout_s=None)
         if self._question.consistency is not None or reading.order == "time":
             raise UsageError("only linearizability in line order can be followed; check the file once it is complete")
         self._window, self._spool = window, Spool(reading, name)
         self._tails: Tails | None = None
-        self._lines = self._unchecked_lines = 0
+        self._lines = self._unchecked_lines = self._reread_lines = 0
+        self._has_large_state = False
+        self._coverage, self._shapes = NO_COVERAGE, set[Hashable]()
         self._notes: tuple[str, ...] = ()
         self.last: Verdict = Undecided(
             "nothing was proven: there are no operations", is_vacuous=True, checker="linearizability"
@@ -79,14 +94,15 @@ class Follower:
         self._spool.close()
 
     def add(self, event: Event) -> bool:
-        """Add an event and return `is_refuted`, which may lag by one window. Raises the same errors as `verdict`."""
+        """Add an event and return `is_refuted`, which lags until the next check. Raises the same errors as `verdict`."""
         return self.add_lines(encode_event(event))
 
     def add_lines(self, lines: bytes) -> bool:
         """Add complete lines of a history file and return `is_refuted`, like `add`."""
         self._spool.write(lines)
         self._unchecked_lines += lines.count(b"\n") or bool(lines)
-        if self._unchecked_lines >= max(self._window, 0 if self._tails else self._lines // 2):
+        # A check waits for enough new lines to pay for the earlier work that it repeats.
+        if self._unchecked_lines >= max(self._window, 2 * self._tails.retained if self._tails else self._lines // 2):
             self.verdict()
         return self.is_refuted
 
@@ -109,26 +125,40 @@ class Follower:
         """
         if self._unchecked_lines and not self.is_refuted:
             self._lines, self._unchecked_lines = self._lines + self._unchecked_lines, 0
-            if not self._check_tails():
+            if not self._check_new_lines():
                 self._check_whole_history()
         return self.last
 
-    def _check_tails(self, events: History | None = None) -> bool:
-        """Add `events` (by default the new ones) to the tails, and return whether they are still linearizable."""
+    def _check_new_lines(self) -> bool:
+        """Return whether the tails, extended by the new lines, show that the history is still linearizable."""
         tails, self._tails = self._tails, None
         if tails is None:
             return False
         with suppress(UpheldError):  # checking the whole history reports the error with its position
-            for event in self._spool.latest() if events is None else events:
-                tails.add(event)
-            if tails.check_and_commit(self._window // 8, self._question.steps_max or STEPS_PER_EVENT * self._window):
-                self._tails, self.last = tails, self._build_verdict(tails)
+            latest = self._spool.latest()
+            events = list(latest)
+            shapes = set(shapes_of(events, latest.coverage, _acknowledged(tails.model)))
+            if shapes <= self._shapes:
+                self._coverage = _with_more(self._coverage, events, latest.coverage)
+                self._extend(tails, events)
+            self._shapes |= shapes  # the check of the whole history interprets the new ones
         return self._tails is not None
 
+    def _extend(self, tails: Tails, events: Iterable[Event]) -> None:
+        """Add the events to the tails, and continue with these tails if they are linearizable."""
+        for event in events:
+            tails.add(event)
+        try:
+            if tails.check_and_commit(self._window // 8, self._question.steps_max or STEPS_PER_EVENT * self._window):
+                self._tails, self.last = tails, self._build_verdict(tails)
+        except StateTooLarge:
+            self._has_large_state = True
+
     def _build_verdict(self, tails: Tails) -> Verdict:
+        coverage = Coverage(self._coverage.entries, tails.outcome_counts)
         if not any(informative := tails.informative_counts):
-            return replace(self.last, operations=tails.operations)
-        return Upheld(
+            return replace(self.last, operations=tails.operations, coverage=coverage)
+        upheld = Upheld(
             checker="linearizability",
             model=model_name(tails.model),
             method="online checking",
@@ -136,20 +166,38 @@ class Follower:
             evidence={"shards": len(informative)},
             notes=(*self._notes, *unread_notes(informative)),
         )
+        return with_coverage(upheld, coverage, accept=self._question.accept)
 
     def _check_whole_history(self) -> None:
         history = self._spool.whole()
         if not history.clients:
             return
+        self._reread_lines += self._lines
         assessment = assess(history, self._question)
         self.last, self._notes = assessment.verdict, (*history.notes, *assessment.about.notes)
         is_final = assessment.about.model is not None and history.header.order == "lines"
-        self.is_refuted = is_final and isinstance(assessment.verdict, Refuted)
-        if is_final and self._lines >= self._window and _is_plain(history, assessment):
+        self.is_refuted = is_final and isinstance(self.last, Refuted)
+        is_affordable = not self._has_large_state and self._reread_lines <= REREADS_MAX * self._lines
+        if is_final and is_affordable and self._lines >= self._window and _is_plain(history, assessment):
             model: Any = assessment.about.model
             has_initial = get_with_initial(model) is not None and not isinstance(history.header.initial, Missing)
-            self._tails = Tails(model.starting(history.header.initial) if has_initial else model)
-            self._check_tails(history)
+            self._coverage = self.last.coverage
+            self._shapes.update(shapes_of(history, history.coverage, _acknowledged(model)))
+            with suppress(UpheldError):  # the events need the interpretation that only `assess` applies
+                self._extend(Tails(model.starting(history.header.initial) if has_initial else model), history)
+
+
+def _acknowledged(model: Model[Any]) -> Collection[str]:
+    return getattr(model, "acknowledgements", ())
+
+
+def _with_more(coverage: Coverage, events: Iterable[Event], of_reader: Coverage) -> Coverage:
+    """Return the coverage with counts that include more events, and the reader's entries about them."""
+    counts = Counter(("field", name) for event in events if event.extra for name, _ in extra_fields(event.extra))
+    counts.update({(entry.kind, entry.name): entry.count for entry in of_reader})
+    return coverage.with_entries(
+        structs.replace(entry, count=entry.count + counts[entry.kind, entry.name]) for entry in coverage if entry.count
+    )
 
 
 def _is_plain(history: History, assessment: Assessment) -> bool:
@@ -158,7 +206,13 @@ def _is_plain(history: History, assessment: Assessment) -> bool:
     is_as_recorded = assessment.about.history.columns is history.columns or assessment.about.history == history
     return (
         is_linearizable
+        and not any(_changes_meaning(entry) for entry in assessment.verdict.coverage)
         and is_as_recorded
         and assessment.question.condition is None
         and history.header.nil_read == "absent"
     )
+
+
+def _changes_meaning(entry: CoverageEntry) -> bool:
+    """Return whether the entry is about something that the tails would not take into account."""
+    return entry.treatment == "unchecked" or (entry.kind == "field" and entry.treatment == "checked")

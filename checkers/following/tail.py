@@ -5,10 +5,10 @@ If the tail is linearizable, so is the whole history. If it is not, the committe
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import takewhile
-from typing import Any
+from typing import Any, Final
 
 from ...histories.columnar.matching import READS
 from ...histories.event import MISSING, Event, Kind, Missing
@@ -20,6 +20,17 @@ from ..linearizability.observed import count_informative_results
 from ..linearizability.portfolio import STRATEGIES, Options, Run
 from ..linearizability.prepare import OpSignature, signature_of
 from ..linearizability.transitions import outcomes
+
+STATE_SIZE_MAX: Final = 256
+"""The largest number of elements in a state that a tail maintains. Each step of a model copies its state."""
+CHARACTERS_PER_ELEMENT: Final = 256
+"""The length of a string that takes about as long to copy as an element takes to compare."""
+SIZE_CHECK_STEPS: Final = 32
+"""The number of committed operations between two measurements of the state."""
+
+
+class StateTooLarge(Exception):  # a result, not an error
+    """The state of an object has grown so much that checking the whole history is cheaper than maintaining it."""
 
 
 @dataclass(eq=False, slots=True)
@@ -81,7 +92,11 @@ class Tail:
         self._is_container = isinstance(model, Queue) and is_shipped(model) and not model.initial()
 
     def check_and_commit(self, keep: int, steps_max: int | None) -> bool:
-        """Return whether a linearization is found. If so, commit all but about `keep` operations."""
+        """Return whether a linearization is found. If so, commit all but about `keep` operations.
+
+        Raises:
+            StateTooLarge: The state has more than `STATE_SIZE_MAX` elements.
+        """
         self.operations = [each for each in self.operations if not _is_irrelevant(each)]
         if not self.operations:
             return True
@@ -111,8 +126,12 @@ class Tail:
         """Commit these operations in this order, before all others."""
         rest = [each for each in self.operations if each not in order]
         states = [self._state]
-        for signature in order.values():
-            states = [*{identity(new): new for old in states for new in outcomes(self._model, old, signature)}.values()]
+        for step, signature in enumerate(order.values()):
+            states = [new for old in states for new in outcomes(self._model, old, signature)]
+            if len(states) > 1:
+                states = [*{identity(state): state for state in states}.values()]
+            if step % SIZE_CHECK_STEPS == 0 and _size(states) > STATE_SIZE_MAX:
+                raise StateTooLarge
         if self._is_container:
             self.operations = [*self._rebuild_adds(states[0], order), *rest]
         else:
@@ -143,6 +162,15 @@ class Tail:
         for position, element in enumerate(elements, -len(elements)):
             event = Event(process=0, kind=Kind.INVOKE, action=action, key=key, value=element)
             yield TailOperation(event, 2 * position, 2 * position + 1, Kind.OK)
+
+
+def _size(state: object) -> int:
+    """Return the number of elements in a state, including those of nested collections."""
+    if isinstance(state, str | bytes):
+        return len(state) // CHARACTERS_PER_ELEMENT
+    if not isinstance(state, Collection):
+        return 0
+    return len(state) + sum(map(_size, state.values() if isinstance(state, Mapping) else state))
 
 
 def _is_irrelevant(operation: TailOperation) -> bool:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Hashable
 from typing import Any, Final
 
+from ...histories.coverage import OutcomeCounts
 from ...histories.errors import MalformedHistory
 from ...histories.event import Event, Kind, Missing, Process, may_be_client
 from ...histories.values import identity, same
@@ -21,10 +23,13 @@ class Tails:
     Attributes:
         model: The model of each object.
         operations: The number of operations that were invoked and have not failed.
+        retained: The number of operations that the latest check left uncommitted. The next check may repeat them.
     """
 
     def __init__(self, model: Model[Any]) -> None:
         self.model, self._events, self.operations = model, 0, 0
+        self.retained = 0
+        self._outcomes = Counter[tuple[str, Kind]]()
         self._tails: dict[Hashable, Tail] = {}
         self._open: dict[Process, tuple[Tail, TailOperation]] = {}
         self._changed: dict[Tail, int] = {}
@@ -50,6 +55,7 @@ class Tails:
         tail.operations.append(TailOperation(event, self._events))
         self._open[event.process] = tail, tail.operations[-1]
         self.operations += 1
+        self._outcomes[event.action, Kind.INFO] += 1
 
     def _complete(self, event: Event, tail: Tail, operation: TailOperation) -> None:
         if event.action != operation.invocation.action or not (
@@ -59,16 +65,32 @@ class Tails:
         operation.ended, operation.outcome = self._events, event.kind
         if event.kind is Kind.OK:
             operation.result = event.value
+        self._outcomes[event.action, Kind.INFO] -= 1
+        self._outcomes[event.action, event.kind] += 1
         self.operations -= event.kind is Kind.FAIL
         self._changed[tail] = self._changed.get(tail, 0) + 1
 
     def check_and_commit(self, keep: int, steps_max: int | None) -> bool:
-        """Return whether all changed tails are linearizable, and trim them to about `keep` operations in total."""
+        """Return whether all changed tails are linearizable, and trim them to about `keep` operations in total.
+
+        Raises:
+            StateTooLarge: The state of an object is too large to maintain.
+        """
         changed, self._changed = self._changed, {}
         total = sum(changed.values())
-        return all(
+        is_linearizable = all(
             tail.check_and_commit(keep * count // total + UNCOMMITTED_MIN, steps_max) for tail, count in changed.items()
         )
+        self.retained = sum(max(len(tail.operations) - UNCOMMITTED_MIN, 0) for tail in changed)
+        return is_linearizable
+
+    @property
+    def outcome_counts(self) -> dict[str, OutcomeCounts]:
+        """The numbers of operations so far, by action and outcome. An open operation counts as `info`."""
+        return {
+            action: OutcomeCounts(*(self._outcomes[action, kind] for kind in (Kind.OK, Kind.FAIL, Kind.INFO)))
+            for action in sorted({action for action, _ in self._outcomes})
+        }
 
     @property
     def operations_in_memory(self) -> int:

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from ..columnar.columns import ABSENT
+from ..coverage import NO_COVERAGE
 from ..errors import MalformedHistory
 from ..formats.codec import PartialHistory
 from ..formats.registry import detect_format
@@ -47,7 +48,8 @@ class Spool:
         codec.read(source, draft)
         if draft.pairs is None:  # a few lines can look like key-value pairs by accident
             draft.pairs = self._has_keys and all((columns.key == ABSENT).all() for columns in draft.batches_so_far())
-        return History(draft.finish())
+        columns = draft.finish()
+        return History(columns, coverage=NO_COVERAGE.with_entries(draft.coverage))
 
     def whole(self) -> History:
         """Parse all lines written so far.

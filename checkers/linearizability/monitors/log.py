@@ -3,7 +3,7 @@
 The append of entry k has rank 2k + 1. Reads of that entry come later, and reads that found the offset empty come
 earlier, each as early as real-time order allows. An offset that no completed append returned is assigned to a pending
 append: one with the value that was read there, or else the lowest offset to the earliest append. If this assignment is
-ambiguous and leads to a conflict, the history is left undecided.
+ambiguous and leads to a conflict, the history is left to `log_matching`.
 
 Cost: nearly linear time.
 """
@@ -40,14 +40,14 @@ class AmbiguousAppend(Exception):  # a result, not an error
 
 def decide(operations: Operations) -> Linearization | Core | None:
     try:
-        return Linearization(_Entries(operations).order())
+        return Linearization(Entries(operations).order())
     except OffsetConflict as conflict:
         return conflict.core
     except AmbiguousAppend:
         return None
 
 
-class _Entries:
+class Entries:
     """The append for each offset, and the first reader of each offset that no completed append returned."""
 
     def __init__(self, operations: Operations) -> None:
@@ -111,7 +111,7 @@ class _Entries:
             unassigned.remove(adder)
         free = iter(unassigned)
         self.adder.update((offset, next(free)) for offset in range(self.count) if offset not in self.adder)
-        return any(operations.first[each] in values.values() for each in unassigned)
+        return not {*values.values()}.isdisjoint(operations.first[each] for each in unassigned)
 
     def operations_on(self, value: int) -> list[int]:
         """Return the completed appends of `value`, and the reads of it at offsets that no append returned."""

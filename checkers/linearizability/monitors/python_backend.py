@@ -26,6 +26,20 @@ def decide(columns: EncodedHistory, algorithm: ModuleType) -> list[MonitorResult
     return [_decide_object(history, object_rows, algorithm) for object_rows in rows]
 
 
+def decide_remaining(
+    columns: EncodedHistory, algorithm: ModuleType, results: Sequence[MonitorResult]
+) -> list[MonitorResult]:
+    """Return the results, after running `algorithm` on the objects that they leave undecided."""
+    rows: dict[int, list[int]] = {number: [] for number, (outcome, _) in enumerate(results) if outcome is None}
+    if not rows:
+        return list(results)
+    for row, number in enumerate(columns.object.tolist()):
+        if number in rows:
+            rows[number].append(row)
+    history = _History(columns)
+    return [_decide_object(history, rows[at], algorithm) if at in rows else each for at, each in enumerate(results)]
+
+
 def _decide_object(history: _History, rows: Sequence[int], algorithm: ModuleType) -> MonitorResult:
     operations, selected = history.prefix(None, rows)
     outcome: Linearization | Core | None = algorithm.decide(operations)

@@ -16,7 +16,7 @@ from ....histories.history import History
 from ....histories.values import Value
 from ....specs.model import Model, acts_as
 from ..result import NOT_RUN, SMALL_COUNTEREXAMPLE_MAX, StrategyResult
-from . import python_backend, rust_backend
+from . import log_matching, python_backend, rust_backend
 from .algorithms import ALGORITHMS
 from .encoding import EncodedHistory, encode_history
 from .origins import with_elements, with_origins
@@ -214,5 +214,7 @@ def run_monitor(history: History, model: Model[Any], engine: str | None) -> Moni
             continue
         is_native = native.core is not None and engine != "pure"
         outputs = rust_backend.decide(columns, acts.kind) if is_native else python_backend.decide(columns, algorithm)
+        if acts.kind == "log":
+            outputs = python_backend.decide_remaining(columns, log_matching, outputs)
         return MonitorRun(history, columns, algorithm, outputs)
     return None
