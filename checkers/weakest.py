@@ -43,11 +43,20 @@ SEARCH_STEPS_MAX: Final = 20_000
 """The step limit of the search for a sequential order."""
 
 _NO_CIRCULARITY: Final = "causal.no-circularity"
+_EASIEST_TO_READ: Final = (
+    _NO_CIRCULARITY,  # a read of a value that nobody wrote violates every model, and only this one describes it well
+    "session.read-your-writes",
+    "session.monotonic-reads",
+    "session.monotonic-writes",
+    "session.writes-follow-reads",
+    "causal.weak",
+)
+"""The models to prefer among several of which none implies another."""
 _BOUNDED: Final = ("register.t-visible", "register.k-atomic", "register.delta-atomic")
 _WEAKEST_FIRST: Final = tuple(
     dict.fromkeys(
         name
-        for model in (_NO_CIRCULARITY, *MODELS)
+        for model in (*_EASIEST_TO_READ, *MODELS)
         for name in (*filter(weaker(model).__contains__, MODELS), model)
         if name not in _BOUNDED
     )

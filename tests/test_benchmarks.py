@@ -19,6 +19,7 @@ PRINTS = {
     "crowds.py bank --operations 100 --seeds 1 --clients 4 --pending 0": "bank",
     "reading.py jsonl --events 1000": "jsonl",
     "linearizability.py --operations 100": "baseline",
+    "check_costs.py unrecognized --operations 100 --repeat 1": "memory",
     "porcupine/race.py --help": "--sample",
     "mutants.py --help": "--histories",
     "interrupts.py --help": "--moments",

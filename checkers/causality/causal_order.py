@@ -19,8 +19,8 @@ from ..reads_from.relation import INITIAL, Numbers, ReadsFrom, chain_offsets, po
 from .order import Clocks, Conflicts, Precedence, concatenate_edges, conflicts, precedes
 from .paths import Predecessors
 
-EdgeKind: TypeAlias = Literal["so", "wr", "conflict", "rb"]
-"""The kind of an edge: session order, reads-from, write conflict or real-time order (returns-before)."""
+EdgeKind: TypeAlias = Literal["so", "wr", "conflict", "rb", "bridge"]
+"""The kind of an edge: session order, reads-from, write conflict, real-time order, or a bridge (see `joined_order`)."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -94,7 +94,17 @@ class CausalOrder:
         self.relation = relation
         self.rows: Final = len(relation)
 
+    @property
+    def exact(self) -> CausalOrder:
+        """The order without any added edges. It differs from this one only in a `JoinedOrder`."""
+        return self
+
     # --- edges
+
+    @cached_property
+    def bridges(self) -> Edges:
+        """The edges that this order adds to the exact one."""
+        return _edges(np.zeros(0, np.int64), np.zeros(0, np.int64), "bridge")
 
     @cached_property
     def session_edges(self) -> Edges:

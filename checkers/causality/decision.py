@@ -20,6 +20,7 @@ from ..reads_from.inference import reads_from
 from ..reads_from.relation import NO_CLOCK, NotApplicable, Numbers, Outside, ReadAnomalyKind, ReadsFrom
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .explain import explain_pattern, involved_rows
+from .joined_order import NeedsBridge
 from .order import check_clock_size
 from .patterns import BadPattern, BadPatterns
 from .read_anomalies import find_read_anomaly
@@ -66,11 +67,18 @@ class _Checker:
 
     def __init__(self, relation: ReadsFrom, outside: Outside) -> None:
         self.relation, self.outside = relation, outside
-        self.patterns = BadPatterns(relation)
+        self.patterns = BadPatterns.with_narrow_clocks(relation)
         self.minimal_anomalies: dict[BadPattern, Anomaly] = {}
         self.base_metadata = verdict_metadata(relation, checker="", consistency="", method="")
 
     def verdict(self, name: str) -> Verdict:
+        while True:
+            try:
+                return self._verdict(name)
+            except NeedsBridge:
+                self.patterns = self.patterns.refined()
+
+    def _verdict(self, name: str) -> Verdict:
         condition = CONDITIONS[name]
         metadata: dict[str, Any] = {**self.base_metadata, **_metadata(name)}
         if (read_anomaly := _find_read_anomaly(self.relation, condition)) is not None:

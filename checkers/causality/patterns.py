@@ -6,7 +6,7 @@ Precondition: written values are unique. The reads-from relation is then known, 
 closure of session order and reads-from. A transaction counts as one operation, which makes causal convergence the model
 that Biswas and Enea call CC.
 
-Cost: O(n k) for n reads and writes in k sessions.
+Cost: O(n k) for n reads and writes in k sessions. `joined_order` reduces k to about the number of concurrent ones.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ import numpy as np
 from ..reads_from.explain import Hop
 from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
 from .causal_order import CausalOrder, Edges, OrderGraph, real_time_edges
+from .joined_order import NeedsBridge, find_overwriter, narrowed, refined
 from .order import Precedence
 
 
@@ -46,11 +47,23 @@ class BadPattern:
 
 
 class BadPatterns:
-    """The bad patterns of one history, each computed on demand."""
+    """The bad patterns of one history, each computed on demand.
 
-    def __init__(self, relation: ReadsFrom) -> None:
+    With a `JoinedOrder`, a pattern is either one of the exact order, or computing it raises `NeedsBridge`.
+    """
+
+    def __init__(self, relation: ReadsFrom, causal_order: CausalOrder | None = None) -> None:
         self.relation: Final = relation
-        self.causal_order: Final = CausalOrder(relation)
+        self.causal_order: Final = causal_order or CausalOrder(relation)
+
+    @classmethod
+    def with_narrow_clocks(cls, relation: ReadsFrom) -> BadPatterns:
+        """Return the patterns under a `JoinedOrder`, if the history has enough short sessions to need one."""
+        return cls(relation, narrowed(CausalOrder(relation)))
+
+    def refined(self) -> BadPatterns:
+        """Return the patterns to examine after these have raised `NeedsBridge`."""
+        return BadPatterns(self.relation, refined(self.causal_order))
 
     @cached_property
     def arbitration(self) -> OrderGraph:
@@ -86,10 +99,14 @@ class BadPatterns:
         conflict = overwritten[int(np.argmin(readers))]
         read, overwriter = int(past.conflicts.read[conflict]), int(past.conflicts.overwriter[conflict])
         reader, source = int(reads[read, 0]), int(reads[read, 2])
-        seen = self.causal_order.causes.path(overwriter, reader)
+        if past is not past.exact:
+            if (exact_overwriter := find_overwriter(past.exact, read)) is None:
+                raise NeedsBridge
+            overwriter = exact_overwriter
+        seen = past.exact.causes.path(overwriter, reader)
         if source == INITIAL:
             return BadPattern("overwritten-initial-read", (), read, seen)
-        return BadPattern("overwritten-read", self.causal_order.causes.path(source, overwriter), read, seen)
+        return BadPattern("overwritten-read", past.exact.causes.path(source, overwriter), read, seen)
 
     @cached_property
     def cyclic_past(self) -> BadPattern | None:
@@ -131,7 +148,11 @@ class BadPatterns:
         return BadPattern(kind, tuple(self._with_support(step) for step in graph.cycle()))
 
     def _with_support(self, step: Hop) -> Hop:
+        if step.kind == "bridge":
+            raise NeedsBridge
         if step.kind != "conflict":
             return step
         reader = int(self.relation.reads[step.read, 0])
-        return step._replace(support=self.causal_order.causes.path(step.before, reader))
+        if not (support := self.causal_order.exact.causes.path(step.before, reader)):
+            raise NeedsBridge
+        return step._replace(support=support)

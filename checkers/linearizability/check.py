@@ -15,7 +15,7 @@ from ...specs.model import Model, get_with_initial, model_name
 from ...specs.objects.registry import guess_model, model_named
 from ..reads_from.relation import Outside
 from ..reads_from.session_order import confirm_session_order
-from ..verdict import Undecided, Upheld, Verdict, is_vacuous, verdict_name
+from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, verdict_name
 from .portfolio import Options, check_history, quick_step_limit
 from .prepare import without_unknown_reads
 
@@ -82,6 +82,8 @@ class Linearizable:
         unknown = history.header.nil_read == "unknown"
         if not self.explains or (not is_vacuous(verdict) and isinstance(verdict, Undecided if unknown else Upheld)):
             return ()
+        if isinstance(verdict, Refuted) and not unknown and _needs_no_null_read(verdict):
+            return ()
         nil_reads = history.nil_reads
         if not nil_reads:
             return ()
@@ -111,3 +113,8 @@ class Linearizable:
         if not isinstance(initial, Missing) and get_with_initial(model) is None:
             notes.append(f"the header's initial value {to_json(initial)} is ignored; the model defines its own")
         return model, tuple(notes)
+
+
+def _needs_no_null_read(verdict: Refuted) -> bool:
+    """Return whether the counterexample has no null read, so that it refutes whatever such reads mean."""
+    return verdict.anomaly.history is not None and not verdict.anomaly.history.nil_reads

@@ -9,6 +9,7 @@ from typing import NamedTuple, TypeAlias
 import numpy as np
 
 from ..causality.causal_order import CausalOrder
+from ..causality.joined_order import NeedsBridge
 from ..causality.paths import Predecessors
 from ..reads_from.explain import Explainer, Hop, rows_of
 from ..reads_from.relation import INITIAL, ReadsFrom
@@ -80,7 +81,8 @@ class _Paths:
         """Return a shortest path that uses only the first `pairs` inferred constraints; empty if `begin == end`."""
         limit = len(self.links) if pairs is None else self.base_edge_count + pairs
         edges = [] if begin == end else self.graph.path(begin, end, below=limit)
-        assert edges is not None, "saturation found this path"
+        if edges is None:  # saturation found a path, so it must have used a bridge
+            raise NeedsBridge
         return self._merge_session_edges(edges)
 
     def _merge_session_edges(self, edges: Sequence[int]) -> _Path:

@@ -18,6 +18,7 @@ from typing import Any, Final
 from ...histories.history import History
 from ..causality import explain as causal_explain
 from ..causality.causal_order import CausalOrder
+from ..causality.joined_order import NeedsBridge
 from ..causality.order import check_clock_size
 from ..causality.patterns import BadPattern, BadPatterns
 from ..causality.read_anomalies import find_read_anomaly
@@ -65,20 +66,32 @@ class _Checker:
 
     def __init__(self, relation: ReadsFrom, outside: Outside) -> None:
         self.relation, self.outside = relation, outside
-        self.patterns = BadPatterns(relation)
+        self.patterns = BadPatterns.with_narrow_clocks(relation)
         self.read_anomaly = find_read_anomaly(relation)
         self.results: dict[Scope, Views | list[int]] = {}
 
     def verdict(self, name: str) -> Verdict:
-        """Return the verdict for a model. Stronger models go first: their witnesses are found faster and imply it."""
+        """Return the verdict for a model."""
+        while True:
+            try:
+                return self._verdict(name)
+            except NeedsBridge:
+                self.patterns = self.patterns.refined()
+
+    def _order_for(self, scope: Scope) -> CausalOrder:
+        """Return the order whose chains the views use. Bridges can extend only the causal order."""
+        return self.patterns.causal_order if scope == "causes" else self.patterns.causal_order.exact
+
+    def _verdict(self, name: str) -> Verdict:
+        """Check the stronger models first, because their witnesses are found faster and imply the requested one."""
         requested = SCOPES[name]
         metadata: dict[str, Any] = verdict_metadata(self.relation, **_metadata(name, requested))
         if self.read_anomaly is not None:
             return self._refuted(self.read_anomaly, requested, metadata)
-        if (reason := check_clock_size(len(self.relation), self.patterns.causal_order.chains)) is not None:
-            return Undecided(reason, **metadata)
         rows: list[int] = []
         for scope in _STRONGEST_FIRST[: _STRONGEST_FIRST.index(requested) + 1]:
+            if (reason := check_clock_size(len(self.relation), self._order_for(scope).chains)) is not None:
+                return Undecided(reason, **metadata)
             result = self._search(scope)
             if isinstance(result, Views):
                 inferred = sum(len(each.pairs) for each in result.views)
@@ -105,14 +118,13 @@ class _Checker:
     def _search_uncached(self, scope: Scope) -> Views | list[int]:
         if (pattern := _find_pattern(self.patterns, scope)) is not None:
             return causal_explain.involved_rows(self.relation, pattern)
-        orders: list[ViewOrder] = []
-        for view in _views(self.patterns.causal_order, scope):
+        orders, causal_order = list[ViewOrder](), self._order_for(scope)
+        for view in _views(causal_order, scope):
             if view.conflict is not None:
-                return involved_rows(
-                    self.relation, prove(self.patterns.causal_order, view, is_causal=scope == "causes")
-                )
+                return involved_rows(self.relation, prove(causal_order, view, is_causal=scope == "causes"))
             orders.append(ViewOrder(view.reader, view.key, view.pairs[:, :2]))
-        return Views(tuple(orders), scope, self.outside)
+        bridges = dict(zip(causal_order.bridges.after.tolist(), causal_order.bridges.before.tolist(), strict=True))
+        return Views(tuple(orders), scope, self.outside, bridges)
 
 
 def _find_anomaly(scope: Scope, relation: ReadsFrom) -> Anomaly | None:

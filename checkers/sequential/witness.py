@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
 from ...histories.history import History
@@ -40,16 +40,18 @@ class Views:
         views: The compact orders.
         scope: The contents of each view.
         outside: What may explain values that no recorded operation wrote. See `Outside`.
+        bridges: For some transactions, a further one that comes before it in every view.
     """
 
     views: tuple[ViewOrder, ...]
     scope: Scope
     outside: Outside = "nothing"
+    bridges: Mapping[int, int] = field(default_factory=dict)
 
     def orders(self, history: History) -> Iterator[tuple[int, ...]]:
         """Yield each view's order, as transaction indices in `reads_from(history, outside=outside)`. O(n) each."""
         index = _ViewIndex(reads_from(history, outside=self.outside), self.scope)
-        return (index.order(view) for view in self.views)
+        return (index.order(view, self.bridges) for view in self.views)
 
     def recheck(self, history: History) -> None:
         """Validate that each order is complete, respects the base order and explains the reads. O(n) each.
@@ -62,7 +64,7 @@ class Views:
             raise InvalidWitness("a read matches no write")
         explained: set[tuple[int, int]] = set()
         for view in self.views:
-            _replay(index, view, index.order(view))
+            _replay(index, view, index.order(view, self.bridges))
             explained.update((row, key) for row in view.reader.tolist() for key, _ in index.reads_of(row, view.key))
         for row, reads in index.reads.items():
             for key, _ in reads:
@@ -116,11 +118,11 @@ class _ViewIndex:
             predecessors += [source for _, source in self.reads_of(row, view.key) if source != INITIAL]
         return predecessors
 
-    def order(self, view: ViewOrder) -> tuple[int, ...]:
+    def order(self, view: ViewOrder, bridges: Mapping[int, int]) -> tuple[int, ...]:
         """Return the reader's transactions in turn, each after its predecessors, followed by the remaining writes."""
         reader = view.reader.tolist()
         own = frozenset(reader)
-        pairs: dict[int, list[int]] = defaultdict(list)
+        pairs: dict[int, list[int]] = defaultdict(list, {after: [before] for after, before in bridges.items()})
         for before, after in view.pairs.tolist():
             pairs[after].append(before)
         rest = () if self.scope == "causes" else self.writers[view.key]

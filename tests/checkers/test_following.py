@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 from random import Random
 
@@ -9,7 +10,12 @@ import pytest
 from msgspec.structs import replace
 
 from upheld import Follower, check_linearizability, read_history, write_history
+from upheld.checkers.assess import assess
+from upheld.checkers.assessment import Question
+from upheld.checkers.following import follower as following
+from upheld.checkers.following import tail
 from upheld.checkers.verdict import verdict_name
+from upheld.histories.coverage import CoverageEntry
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.event import Kind
 from upheld.histories.history import History
@@ -75,3 +81,55 @@ def test_a_broken_line_is_named_by_its_number_in_the_whole() -> None:
         any(map(follower.add_lines, [*lines_of(model="register", operations=100), b"{oops}\n"]))
         with pytest.raises(MalformedHistory, match=r"run\.jsonl, line 202"):
             follower.verdict()
+
+
+def operation_lines(action: str, argument, result, **more) -> bytes:
+    events = ({"type": "invoke", "value": argument, **more}, {"type": "ok", "value": result})
+    return "".join(json.dumps({"process": 0, "f": action, **event}) + "\n" for event in events).encode()
+
+
+@pytest.mark.parametrize(
+    ("model", "add", "look", "argument", "last_result"),
+    [("log", "append", "read", 0, 0), ("queue", "enqueue", "peek", None, 0), ("stack", "push", "peek", None, 1_999)],
+)
+def test_a_growing_state_takes_linear_work(model, add, look, argument, last_result, monkeypatch) -> None:
+    copied, checked, step = [], [], tail.outcomes
+    monkeypatch.setattr(tail, "outcomes", lambda *arguments: copied.append(len(arguments[1])) or step(*arguments))
+    monkeypatch.setattr(
+        following, "assess", lambda history, question: checked.append(len(history)) or assess(history, question)
+    )
+    with Follower(model, window=100) as follower:
+        for number in range(2_000):
+            follower.add_lines(operation_lines(add, number, number if model == "log" else None))
+        follower.add_lines(operation_lines(look, argument, last_result))
+        assert verdict_name(follower.verdict()) == "upheld"
+        follower.add_lines(operation_lines(look, argument, 7))
+        assert verdict_name(follower.verdict()) == "refuted"
+    assert max(copied) < 2 * tail.STATE_SIZE_MAX
+    assert sum(checked) < 6 * 4_000
+
+
+def test_coverage_counts_all_operations_after_most_were_discarded(tmp_path) -> None:
+    lines = lines_of(model="register", operations=600, pending=0.02, failing=0.05)
+    (tmp_path / "whole").write_bytes(b"".join(lines))
+    with Follower(window=100) as follower:
+        any(map(follower.add_lines, lines))
+        verdict = follower.verdict()
+    assert verdict.method == "online checking"
+    assert verdict.coverage == check_linearizability(read_history(tmp_path / "whole")).coverage
+
+
+@pytest.mark.parametrize(("accept", "expected"), [((), "undecided"), (("if_match",), "upheld")])
+def test_an_unchecked_field_that_arrives_late_prevents_upheld(accept, expected, monkeypatch) -> None:
+    def account_for_fields(history: History) -> list[CoverageEntry]:
+        count = len(history.columns.extras)
+        return [CoverageEntry(kind="field", name="if_match", treatment="unchecked", count=count)] if count else []
+
+    monkeypatch.setattr("upheld.checkers.coverage.account_for_fields", account_for_fields)
+    with Follower(question=Question(model="register", accept=accept), window=40) as follower:
+        for value in range(200):
+            follower.add_lines(operation_lines("write", value, None, **({"if_match": 3} if value % 70 == 69 else {})))
+            follower.add_lines(operation_lines("read", None, value))
+        verdict = follower.verdict()
+    assert verdict_name(verdict) == expected
+    assert [entry.count for entry in verdict.coverage if entry.name == "if_match"] == [2]

@@ -1,0 +1,213 @@
+"""Measure the CPU time and peak memory of `upheld check` as a whole command, at two sizes ten times apart.
+
+    python benchmarks/check_costs.py [--operations 300000] [--repeat 3] [PART ...]
+
+small         A history of 20 operations. Nearly all of its time is start-up.
+refuted       A refuted history against the upheld one that differs in a single result, early or late.
+causal        --consistency causal, with fixed processes and with a new process after each timeout, as in Jepsen.
+follow        --follow on a pipe, for objects whose state grows with the history.
+unrecognized  The refusal of a file that is no history.
+
+Each figure is the least of the repeated runs. Growth is the larger size's figure divided by the smaller one's, so a
+linear cost gives at most 10.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+UPHELD = (sys.executable, "-m", "upheld")
+CLIENTS = 10
+
+WORKLOADS = {
+    "register": ("--model", "register"),
+    "cas-register": ("--model", "cas-register"),
+    "kv": ("--model", "kv", "--keys", "1000"),
+    "queue": ("--model", "queue"),
+    "set": ("--model", "set"),
+}
+"""The options of `upheld generate` for each model."""
+
+POSITIONS = {"early": 0.05, "late": 0.95}
+"""The fraction of a history that precedes its wrong result."""
+
+Call = tuple[str, Any, Any, Any]
+"""An operation's action, key, argument and result."""
+
+GROWING: dict[str, Callable[[int], Call]] = {
+    "log": lambda n: ("read", None, n // 2, f"e{n // 2}") if n % 2 else ("append", None, f"e{n // 2}", n // 2),
+    "queue": lambda n: ("dequeue", None, None, n // 3) if n % 3 == 2 else ("enqueue", None, n - n // 3, None),
+    "stack": lambda n: ("pop", None, None, n - 1) if n % 3 == 2 else ("push", None, n, None),
+    "set": lambda n: ("contains", None, n - 1, True) if n % 2 else ("add", None, n, True),
+    "kv": lambda n: ("get", "other", None, None) if n % 2 else ("append", "text", f"{n},", None),
+}
+"""The nth operation of a sequential history in which the state keeps growing, for each model."""
+
+
+class Cost(NamedTuple):
+    """The CPU time and peak memory of a command."""
+
+    seconds: float
+    megabytes: float
+
+    def __str__(self) -> str:
+        return f"{self.seconds:7.2f} s{self.megabytes:6.0f} MB"
+
+    def ratio_to(self, other: Cost) -> str:
+        """Format how many times larger this cost is than the other."""
+        return f"{self.seconds / other.seconds:6.1f}x time{self.megabytes / other.megabytes:6.1f}x memory"
+
+
+class Bench(NamedTuple):
+    """The folder for the input files, the two numbers of operations, and the number of runs of each command."""
+
+    folder: Path
+    sizes: tuple[int, int]
+    repeat: int
+
+    def generate(self, operations: int, *options: str) -> Path:
+        """Return a file with a generated history that has no header and no peeks, so that its model is inferred."""
+        path = self.folder / "upheld.jsonl"
+        command = [*UPHELD, "generate", "-", "--operations", str(operations), "--processes", str(CLIENTS), *options]
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as process, path.open("wb") as file:
+            assert process.stdout is not None
+            process.stdout.readline()
+            file.writelines(line for line in process.stdout if b'"peek"' not in line)
+        return path
+
+    def check(self, path: Path, *options: str, status: int) -> Cost:
+        """Return the cost of checking a file. With `--follow`, the file is passed as standard input."""
+        command = [*UPHELD, "check", "-" if "--follow" in options else str(path), *options]
+        costs = []
+        for _ in range(self.repeat):
+            with path.open("rb") as file:
+                process = subprocess.Popen(command, stdin=file, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                _, result, usage = os.wait4(process.pid, 0)
+            process.returncode = os.waitstatus_to_exitcode(result)
+            if process.returncode != status:
+                sys.exit(f"{' '.join(command)} exited with {process.returncode}, not {status}")
+            units_per_megabyte = 2**20 if sys.platform == "darwin" else 2**10
+            costs.append(Cost(usage.ru_utime + usage.ru_stime, usage.ru_maxrss / units_per_megabyte))
+        return Cost(*map(min, zip(*costs, strict=True)))
+
+
+def with_wrong_result(path: Path, position: float) -> Path:
+    """Return a copy of a history in which one result, after this fraction of the file, is impossible.
+
+    A read or dequeue repeats a result from long ago. For a set, one more client sees an element that nobody added.
+    """
+    copy, start, old_results = path.with_name("refuted.jsonl"), path.stat().st_size * position, dict[Any, Any]()
+    with path.open() as source, copy.open("w") as target:
+        for line in source:
+            event, start = json.loads(line), start - len(line)
+            is_due, key, result = start < 0, event.get("key"), event.get("value")
+            if event["type"] == "ok" and event["f"] == "contains" and is_due:
+                target.write(line + format_operation(CLIENTS, ("contains", key, -1, True)))
+                break
+            if event["type"] == "ok" and event["f"] in {"read", "get", "dequeue"} and result is not None:
+                if is_due and old_results.get(key, result) != result:
+                    target.write(json.dumps({**event, "value": old_results[key]}) + "\n")
+                    break
+                old_results.setdefault(key, result)
+            target.write(line)
+        target.writelines(source)
+    return copy
+
+
+def format_operation(process: int, call: Call) -> str:
+    """Return the two lines of a completed operation."""
+    action, key, argument, result = call
+    fields = {"process": process, "f": action} | ({} if key is None else {"key": key})
+    events = ({**fields, "type": "invoke", "value": argument}, {**fields, "type": "ok", "value": result})
+    return "".join(json.dumps(event) + "\n" for event in events)
+
+
+def growth(name: str, bench: Bench, costs: Sequence[Cost]) -> str:
+    """Format the costs at both sizes, and their ratio."""
+    figures = "".join(f"{size:11,}:{cost}" for size, cost in zip(bench.sizes, costs, strict=True))
+    return f"{name:26}{figures}  {costs[1].ratio_to(costs[0])}"
+
+
+def measure_small(bench: Bench) -> Iterator[str]:
+    """Yield the cost of a small upheld file and of a small refuted one."""
+    yield f"{'upheld':26}{bench.check(bench.generate(20), status=0)}"
+    yield f"{'refuted':26}{bench.check(bench.generate(20, '--anomaly', 'stale-read'), status=1)}"
+
+
+def measure_refuted(bench: Bench) -> Iterator[str]:
+    """Yield the costs of upheld and refuted histories, with an inferred and with a named model."""
+    for model, workload in WORKLOADS.items():
+        for size in bench.sizes:
+            path = bench.generate(size, *workload)
+            upheld = {options: bench.check(path, *options, status=0) for options in ((), ("--model", model))}
+            for where, position in POSITIONS.items():
+                wrong = with_wrong_result(path, position)
+                for options, base in upheld.items():
+                    cost, how = bench.check(wrong, *options, status=1), "named" if options else "inferred"
+                    yield f"{model:13}{how:9}{where:6}{size:10,}  upheld{base}  refuted{cost}  {cost.ratio_to(base)}"
+
+
+def measure_causal(bench: Bench) -> Iterator[str]:
+    """Yield the growth of the cost of checking all causal models."""
+    for name, pending in (("fixed processes", "0"), ("new processes (1%)", "0.01")):
+        paths = (bench.generate(size, "--keys", "10", "--pending", pending) for size in bench.sizes)
+        yield growth(name, bench, [bench.check(path, "--consistency", "causal", status=0) for path in paths])
+
+
+def measure_follow(bench: Bench) -> Iterator[str]:
+    """Yield the growth of the cost of following each model whose state grows."""
+    path = bench.folder / "growing.jsonl"
+    for model, call in GROWING.items():
+        costs = []
+        for size in bench.sizes:
+            with path.open("w") as file:
+                file.writelines(format_operation(number % CLIENTS, call(number)) for number in range(size))
+            costs.append(bench.check(path, "--follow", "--model", model, status=0))
+        yield growth(model, bench, costs)
+
+
+def measure_unrecognized(bench: Bench) -> Iterator[str]:
+    """Yield the growth of the cost of refusing a text file with two lines for each operation."""
+    path, costs = bench.folder / "unrecognized.txt", []
+    for size in bench.sizes:
+        with path.open("w") as file:
+            file.writelines(f"The sentence on line {line} says nothing about any system.\n" for line in range(2 * size))
+        costs.append(bench.check(path, status=2))
+    yield growth("text", bench, costs)
+
+
+PARTS = {
+    "small": measure_small,
+    "refuted": measure_refuted,
+    "causal": measure_causal,
+    "follow": measure_follow,
+    "unrecognized": measure_unrecognized,
+}
+
+
+def main() -> None:
+    """Print the lines of each part."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--operations", type=int, default=300_000, help="the larger size")
+    parser.add_argument("--repeat", type=int, default=3, help="the number of runs of each command")
+    parser.add_argument("parts", nargs="*", default=PARTS, metavar="PART", help=", ".join(PARTS))
+    options = parser.parse_args()
+    if unknown := [part for part in options.parts if part not in PARTS]:
+        parser.error(f"there is no part {unknown[0]!r}; choose from {', '.join(PARTS)}")
+    with tempfile.TemporaryDirectory() as folder:
+        bench = Bench(Path(folder), (options.operations // 10, options.operations), options.repeat)
+        for part in options.parts:
+            for line in PARTS[part](bench):
+                print(f"{part:14}{line}", flush=True)
+
+
+if __name__ == "__main__":
+    main()
