@@ -15,9 +15,10 @@ import numpy as np
 from ...histories.history import History
 from ...histories.values import identity
 from ..reads_from.assumptions import explaining_assumption
-from ..reads_from.explain import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
+from ..reads_from.explain import not_applicable, unless_vacuous, verdict_metadata
 from ..reads_from.inference import reads_from
 from ..reads_from.relation import NO_CLOCK, NotApplicable, Numbers, Outside, ReadAnomalyKind, ReadsFrom
+from ..reads_from.shrinking import shrunk_anomaly
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .explain import explain_pattern, involved_rows
 from .joined_order import NeedsBridge
@@ -115,7 +116,7 @@ class _Checker:
     def _anomaly(self, condition: Condition, pattern: BadPattern) -> Anomaly:
         if pattern not in self.minimal_anomalies:
             rows = involved_rows(self.relation, pattern)
-            self.minimal_anomalies[pattern] = minimal_anomaly(self.relation, rows, partial(_find_anomaly, condition))
+            self.minimal_anomalies[pattern] = shrunk_anomaly(self.relation, rows, partial(_find_anomaly, condition))
         return self.minimal_anomalies[pattern]
 
     def _order(self, condition: Condition) -> Numbers:

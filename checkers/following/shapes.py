@@ -28,9 +28,12 @@ def shapes_of(events: Iterable[Event], coverage: Coverage, acknowledged: Collect
             yield from ((name, event.kind, _shape(value), bool(value)) for name, value in extra_fields(event.extra))
         if event.kind is Kind.INVOKE:
             arguments[event.process] = event.value
-        elif event.action in acknowledged and isinstance(event.value, str | bool):
-            if event.value != arguments.get(event.process, event.value):  # not an echo of the argument
-                yield event.action, event.kind, event.value
+        elif (
+            event.action in acknowledged
+            and isinstance(event.value, str | bool)
+            and event.value != arguments.get(event.process, event.value)  # not an echo of the argument
+        ):
+            yield event.action, event.kind, event.value
 
 
 def _shape(value: Value | Missing) -> Hashable:

@@ -17,9 +17,10 @@ from ..causality import decision as causality
 from ..causality.read_anomalies import find_read_anomaly
 from ..causality.witness import InvalidWitness
 from ..reads_from.assumptions import explaining_assumption
-from ..reads_from.explain import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
+from ..reads_from.explain import not_applicable, unless_vacuous, verdict_metadata
 from ..reads_from.inference import reads_from
 from ..reads_from.relation import INITIAL, NotApplicable, Outside, ReadsFrom
+from ..reads_from.shrinking import shrunk_anomaly
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .explain_deadlocks import explain_deadlock, involved_rows
 from .scheduling import Deadlock, Transaction, schedule
@@ -105,7 +106,7 @@ def _verdict(relation: ReadsFrom, name: str, outside: Outside, steps_max: int) -
             return Refuted(weaker_anomaly, **metadata)
         if result is None:
             return Undecided(f"no order was found in {steps_max:,} steps; raise the limit with --steps", **metadata)
-        anomaly = minimal_anomaly(relation, involved_rows(result), find_anomaly)
+        anomaly = shrunk_anomaly(relation, involved_rows(result), find_anomaly)
     reason = explaining_assumption(relation, anomaly.history, outside, lambda other: find_anomaly(other) is None)
     return Refuted(anomaly, **metadata) if reason is None else Undecided(reason, **metadata)
 

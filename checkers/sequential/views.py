@@ -23,9 +23,10 @@ from ..causality.order import check_clock_size
 from ..causality.patterns import BadPattern, BadPatterns
 from ..causality.read_anomalies import find_read_anomaly
 from ..reads_from.assumptions import explaining_assumption
-from ..reads_from.explain import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
+from ..reads_from.explain import not_applicable, unless_vacuous, verdict_metadata
 from ..reads_from.inference import reads_from
 from ..reads_from.relation import NotApplicable, Outside, ReadsFrom
+from ..reads_from.shrinking import shrunk_anomaly
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .explain_views import explain_view, involved_rows, prove
 from .saturation import SessionView, views
@@ -99,7 +100,7 @@ class _Checker:
                 return unless_vacuous(self.relation, Upheld(**{**metadata, "method": _METHODS[scope]}, witness=result))
             rows = result
         return self._refuted(
-            minimal_anomaly(self.relation, rows, partial(_find_anomaly, requested)), requested, metadata
+            shrunk_anomaly(self.relation, rows, partial(_find_anomaly, requested)), requested, metadata
         )
 
     def _refuted(self, anomaly: Anomaly, scope: Scope, metadata: dict[str, Any]) -> Verdict:

@@ -15,9 +15,10 @@ from ..causality.patterns import BadPatterns
 from ..causality.read_anomalies import find_read_anomaly
 from ..causality.witness import CausalWitness
 from ..reads_from.assumptions import explaining_assumption
-from ..reads_from.explain import minimal_anomaly, not_applicable, unless_vacuous, vacuous, verdict_metadata
+from ..reads_from.explain import not_applicable, unless_vacuous, vacuous, verdict_metadata
 from ..reads_from.inference import reads_from
 from ..reads_from.relation import NotApplicable, Outside, ReadsFrom, restrict
+from ..reads_from.shrinking import shrunk_anomaly
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .execution import WRITE_PAIRS_MAX, AbstractExecution, Outcome, SessionConflict, find_execution
 from .explain import explain_conflict, involved_rows
@@ -209,5 +210,5 @@ class SessionChecker:
 
         if (wanted, scope) not in self._anomalies:
             rows = involved_rows(self.relation, conflict)
-            self._anomalies[wanted, scope] = minimal_anomaly(self.relation, rows, find)
+            self._anomalies[wanted, scope] = shrunk_anomaly(self.relation, rows, find)
         return self._anomalies[wanted, scope]
