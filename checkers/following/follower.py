@@ -8,14 +8,15 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Final, Self
 
+import numpy as np
 from msgspec import structs
 
 from ...histories.coverage import NO_COVERAGE, Coverage, CoverageEntry
 from ...histories.errors import UpheldError, UsageError
-from ...histories.event import Event, Missing
+from ...histories.event import Event, Kind, Missing
 from ...histories.fields import extra_fields
 from ...histories.formats.json.jsonl import encode_event
-from ...histories.history import History
+from ...histories.history import ABSENT, CODES, History
 from ...histories.loading.options import DEFAULT_OPTIONS, ReadingOptions
 from ...histories.loading.spool import Spool
 from ...specs.model import Model, get_with_initial, model_name
@@ -203,7 +204,10 @@ def _with_more(coverage: Coverage, events: Iterable[Event], of_reader: Coverage)
 def _is_plain(history: History, assessment: Assessment) -> bool:
     """Return whether the history is linearizable so far, and needed no normalization."""
     is_linearizable = isinstance(assessment.verdict, Upheld) or is_vacuous(assessment.verdict)
-    is_as_recorded = assessment.about.history.columns is history.columns or assessment.about.history == history
+    checked = assessment.about.history
+    is_as_recorded = checked.columns is history.columns or _without_unused_values(checked) == _without_unused_values(
+        history
+    )
     return (
         is_linearizable
         and not any(_changes_meaning(entry) for entry in assessment.verdict.coverage)
@@ -211,6 +215,13 @@ def _is_plain(history: History, assessment: Assessment) -> bool:
         and assessment.question.condition is None
         and history.header.nil_read == "absent"
     )
+
+
+def _without_unused_values(history: History) -> History:
+    """Return the history without the values of its fail and info events, which the tails ignore."""
+    columns = history.columns
+    is_used = np.isin(columns.kind, (CODES[Kind.INVOKE], CODES[Kind.OK]))
+    return history.replace(columns=structs.replace(columns, value=np.where(is_used, columns.value, ABSENT)))
 
 
 def _changes_meaning(entry: CoverageEntry) -> bool:

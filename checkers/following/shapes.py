@@ -36,5 +36,5 @@ def shapes_of(events: Iterable[Event], coverage: Coverage, acknowledged: Collect
             yield event.action, event.kind, event.value
 
 
-def _shape(value: Value | Missing) -> Hashable:
+def _shape(value: Value | Missing) -> object:
     return frozenset(value) if isinstance(value, Map) else type(value)

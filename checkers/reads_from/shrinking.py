@@ -15,7 +15,7 @@ from .relation import ReadsFrom, restrict
 WHOLE_TRANSACTIONS_MAX: Final = 1_000
 """A history with at most this many transactions is not narrowed down before its anomaly is shrunk."""
 SHRINK_TRANSACTIONS_MAX: Final = 64
-"""In a longer history, the size of the largest anomaly that is shrunk. Shrinking takes up to cubic time."""
+"""The size of the largest anomaly that is shrunk. Shrinking takes up to cubic time."""
 CLOSURE_ROUNDS_MAX: Final = 16
 """The length of the longest chain of transactions that read from each other for which narrowing down pays."""
 
@@ -25,10 +25,11 @@ def shrunk_anomaly(
 ) -> Anomaly:
     """Return the result of `minimal_anomaly`, or for a very large anomaly the one that `involved` exhibits."""
     rows = list(involved)
-    part = _closure(relation, rows) if len(relation) > WHOLE_TRANSACTIONS_MAX else None
+    is_large = len(rows) > SHRINK_TRANSACTIONS_MAX
+    part = _closure(relation, rows) if is_large or len(relation) > WHOLE_TRANSACTIONS_MAX else None
     if part is None or (anomaly := find(part)) is None:
         return minimal_anomaly(relation, rows, find)
-    if len(rows) <= SHRINK_TRANSACTIONS_MAX:
+    if not is_large:
         return minimal_anomaly(part, np.flatnonzero(np.isin(part.numbers, relation.numbers[rows])).tolist(), find)
     parts = Subhistories(part)
     return replace(anomaly, history=parts.history(parts.closure(parts.invocations)))

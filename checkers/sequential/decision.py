@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Final
 
@@ -81,7 +81,14 @@ def decide(
         relation = reads_from(history, outside=outside)
     except NotApplicable as problem:
         return {name: not_applicable(problem, history, **_metadata(name)) for name in ids}
-    return {name: _verdict(relation, name, outside, steps_max or 1_000_000 + 50 * len(relation)) for name in ids}
+    verdicts: dict[str, Verdict] = {}
+    for name in ids:
+        other = next(iter(verdicts.values()), None)
+        if len(relation.keys) == 1 and isinstance(other, Upheld):  # with one key, both models have the same orders
+            verdicts[name] = replace(other, witness=replace(other.witness, per_key=name == PER_KEY), consistency=name)
+        else:
+            verdicts[name] = _verdict(relation, name, outside, steps_max or 1_000_000 + 50 * len(relation))
+    return verdicts
 
 
 def _metadata(name: str) -> dict[str, str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
 from typing import Any, Final
@@ -10,6 +11,7 @@ from typing import Any, Final
 import numpy as np
 
 from ...histories.history import History
+from ..causality.joined_order import NeedsBridge
 from ..causality.order import check_clock_size
 from ..causality.patterns import BadPatterns
 from ..causality.read_anomalies import find_read_anomaly
@@ -115,13 +117,17 @@ class SessionChecker:
 
         It is tried first because it costs less than any single guarantee: O(n k) for n reads and writes in k sessions.
         """
-        patterns = BadPatterns(self.relation)
-        past = patterns.causal_order
-        if check_clock_size(len(self.relation), past.chains) is not None or patterns.causal_order.causes.is_cyclic:
-            return None
-        if past.is_overwritten.any() or patterns.arbitration.is_cyclic:
-            return None
-        return CausalWitness(patterns.arbitration.order, "arbitration", self.outside)
+        patterns = BadPatterns.with_narrow_clocks(self.relation)
+        while True:
+            past = patterns.causal_order
+            if check_clock_size(len(self.relation), past.chains) is not None or past.causes.is_cyclic:
+                return None
+            if not past.is_overwritten.any() and not patterns.arbitration.is_cyclic:
+                return CausalWitness(patterns.arbitration.order, "arbitration", self.outside)
+            with suppress(NeedsBridge):
+                if past is past.exact or patterns.overwritten or patterns.cyclic_arbitration:
+                    return None
+            patterns = patterns.refined()
 
     @cached_property
     def metadata(self) -> Mapping[str, Any]:

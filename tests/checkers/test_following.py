@@ -110,7 +110,7 @@ def test_a_growing_state_takes_linear_work(model, add, look, argument, last_resu
 
 
 def test_coverage_counts_all_operations_after_most_were_discarded(tmp_path) -> None:
-    lines = lines_of(model="register", operations=600, pending=0.02)
+    lines = lines_of(model="register", operations=600, pending=0.02, failing=0.05)
     (tmp_path / "whole").write_bytes(b"".join(lines))
     with Follower(window=100) as follower:
         any(map(follower.add_lines, lines))
