@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Generator, Sequence
+from collections.abc import Callable, Collection, Generator, Iterable, Sequence
 from itertools import pairwise
 from typing import TypeVar
 
+import numpy as np
+import numpy.typing as npt
+
 from ..histories.event import Operation
-from ..histories.history import History
+from ..histories.history import ABSENT, History
 
 T = TypeVar("T")
 P = TypeVar("P")
@@ -97,3 +100,23 @@ def with_non_client_events(history: History, operations: Collection[Operation]) 
     """Return the events of `operations`, and all events that belong to no client."""
     remaining = {index for operation in operations for index in (operation.invocation, operation.completion)}
     return history.filter(lambda event: event.index in remaining or event.process not in history.clients)
+
+
+def operation_numbers(history: History, operations: Iterable[Operation]) -> npt.NDArray[np.int64]:
+    """Return the positions of these operations in `history.pairing`."""
+    invocations = history.columns.index[history.pairing.invocation]
+    return np.flatnonzero(np.isin(invocations, [each.invocation for each in operations]))
+
+
+def only_numbers(history: History, numbers: npt.NDArray[np.int64]) -> History:
+    """Return the operations at these positions in `history.pairing`, in the same real-time order."""
+    pairing = history.pairing.take(numbers)
+    completions = pairing.completion[pairing.completion != ABSENT]
+    return history.pinned().at_rows(np.concatenate((pairing.invocation, completions)))
+
+
+def on_keys_of(history: History, operations: Iterable[Operation]) -> History:
+    """Return all operations on the keys of these operations. This is `history` itself if it has no other keys."""
+    keys = history.columns.key[history.pairing.invocation]
+    is_chosen = np.isin(keys, keys[operation_numbers(history, operations)])
+    return history if is_chosen.all() else only_numbers(history, np.flatnonzero(is_chosen))

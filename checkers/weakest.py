@@ -11,12 +11,11 @@ that overlap a write. Its violations are confirmed on the whole history.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple
 
 import numpy as np
-import numpy.typing as npt
 
 from ..histories.columnar.columns import ABSENT, CODES
 from ..histories.errors import MalformedHistory
@@ -25,8 +24,9 @@ from ..histories.history import History
 from ..specs.consistency.lattice import weaker
 from ..specs.consistency.models import MODELS
 from .consistency import LINEARIZABLE, ConsistencyCheck, actions_of
+from .minimal import on_keys_of, only_numbers, operation_numbers
 from .reads_from.inference import reads_from
-from .reads_from.relation import INITIAL, READS, NotApplicable, Numbers, Outside
+from .reads_from.relation import INITIAL, READS, NotApplicable, Outside
 from .verdict import Refuted
 
 __all__ = ["ViolatedModel", "find_weakest_violated", "weakest_known_violated"]
@@ -172,32 +172,17 @@ def _describe(name: str, verdict: Refuted) -> ViolatedModel:
     return ViolatedModel(name, f"{title}: {_BY_ANOMALY.get(verdict.anomaly.kind, meaning)}")
 
 
-def _numbers_of(history: History, operations: Iterable[Operation]) -> Numbers:
-    """Return the positions of these operations in `history.pairing`."""
-    invocations = history.columns.index[history.pairing.invocation]
-    return np.flatnonzero(np.isin(invocations, [each.invocation for each in operations]))
-
-
-def _only(history: History, chosen: Numbers | npt.NDArray[np.bool_]) -> History:
-    pairing = history.pairing.take(chosen)
-    return history.pinned().at_rows(
-        np.concatenate((pairing.invocation, pairing.completion[pairing.completion != ABSENT]))
-    )
-
-
 def _excerpt(history: History, counterexample: Sequence[Operation], outside: Outside) -> History | None:
     """Return the operations near the counterexample and the writes that they read from, or None if those are too many.
 
     Raises:
         NotApplicable: The reads cannot be matched with writes.
     """
-    keys = history.columns.key[history.pairing.invocation]
-    is_affected = np.isin(keys, keys[_numbers_of(history, counterexample)])
-    if not is_affected.all() and "txn" not in actions_of(history):
-        history = _only(history, is_affected)
+    if "txn" not in actions_of(history):
+        history = on_keys_of(history, counterexample)
     relation = reads_from(history, outside=outside)
     is_near = np.zeros(len(history.pairing), dtype=np.bool_)
-    for center in (centers := _numbers_of(history, counterexample))[-CENTERS_MAX:].tolist():
+    for center in (centers := operation_numbers(history, counterexample))[-CENTERS_MAX:].tolist():
         is_near[max(center - NEIGHBORS, 0) : center + NEIGHBORS] = True
     is_near[centers[-WHOLE_OPERATIONS_MAX:]] = True
     is_chosen = is_near[relation.numbers] & (relation.numbers >= 0)
@@ -207,7 +192,7 @@ def _excerpt(history: History, counterexample: Sequence[Operation], outside: Out
         if not len(missing):
             numbers = relation.numbers[is_chosen & (relation.numbers >= 0)]
             writers = [read.writer for read in relation.read_anomalies if read.writer and is_chosen[read.reader]]
-            return _only(history, np.union1d(numbers, _numbers_of(history, writers)))
+            return only_numbers(history, np.union1d(numbers, operation_numbers(history, writers)))
         is_chosen[missing] = True
     return None
 
@@ -217,7 +202,7 @@ def _overlaps_update(history: History, verdict: Refuted) -> bool:
     columns, pairing = history.columns, history.pairing
     is_read = np.array([action in READS for action in columns.actions])[columns.action[pairing.invocation]]
     has_failed = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == CODES[Kind.FAIL])
-    keys, numbers = columns.key[pairing.invocation], _numbers_of(history, verdict.anomaly.operations)
+    keys, numbers = columns.key[pairing.invocation], operation_numbers(history, verdict.anomaly.operations)
     for read in numbers[is_read[numbers]].tolist():
         overlaps = (pairing.began < pairing.ended[read]) & (
             (pairing.ended == ABSENT) | (pairing.ended > pairing.began[read])

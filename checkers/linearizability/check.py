@@ -12,7 +12,9 @@ from ...histories.event import Missing
 from ...histories.history import History
 from ...histories.values import to_json
 from ...specs.model import Model, get_with_initial, model_name
+from ...specs.objects import CasRegister, KeyValue, Register
 from ...specs.objects.registry import guess_model, model_named
+from ..minimal import on_keys_of
 from ..reads_from.relation import Outside
 from ..reads_from.session_order import confirm_session_order
 from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, verdict_name
@@ -82,14 +84,16 @@ class Linearizable:
         unknown = history.header.nil_read == "unknown"
         if not self.explains or (not is_vacuous(verdict) and isinstance(verdict, Undecided if unknown else Upheld)):
             return ()
-        if isinstance(verdict, Refuted) and not unknown and _needs_no_null_read(verdict):
-            return ()
+        quick = options._replace(steps_max=quick_step_limit(history, self.steps_max), explains=False)
+        decide = partial(check_history, model=model, options=quick, notes=())
+        if isinstance(verdict, Refuted) and not unknown and type(model) in {Register, CasRegister, KeyValue}:
+            part = on_keys_of(history, verdict.anomaly.operations)  # each key is an object, so one refutes the whole
+            if part is not history and isinstance(decide(part.without(part.nil_reads)), Refuted):
+                return ()
         nil_reads = history.nil_reads
         if not nil_reads:
             return ()
         as_absent = type(history)(history.columns, header=structs.replace(history.header, nil_read="absent"))
-        quick = options._replace(steps_max=quick_step_limit(history, self.steps_max), explains=False)
-        decide = partial(check_history, model=model, options=quick, notes=())
         reinterpreted = as_absent if unknown else history.without(nil_reads)
         other = confirm_session_order(reinterpreted, decide(reinterpreted), decide)
         if type(other) is type(verdict) or (isinstance(other, Undecided) and not other.is_vacuous):
@@ -113,8 +117,3 @@ class Linearizable:
         if not isinstance(initial, Missing) and get_with_initial(model) is None:
             notes.append(f"the header's initial value {to_json(initial)} is ignored; the model defines its own")
         return model, tuple(notes)
-
-
-def _needs_no_null_read(verdict: Refuted) -> bool:
-    """Return whether the counterexample has no null read, so that it refutes whatever such reads mean."""
-    return verdict.anomaly.history is not None and not verdict.anomaly.history.nil_reads

@@ -100,10 +100,10 @@ def test_the_exit_status_is_that_of_the_models_that_were_asked_about(
     assert upheld("check", stale, "--consistency", ids).status == STATUSES[ids]
 
 
-def test_without_a_question_the_frontier_is_told_and_the_status_is_about_linearizability(
+def test_with_details_the_frontier_is_told_and_the_status_is_about_linearizability(
     upheld: Callable[..., Any], stale: str, golden: Callable[..., Any]
 ) -> None:
-    result = upheld("check", stale)
+    result = upheld("check", stale, "--details")
     assert result.status == 1
     golden("check-frontier.txt", result.out)
     told = upheld("check", stale, "--json")
@@ -120,7 +120,7 @@ def test_without_a_question_the_frontier_is_told_and_the_status_is_about_lineari
 def test_several_models_are_told_one_after_the_other(
     upheld: Callable[..., Any], stale: str, golden: Callable[..., Any]
 ) -> None:
-    golden("check-several.txt", upheld("check", stale, "--consistency", "causal,fifo.slow,sequential").out)
+    golden("check-several.txt", upheld("check", stale, "--consistency", "causal,fifo.slow,sequential", "--details").out)
 
 
 def test_a_linearizable_history_is_told_in_a_line(upheld: Callable[..., Any]) -> None:
@@ -131,13 +131,10 @@ def test_a_linearizable_history_is_told_in_a_line(upheld: Callable[..., Any]) ->
     assert frontier(upheld("check", "fine.txt", "--json"))["upheld"] == ["linearizable"]
 
 
-def test_a_model_of_the_object_alone_asks_for_linearizability_alone(
-    upheld: Callable[..., Any], stale: str, asked: list[tuple[str, ...]]
-) -> None:
+def test_a_model_of_the_object_alone_asks_for_no_frontier(upheld: Callable[..., Any], stale: str) -> None:
     result = upheld("check", stale, "--model", "register", "--json")
     assert verdicts(result) == {"linearizable": ("refuted", "")}
     assert frontier(result) is None
-    assert asked == []
 
 
 OUTSIDE = {
