@@ -189,6 +189,8 @@ class _Assessor:
         question, assessment = self.question, self.assessment
         if not question.weakest or assessment.own is not None or not isinstance(verdict := assessment.verdict, Refuted):
             return
+        if any(entry.ambiguous_events for entry in verdict.coverage.unchecked):  # they may explain another violation
+            return
         from .weakest import find_weakest_violated, weakest_known_violated  # noqa: PLC0415  # only for a refutation
 
         assessment.also_violated = (
