@@ -41,6 +41,9 @@ class CampaignOptions:
     memory: Annotated[
         str, Option("--memory", metavar="SIZE", help="Memory limit per worker; a run that exceeds it has no result.")
     ] = "4G"
+    run_timeout: Annotated[
+        str, Option("--run-timeout", metavar="DURATION", help="Wall time per run; a run that exceeds it has no result.")
+    ] = "120s"
     time_limit: Annotated[
         str | None,
         Option("--time-limit", "--budget", metavar="DURATION", help="Stop after this wall time, such as 2m."),
@@ -74,6 +77,7 @@ class CampaignOptions:
                 jobs=self.jobs or _cores(),
                 scheduler=self.scheduler,
                 memory_max=parse_size(self.memory, "--memory"),
+                hang_s=cast("float", parse_seconds(self.run_timeout, "--run-timeout")),
             ),
             seed=output.seed or 0,
             fences=cast("Fences", one_of("--determinism", self.determinism, get_args(Fences))),

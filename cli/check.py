@@ -120,7 +120,7 @@ class _Session:
         """Yield the path of every history under these names, until the user interrupts."""
         for name in names:
             try:
-                paths = expand_path(name)
+                paths = expand_path(name, self.reading.limit)
             except UpheldError as error:
                 self.report_error(name, error)
                 continue
@@ -167,7 +167,7 @@ class _Session:
         from ..histories.loading.directories import jepsen_result
 
         try:
-            result = jepsen_result(path)
+            result = jepsen_result(path, self.reading.options().limits)
         except UpheldError as error:
             self.output.print_error(str(error))
             return None

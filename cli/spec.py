@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
 from .epilogs import epilog
+from .limits import LimitOption, apply_limits, input_limits
 from .options import parse_nanoseconds, parse_seconds
 from .output import Commands, Output, command
 from .parameters import Argument, Option
@@ -147,6 +148,7 @@ def trace(
         int,
         Option("--mutations", "--changes", min=0, metavar="N", help="Mutate the log N times and count the detections."),
     ] = 0,
+    limit: LimitOption = None,
 ) -> Status:
     """Validate a trace against a protocol.
 
@@ -156,6 +158,7 @@ def trace(
     from ..checkers.traces.check import check
     from ..checkers.verdict import describe, verdict_name
 
+    apply_limits(limit)
     mapping, window_ns = load_mapping(map), parse_nanoseconds(window, "--window")
     with output.progress(f"validating {', '.join(logs)}"), report_user_errors(type(mapping), always=True):
         result = check(
@@ -163,6 +166,7 @@ def trace(
             list(dict.fromkeys(logs)),
             window_s=None if window_ns is None else window_ns / 1e9,
             mutations=mutations,
+            limits=input_limits(limit),
             seed=output.seed or 0,
         )
     output.show(lambda: _render_trace(", ".join(logs), describe(result)))

@@ -19,7 +19,7 @@ import msgspec
 
 from .errors import MalformedHistory, UsageError
 from .event import MISSING, Event, Kind, Missing
-from .values import Map, Value, freeze, to_json
+from .values import DEPTH_HINT, DEPTH_MAX, Map, Value, freeze, to_json
 
 _KINDS: Final = {str(kind): kind for kind in Kind}
 _NAMED: Final = ("time", "node", "session", "error")
@@ -58,13 +58,13 @@ def render_extra(extra: Map) -> str:
     return "".join(f" {format_token(name)}={format_token(value)}" for name, value in extra.items())
 
 
-def parse_event(line: str) -> Event | None:
+def parse_event(line: str, depth_max: int = DEPTH_MAX) -> Event | None:
     """Parse one line. Return None if it is blank or a comment.
 
     Raises:
         MalformedHistory: The line is not a valid event.
     """
-    tokens = _Tokenizer(line)
+    tokens = _Tokenizer(line, depth_max)
     if tokens.done():
         return None
     process, kind, action = tokens.value("process"), tokens.value("type"), tokens.value("f")
@@ -110,8 +110,8 @@ def parse_token(word: str) -> Value:
 class _Tokenizer:
     """A tokenizer for one line."""
 
-    def __init__(self, line: str) -> None:
-        self._line, self._at = line, 0
+    def __init__(self, line: str, depth_max: int = DEPTH_MAX) -> None:
+        self._line, self._at, self._depth_max = line, 0, depth_max
 
     def done(self) -> bool:
         """Skip whitespace, and return whether only a comment or nothing remains."""
@@ -189,9 +189,11 @@ class _Tokenizer:
     def _scan_json(self) -> Value:
         try:
             value, self._at = _JSON.raw_decode(self._line, self._at)
-        except (ValueError, RecursionError) as error:
+            return freeze(value, depth_max=self._depth_max)
+        except RecursionError as error:
+            raise MalformedHistory("a value is nested too deeply", hint=DEPTH_HINT) from error
+        except ValueError as error:
             raise MalformedHistory(f"not JSON: {error}") from error
-        return freeze(value)
 
     def _peek(self, length: int) -> str:
         return self._line[self._at : self._at + length]

@@ -12,28 +12,25 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import cached_property
 from itertools import pairwise
-from typing import Any, Final, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 import numpy as np
 import numpy.typing as npt
 
 from ... import native
+from ..limits import search_limit
 from ..reads_from.relation import INITIAL, Numbers
 
 Clocks = npt.NDArray[np.int32]
 
 
-ENTRIES_MAX: Final = 2**28
-"""Maximum number of vector clock entries for one history (1 GiB)."""
-
-
 def check_clock_size(rows: int, chains: int) -> str | None:
     """Return the reason why vector clocks of this size are not computed, or None if they fit."""
-    if rows * chains <= ENTRIES_MAX:
+    if rows * chains <= (entries_max := search_limit("clock-entries")):
         return None
     return (
-        f"vector clocks for {rows} operations in {chains} sessions need {rows * chains} entries (limit {ENTRIES_MAX}); "
-        "check part of the history, or name sessions that outlive a process"
+        f"vector clocks for {rows} operations in {chains} sessions need {rows * chains} entries (limit {entries_max}); "
+        "check part of the history, name sessions that outlive a process, or raise --limit clock-entries=N"
     )
 
 

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain, combinations, islice, product
-from typing import Final
 
 import numpy as np
 import numpy.typing as npt
@@ -18,10 +17,8 @@ import numpy.typing as npt
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, same, to_json
+from ..limits import search_limit
 from .relation import INITIAL, Outside, ReadAnomalyKind, ReadsFrom, restrict
-
-INITIAL_STATES_MAX: Final = 2_000
-"""Maximum number of alternative initial states to try."""
 
 
 def explaining_assumption(
@@ -55,7 +52,7 @@ def explaining_assumption(
     for tried, (key, other) in enumerate(
         _alternative_initial_states(part, allow_intermediate="intermediate" in ignore)
     ):
-        if tried == INITIAL_STATES_MAX or holds(other):
+        if tried == search_limit("initial-states") or holds(other):
             name = "the object" if key is None else f"key {to_json(key)}"
             return f"no order explains these operations unless the initial value of {name} was also written later"
     return None

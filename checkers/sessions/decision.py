@@ -16,6 +16,7 @@ from ..causality.order import check_clock_size
 from ..causality.patterns import BadPatterns
 from ..causality.read_anomalies import find_read_anomaly
 from ..causality.witness import CausalWitness
+from ..limits import search_limit
 from ..reads_from.assumptions import explaining_assumption
 from ..reads_from.explain import not_applicable, unless_vacuous, vacuous, verdict_metadata
 from ..reads_from.inference import reads_from
@@ -42,7 +43,7 @@ def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing"
     Raises:
         MalformedHistory: The events cannot be paired, or a transaction is not a list of reads and writes.
     """
-    checker = _make_checker(history, outside, WRITE_PAIRS_MAX)
+    checker = _make_checker(history, outside, search_limit("write-pairs"))
     return {name: _verdict(checker, *MODELS[name], history, name) for name in ids}
 
 

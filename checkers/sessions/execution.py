@@ -24,13 +24,14 @@ import numpy as np
 
 from ..causality.order import Precedence
 from ..causality.paths import Predecessors
+from ..limits import DEFAULTS
 from ..reads_from.explain import Hop
 from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
 from .graph import EDGE_KINDS, GraphEdges, SessionGraph, concatenate_edges, edges
 from .guarantees import Guarantees, Scope
 from .lists import VisibilityClocks, WriteLists
 
-WRITE_PAIRS_MAX: Final = 4_000_000
+WRITE_PAIRS_MAX: Final = DEFAULTS["write-pairs"]
 """Maximum number of pairs of writes to examine that session order leaves unordered."""
 _EMPTY: Final = np.zeros(0, dtype=np.int64)
 

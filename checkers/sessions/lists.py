@@ -208,7 +208,9 @@ class VisibilityClocks:
         middle, last = (np.minimum(low + 1, end), high), (np.minimum(high + 1, end), end)
         counted = int(np.maximum(middle[1] - middle[0], 0).sum() + np.maximum(last[1] - last[0], 0).sum())
         if counted > limit:
-            raise TooManyPairs(f"more than {limit} pairs of writes are unordered by session order")
+            raise TooManyPairs(
+                f"more than {limit} pairs of writes are unordered by session order; raise --limit write-pairs=N"
+            )
         single, owner = (
             np.concatenate(pair) for pair in zip(_spans(*middle), _spans(*last), strict=True)
         )  # fmt: skip

@@ -10,15 +10,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Final, TypeAlias
+from typing import Any, TypeAlias
 
 from ...histories.errors import UsageError
 from ...specs.protocols.protocol import put
+from ..limits import search_limit
 from .mapping import Event, TraceMapping, get_time, is_independent
 from .validate import Validator, new_validator
-
-ATTEMPTS_MAX: Final = 200_000
-"""The number of failed attempts after which the search gives up as undecided."""
 
 Positions: TypeAlias = tuple[int, ...]
 """The number of events consumed from each log."""
@@ -87,7 +85,8 @@ class _Search:
         """Return the first complete interleaving, or else the longest partial one."""
         best, undecided_reason, seen = self.first, "", set[Any]()
         path = [(best, self._eligible_logs(best.positions))]
-        for _ in range(ATTEMPTS_MAX + self.total * len(self.logs)):
+        attempts_max = search_limit("interleavings")
+        for _ in range(attempts_max + self.total * len(self.logs)):
             if not path or best.validator.events == self.total:
                 break
             current, candidates = path[-1]
@@ -107,7 +106,9 @@ class _Search:
                 path.append((extended, self._eligible_logs(extended.positions)))
                 best = max(best, extended, key=lambda each: each.validator.events)
         else:
-            undecided_reason = f"there are more than {ATTEMPTS_MAX:,} interleavings of the events"
+            undecided_reason = (
+                f"there are more than {attempts_max:,} interleavings of the events; raise --limit interleavings=N"
+            )
         return best if best.validator.events == self.total else replace(best, undecided_reason=undecided_reason)
 
     def _extend(self, current: InterleavingResult, log: int) -> InterleavingResult:

@@ -7,19 +7,19 @@ from typing import Any
 
 from ...histories.errors import MalformedHistory
 from ...histories.formats.json.jsonl import decode_object
-from ...histories.io.sources import open_source
+from ...histories.io.sources import DEFAULT_LIMITS, Limits, open_source
 from ...histories.trace import FACTS, Trace
 from .mapping import Event
 
 
-def events_in(path: str) -> Iterator[Event]:
+def events_in(path: str, limits: Limits = DEFAULT_LIMITS) -> Iterator[Event]:
     """Yield the events of a file, which may be compressed; `-` is standard input.
 
     Raises:
         UsageError: The file cannot be read.
         MalformedHistory: A line is not a JSON object.
     """
-    with open_source(path) as source:
+    with open_source(path, limits) as source:
         for line in source:
             if not line.strip():
                 continue

@@ -3,7 +3,7 @@
 An event leads from each state to the results of its steps that agree with the event's fields. If there are none,
 unlogged steps are inserted breadth first, as few as possible. The log is rejected when no state remains.
 
-Cost: linear in the events times the possible states, of which there are at most `STATES_MAX`.
+Cost: linear in the events times the possible states, of which there are at most `trace-states` (`checkers.limits`).
 """
 
 from __future__ import annotations
@@ -12,11 +12,12 @@ import gc
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, Final, TypeAlias
+from typing import Any, TypeAlias
 
 from msgspec import Struct, structs
 
 from ...specs.protocols.rules import Rules, SpecStep, rules_of
+from ..limits import search_limit
 from .growing_set import growing_set_of
 from .mapping import (
     Event,
@@ -27,12 +28,6 @@ from .mapping import (
     get_expected_fields,
     get_unlogged_steps,
 )
-
-UNLOGGED_STEPS_MAX: Final = 12
-"""The most consecutive unlogged steps that are tried."""
-
-STATES_MAX: Final = 5_000
-"""The most states that may be possible at once. With more, the log records too little."""
 
 Trail: TypeAlias = "tuple[Trail, tuple[SpecStep, ...]] | None"
 """A linked list: the trail of the earlier events, and the steps of the last event including preceding unlogged steps."""
@@ -94,16 +89,16 @@ class Validator:
         """Consume one event, and return whether it was accepted."""
         layer: _Layer = {state: (trail, ()) for state, trail in self.states.items()}
         seen = set(layer)
-        for _ in range(UNLOGGED_STEPS_MAX + 1):
+        steps_max = search_limit("unlogged-steps")
+        for _ in range(steps_max + 1):
             if matches := self._match_event(event, layer):
                 return self._advance(event, matches)
             layer = {state: entry for state, entry in self._after_unlogged(event, layer) if state not in seen}
             seen.update(layer)
             if not layer:
                 return self._stop(event)
-        return self._stop(
-            event, undecided_reason=f"more than {UNLOGGED_STEPS_MAX} consecutive unlogged steps may have been taken"
-        )
+        reason = f"more than {steps_max} consecutive unlogged steps may have been taken; raise --limit unlogged-steps=N"
+        return self._stop(event, undecided_reason=reason)
 
     def apply_steps(self, state: Any, steps: Iterable[SpecStep]) -> Any:
         """Return the state after `steps`, or None if one of them is not enabled."""
@@ -145,10 +140,11 @@ class Validator:
         valid = {state: trail for state, (trail, _) in matches.items() if not self._violated_invariant(state)}
         if not valid:
             return self._stop(event, broken=self._violated_invariant(next(iter(matches))))
-        if len(valid) > STATES_MAX:
-            return self._stop(
-                event, undecided_reason=f"the protocol may be in more than {STATES_MAX:,} states; log more"
+        if len(valid) > (states_max := search_limit("trace-states")):
+            reason = (
+                f"the protocol may be in more than {states_max:,} states; log more, or raise --limit trace-states=N"
             )
+            return self._stop(event, undecided_reason=reason)
         self.events += 1
         self.states, self.peak_states = valid, max(self.peak_states, len(valid))
         for name in matches[next(iter(valid))][1]:

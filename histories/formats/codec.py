@@ -16,7 +16,7 @@ from ..columnar.columns import CODES, NO_TIME, Columns, reorder, sort_order
 from ..columnar.native_table import NativeTable
 from ..columnar.pages import PageBuffer, Paged, PageList
 from ..coverage import CoverageEntry
-from ..errors import MalformedHistory
+from ..errors import LimitExceeded, MalformedHistory
 from ..event import MISSING, NOTHING, Event, Kind, Missing, Process, fields_of, may_be_client
 from ..header import EMPTY_HEADER, Header
 from ..io.sources import Limits, Source
@@ -260,7 +260,7 @@ class PartialHistory:
 
     def skip_or_raise(self, problem: MalformedHistory) -> None:
         """Record that a malformed line was skipped, or raise `problem` if reading is not lenient."""
-        if not self.lenient:
+        if not self.lenient or isinstance(problem, LimitExceeded):
             raise problem
         self.notes.append(f"skipped: {problem}")
         self.tally.add(_SKIPPED, problem.line)

@@ -12,6 +12,7 @@ from ..event import NOTHING
 from ..event_notation import format_token, parse_event, render_extra
 from ..header import EMPTY_HEADER
 from ..io.sources import Source
+from ..values import DEPTH_HINT
 from .codec import PartialHistory
 from .json.jsonl import add_header, decode_object, encode_header
 from .line_based.fields import decode
@@ -30,8 +31,8 @@ def recognize(head: bytes) -> bool:
         try:
             if parse_event(line.decode(errors="replace")) is not None:
                 return True
-        except MalformedHistory:
-            return False
+        except MalformedHistory as problem:  # reading applies the actual depth limit
+            return problem.hint == DEPTH_HINT and line[:1].isalnum()
     return False
 
 
@@ -74,6 +75,6 @@ def _line(line: bytes, number: int, draft: PartialHistory) -> None:
     if line.startswith(_HEADER + b'{"upheld":'):
         add_header(decode_object(line.removeprefix(_HEADER)), draft)
         return
-    event = parse_event(decode(line))
+    event = parse_event(decode(line), draft.limits.depth_max)
     if event is not None:
         draft.add_event(number, event)

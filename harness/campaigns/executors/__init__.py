@@ -11,7 +11,7 @@ from ....histories.errors import UsageError, no_such
 from .contract import Executor, Job, NoWorkers, SeedResult
 from .inline import Inline
 from .local import Local
-from .work import MEMORY_MAX
+from .work import HANG_TIMEOUT_S, MEMORY_MAX
 
 __all__ = [
     "EXECUTORS",
@@ -28,7 +28,9 @@ __all__ = [
 EXECUTORS = ("inline", "local", "dask")
 
 
-def create_executor(name: str, *, jobs: int, memory_max: int = MEMORY_MAX, scheduler: str | None = None) -> Executor:
+def create_executor(
+    name: str, *, jobs: int, memory_max: int = MEMORY_MAX, scheduler: str | None = None, hang_s: float = HANG_TIMEOUT_S
+) -> Executor:
     """Create an executor by name.
 
     Args:
@@ -36,6 +38,7 @@ def create_executor(name: str, *, jobs: int, memory_max: int = MEMORY_MAX, sched
         jobs: The number of worker processes. Ignored for an existing cluster.
         memory_max: The data size limit of each worker in bytes; a seed that exceeds it is lost. Ignored for `inline`.
         scheduler: The address of a Dask scheduler, or None to start a local cluster. Only valid for `dask`.
+        hang_s: The wall time after which a seed counts as hung and is lost. Ignored for `inline`.
 
     Raises:
         UsageError: The executor is unknown or not installed, or the arguments are invalid for it.
@@ -48,9 +51,9 @@ def create_executor(name: str, *, jobs: int, memory_max: int = MEMORY_MAX, sched
         case "inline":
             return Inline()
         case "local":
-            return Local(jobs, memory_max=memory_max)
+            return Local(jobs, hang_s=hang_s, memory_max=memory_max)
         case "dask":
             from .dask import Dask  # noqa: PLC0415  # optional, and slow to import
 
-            return Dask(jobs, scheduler=scheduler, memory_max=memory_max)
+            return Dask(jobs, hang_s=hang_s, scheduler=scheduler, memory_max=memory_max)
     raise no_such("executor", name, EXECUTORS)

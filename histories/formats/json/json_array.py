@@ -32,6 +32,7 @@ NAME = "json"
 _BEGINS: Final = re.compile(rb"\s*\[\s*\{\s*[\"}]")
 LIST: Final = re.compile(rb'"\s*:\s*(?=\[\s*\{)')
 """The end of an object key whose value is an array of objects."""
+_PASSES_MAX: Final = 8
 _BETWEEN: Final = re.compile(r"[\s,]*")
 _SEPARATOR: Final = b",\n"
 _JSON: Final = json.JSONDecoder()
@@ -47,11 +48,18 @@ def recognize(head: bytes) -> bool:
 def find_event_list(head: bytes) -> int:
     """Return the offset of an array of events inside the object that `head` starts, or 0 if there is none."""
     text = head.decode("latin-1")  # one character per byte preserves offsets; non-ASCII text is irrelevant here
-    for match in LIST.finditer(head) if text.lstrip().startswith("{") else ():
+    if not text.lstrip().startswith("{") or not ('"process"' in text or '"upheld"' in text):
+        return 0
+    budget = _PASSES_MAX * len(text)  # nested lists are decoded once for each level
+    for match in LIST.finditer(head):
+        if budget < 0:
+            break
         try:
-            first, _ = _JSON.raw_decode(text, text.index("{", match.end()))
+            first, end = _JSON.raw_decode(text, text.index("{", match.end()))
         except (ValueError, RecursionError):
+            budget -= len(text)
             continue
+        budget -= end - match.end()
         if {"process", "type", "f"} <= first.keys() or "upheld" in first:
             return match.end()
     return 0

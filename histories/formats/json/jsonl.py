@@ -22,7 +22,7 @@ from ...errors import MalformedHistory, UsageError
 from ...event import NOTHING, Event, Missing
 from ...header import EMPTY_HEADER, Header
 from ...io.sources import Source
-from ...values import Map, to_json
+from ...values import DEPTH_HINT, Map, to_json
 from ..codec import PartialHistory
 from ..line_based.fields import FIELDS, abbreviate, add_fields, as_integer, decode, frozen_field
 from ..line_based.native_lines import NativeLines
@@ -138,9 +138,7 @@ def decode_object(line: bytes) -> dict[str, Any]:
     try:
         fields = msgspec.json.decode(text)
     except RecursionError as error:
-        raise MalformedHistory(
-            "a value is nested far too deeply", hint="Flatten it; the maximum depth is set by Limits(depth_max=...)"
-        ) from error
+        raise MalformedHistory("a value is nested too deeply", hint=DEPTH_HINT) from error
     except (msgspec.DecodeError, ValueError) as error:
         raise MalformedHistory(f"not JSON: {error}", hint="Write one JSON object per line") from error
     if not isinstance(fields, dict):

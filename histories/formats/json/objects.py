@@ -9,6 +9,7 @@ from typing import Any, Final
 
 from ...errors import MalformedHistory
 from ...io.sources import HEAD_BYTES, Source
+from ...values import DEPTH_HINT
 from ..codec import PartialHistory
 from ..line_based.fields import abbreviate, decode_lines
 from .jsonl import decode_object
@@ -117,7 +118,7 @@ class _ObjectStream:
             try:
                 value, end = _JSON.raw_decode(self._text, self._at)
             except RecursionError as error:
-                raise MalformedHistory("a value is nested far too deeply", line=self._line) from error
+                raise MalformedHistory("a value is nested too deeply", line=self._line, hint=DEPTH_HINT) from error
             except json.JSONDecodeError as error:
                 is_truncated = error.msg.startswith("Unterminated") or not self._text[error.pos :].strip()
                 if (is_truncated or len(self._text) - error.pos < _WORD_MAX) and self._read_more():

@@ -211,7 +211,7 @@ def test_in_an_excerpt_a_value_may_come_from_outside() -> None:
 
 
 def test_clocks_that_would_not_fit_are_not_begun_with(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(order, "ENTRIES_MAX", 11)
+    monkeypatch.setattr(order, "search_limit", lambda _: 11)
     verdicts = decide(READ_BACK, list(CONDITIONS))
     assert {name: verdict_name(each) for name, each in verdicts.items() if verdict_name(each) != "undecided"} == {
         "causal.no-circularity": "upheld"

@@ -375,7 +375,7 @@ def test_long_histories_of_replicas_in_order_are_pram() -> None:
 
 
 def test_clocks_that_would_not_fit_are_not_begun_with(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(order, "ENTRIES_MAX", 1)
+    monkeypatch.setattr(order, "search_limit", lambda _: 1)
     history = parse("0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read 1\n")
     found = views.decide(history, ["fifo.pram"])["fifo.pram"]
     assert isinstance(found, Undecided)
