@@ -9,7 +9,6 @@ assumption that the verdict depends on.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
@@ -17,26 +16,33 @@ from math import inf
 from typing import Any, Final
 
 from ..histories.errors import MalformedHistory, UsageError
-from ..histories.event import MISSING, PHASES, Missing
+from ..histories.event import PHASES
 from ..histories.history import History
-from ..histories.values import Value, to_json
 from ..specs import objects
 from ..specs.consistency.lattice import Contradiction, family, weaker
 from ..specs.model import Model
 from .assessment import Assessment, Question
-from .assumptions import allow_for_omissions, possible_initial_values, with_initial_value
+from .assumptions import allow_for_omissions
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import make_self_contained
 from .coverage import coverage_of
 from .inference import InferenceResult, infer
+from .initial_state import (
+    account_for_start,
+    describe_start,
+    is_start_assumed,
+    note_given_start,
+    validate_initial_by_key,
+)
 from .linearizability import Linearizable
 from .linearizability.conditions import check_condition
 from .linearizability.portfolio import implied_invariant, invariant_may_be_shorter, quick_step_limit
+from .reads_from.relation import Outside
 from .time_limit import TimeUp, time_limit
-from .verdict import Refuted, Undecided, Upheld, Verdict, undecided_on, verdict_name
+from .verdict import Refuted, Undecided, Verdict, undecided_on
 
-INITIAL_VALUES_MAX: Final = 3
-"""Maximum number of alternative initial values to try for a refuted history."""
+MODELS_RECHECKED_MAX: Final = 8
+"""The number of requested models whose verdicts are checked again with another initial state."""
 
 
 REGISTERS: Final = (objects.Register, objects.CasRegister, objects.KeyValue, objects.MultiRegister)
@@ -95,12 +101,16 @@ class Consistent:
 class _Assessor:
     """The state of assessing one history. For a part of a history (`is_part`), it skips explanations and notes."""
 
-    def __init__(self, history: History, question: Question, *, is_part: bool = False) -> None:
+    def __init__(
+        self, history: History, question: Question, *, is_part: bool = False, inferred: InferenceResult | None = None
+    ) -> None:
         _require_clients(history)
-        if not is_part:
+        is_whole = not is_part and inferred is None
+        if is_whole:
             history = _with_final_marks(history, question)
         self.question, self.recorded, self.is_part = question, history, is_part
-        self.inferred = infer(history, question.model, actions=question.actions)
+        self.is_start_in_doubt = False
+        self.inferred = inferred or infer(history, question.model, actions=question.actions)
         self.history = (
             self.inferred.history if self.inferred.history is history else _with_inference_notes(self.inferred)
         )
@@ -112,8 +122,10 @@ class _Assessor:
             steps_max=question.steps_max,
         )
         self.assessment = Assessment(question=question, about=self.inferred, models=self.models)
-        if not is_part:
-            self.assessment.coverage = coverage_of(history).with_entries(self.inferred.coverage)
+        if is_whole:
+            validate_initial_by_key(self.inferred, question.ids)
+            start = describe_start(self.history, question.outside)
+            self.assessment.coverage = coverage_of(history).with_entries((*self.inferred.coverage, start))
 
     def _read_write_problem(self) -> str:
         """Return why the read/write checkers do not apply, or "" if they do.
@@ -131,6 +143,7 @@ class _Assessor:
         try:
             with time_limit(self.question.timeout_s):
                 self._decide()
+                self._account_for_initial_state()
                 self._confirm_counterexamples()
                 self._find_weakest_violated()
         except TimeUp:
@@ -153,10 +166,11 @@ class _Assessor:
         if question.condition is not None:
             self.assessment.own = self._linearizable(self.history)  # the lattice has no implications for a variant
             return
-        if question.consistency is None and self.inferred.checker is not None and not self.inferred.problem:
+        is_usable = not self.inferred.problem and not self.history.header.initial_by_key
+        if question.consistency is None and self.inferred.checker is not None and is_usable:
             workload_verdict = allow_for_omissions(self.inferred.checker.check(self.history), question.outside)
             if self.inferred.model is None or isinstance(workload_verdict, Refuted):
-                notes = (*workload_verdict.notes, *self.inferred.notes, *self._initial_value_notes(workload_verdict))
+                notes = (*workload_verdict.notes, *self.inferred.notes)
                 self.assessment.own = replace(workload_verdict, notes=tuple(dict.fromkeys(notes)))
                 return
         if LINEARIZABLE in question.ids:
@@ -189,8 +203,8 @@ class _Assessor:
         question, assessment = self.question, self.assessment
         if not question.weakest or assessment.own is not None or not isinstance(verdict := assessment.verdict, Refuted):
             return
-        if any(entry.ambiguous_events for entry in verdict.coverage.unchecked):  # they may explain another violation
-            return
+        if self.is_start_in_doubt or any(entry.ambiguous_events for entry in verdict.coverage.unchecked):
+            return  # they may explain another violation
         from .weakest import find_weakest_violated, weakest_known_violated  # noqa: PLC0415  # only for a refutation
 
         assessment.also_violated = (
@@ -229,7 +243,7 @@ class _Assessor:
 
     def _history_defines_initial_state(self) -> bool:
         """Return whether the history alone determines the initial state. A user's model may define its own."""
-        return isinstance(self.question.model, str | None)
+        return isinstance(self.question.model, str | None) and not self.history.header.initial_by_key
 
     def _mark_undecided(self, reason: str) -> None:
         """Mark every model without a verdict as undecided."""
@@ -242,7 +256,7 @@ class _Assessor:
     def _linearizable(self, history: History) -> Verdict:
         return self._with_notes(self._run_linearizable(history, steps_max=self.question.steps_max))
 
-    def _run_linearizable(self, history: History, *, steps_max: int | None, explains: bool = True) -> Verdict:
+    def _run_linearizable(self, history: History, *, steps_max: int | None) -> Verdict:
         if self.inferred.problem or self.inferred.model is None:
             reason = (
                 self.inferred.problem
@@ -256,10 +270,10 @@ class _Assessor:
             memory_max=question.memory_max,
             engine=question.engine,
             outside=question.outside,
-            explains=explains and not self.is_part,
+            explains=not self.is_part,
         )
         return (
-            checker.check(history)
+            checker.decide(history)
             if question.condition is None
             else check_condition(question.condition, checker, history)
         )
@@ -267,44 +281,46 @@ class _Assessor:
     def _with_notes(self, verdict: Verdict) -> Verdict:
         if self.is_part:
             return verdict
-        notes = (*self.history.remarks, *self.inferred.notes, *verdict.notes, *self._initial_value_notes(verdict))
+        notes = (*self.history.remarks, *self.inferred.notes, *verdict.notes)
         return replace(verdict, notes=tuple(dict.fromkeys(notes)))
 
-    def _initial_value_notes(self, verdict: Verdict) -> Iterator[str]:
-        """Yield a note for each alternative initial value that would reverse the verdict."""
-        if isinstance(verdict, Undecided) or self.inferred.model is None:
-            return
-        for option, initial in self._alternative_initial_values(verdict):
-            if self._reverses(verdict, initial):
-                yield f"this depends on the initial value: {option} the verdict would be {_opposite(verdict)}"
+    # --- the initial state
 
-    def _alternative_initial_values(self, verdict: Verdict) -> Iterator[tuple[str, Value | Missing]]:
-        if self.question.assumed_initial:
-            yield "without --initial", MISSING
-        elif (
-            isinstance(verdict, Refuted)
-            and self.question.outside == "nothing"
-            and isinstance(self.history.header.initial, Missing)
-        ):
-            for value in possible_initial_values(verdict, self.inferred.model, self.history)[:INITIAL_VALUES_MAX]:
-                yield f"with --initial {to_json(value)}", value
-
-    def _reverses(self, verdict: Verdict, initial: Value | Missing) -> bool:
-        """Return whether `initial` reverses the verdict. The counterexample is tried first, because it is small."""
-        is_linearizability_refutation = isinstance(verdict, Refuted) and verdict.checker == "linearizability"
-        counterexample = (
-            verdict.anomaly.history if isinstance(verdict, Refuted) and is_linearizability_refutation else None
-        )
-        parts = [self.history] if counterexample is None else [counterexample, self.history]
-        steps = quick_step_limit(self.history, self.question.steps_max)
-        try:
-            return all(
-                verdict_name(self._run_linearizable(with_initial_value(part, initial), steps_max=steps, explains=False))
-                == _opposite(verdict)
-                for part in parts
+    def _account_for_initial_state(self) -> None:
+        """Note how the verdict depends on the initial state, and prefer a violation that does not depend on it."""
+        assessment, question = self.assessment, self.question
+        decided = [(name, each.because) for name, each in self.models.conclusions().items() if name in question.ids]
+        if assessment.own is not None:
+            assessment.own = self._with_initial_state(assessment.own, question.consistency)
+        for name, source in decided[:MODELS_RECHECKED_MAX] if assessment.own is None else ():
+            verdict = self.models.found[source]
+            self.models.found[source] = self._with_initial_state(
+                verdict, None if source == name == LINEARIZABLE else source
             )
-        except MalformedHistory:  # invalid initial value for this model: a queue holds [7], not 7
-            return False
+
+    def _with_initial_state(self, verdict: Verdict, consistency: str | None) -> Verdict:
+        recheck = partial(self._recheck, consistency)
+        if self.question.assumed_initial:
+            return note_given_start(verdict, self.history, recheck)
+        if not isinstance(verdict, Refuted) or not is_start_assumed(self.history, self.question.outside):
+            return verdict
+        reported = account_for_start(verdict, self.history, self.inferred.model, recheck)
+        self.is_start_in_doubt |= reported is not verdict
+        return reported
+
+    def _recheck(
+        self, consistency: str | None, history: History, outside: Outside, *, explains: bool = False
+    ) -> Verdict:
+        """Check the interpreted history, or a part of it, under another assumption about its initial state."""
+        steps_max = quick_step_limit(history, self.question.steps_max)
+        question = replace(self.question, consistency=consistency, outside=outside, steps_max=steps_max, frontier=False)
+        assessor = _Assessor(history, question, is_part=not explains, inferred=replace(self.inferred, history=history))
+        assessor._decide()
+        return (
+            assessor.models.verdict_on(consistency or LINEARIZABLE).verdict
+            if (own := assessor.assessment.own) is None
+            else own
+        )
 
 
 def _with_final_marks(history: History, question: Question) -> History:
@@ -344,7 +360,3 @@ def _with_inference_notes(inferred: InferenceResult) -> History:
 def _size(verdict: Verdict) -> float:
     """Return the number of operations in the counterexample, or infinity if there is none."""
     return len(verdict.anomaly.operations) if isinstance(verdict, Refuted) else inf
-
-
-def _opposite(verdict: Verdict) -> str:
-    return "refuted" if isinstance(verdict, Upheld) else "upheld"

@@ -131,7 +131,8 @@ class Assessment:
     @property
     def includes_frontier(self) -> bool:
         """Whether the output includes the weakest violated and the strongest satisfied models."""
-        return self.question.frontier and self.own is None and not self.contradiction and not self.about.is_ambiguous
+        is_in_doubt = self.about.is_ambiguous or self.coverage.accepting(self.question.accept).unchecked
+        return self.question.frontier and self.own is None and not self.contradiction and not is_in_doubt
 
     def to_json(self) -> dict[str, Any]:
         """Return the assessment as a JSON object."""

@@ -100,6 +100,8 @@ class ConsistencyCheck:
 
         def applies(name: str) -> bool:
             match name.partition(".")[0]:
+                case "eventual" if self.history.header.initial_by_key:
+                    return False
                 case "eventual":
                     return bool(actions & UPDATES) or (
                         "final" in self.history.columns.actions and actions <= READS | WRITES
@@ -168,7 +170,7 @@ class ConsistencyCheck:
 
     def _run(self, checker: str, ids: Sequence[str]) -> None:
         if ids == [LINEARIZABLE]:
-            self.found[LINEARIZABLE] = (self.linearizable or Linearizable(outside=self.outside).check)(self.history)
+            self.found[LINEARIZABLE] = (self.linearizable or Linearizable(outside=self.outside).decide)(self.history)
         elif self.problem and not all(name.startswith("eventual.") for name in ids):
             self.found.update(dict.fromkeys(ids, undecided_on(self.history, self.problem, checker="consistency")))
         elif ids and checker:

@@ -54,10 +54,16 @@ def with_coverage(verdict: Verdict, coverage: Coverage, *, accept: Collection[st
     coverage = coverage.with_entries(verdict.coverage).accepting(accept)
     match verdict:
         case Upheld() if coverage.unchecked:
-            opening = "no violation was found, but part of the input was not checked and could change the verdict:"
+            opening = f"no violation was found, but unchecked input could hide one ({_names(coverage.unchecked)}):"
             return Undecided(_describe(opening, coverage.unchecked), **finding_fields(verdict, coverage=coverage))
         case Refuted(anomaly) if entries := _ambiguous_in(anomaly, coverage.unchecked):
-            opening = "\n".join((*anomaly.explanation, "This is no violation if unchecked input explains it:"))
+            opening = "\n".join(
+                (
+                    f"unchecked input ({_names(entries)}) may explain this violation:",
+                    *anomaly.explanation,
+                    "Not checked:",
+                )
+            )
             return Undecided(_describe(opening, entries), **finding_fields(verdict, coverage=coverage))
     return replace(verdict, coverage=coverage)
 
@@ -71,6 +77,11 @@ def add_entries(verdict: Verdict, entries: Iterable[CoverageEntry], *, accept: C
 def _ambiguous_in(anomaly: Anomaly, entries: Sequence[CoverageEntry]) -> list[CoverageEntry]:
     events = {index for each in anomaly.operations for index in (each.invocation, each.completion)}
     return [entry for entry in entries if not events.isdisjoint(entry.ambiguous_events)]
+
+
+def _names(entries: Sequence[CoverageEntry]) -> str:
+    more = ", ..." if len(entries) > NAMED_ENTRIES_MAX else ""
+    return ", ".join(f"{entry.kind} {entry.name}" for entry in entries[:NAMED_ENTRIES_MAX]) + more
 
 
 def _describe(opening: str, entries: Sequence[CoverageEntry]) -> str:

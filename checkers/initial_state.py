@@ -7,17 +7,20 @@ another violation remains for every initial state, that one is reported instead.
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 from typing import Any, Final, Protocol
 
+from ..histories.columnar.columns import ABSENT, distinct_codes
 from ..histories.coverage import CoverageEntry
-from ..histories.errors import UpheldError
+from ..histories.errors import UpheldError, UsageError
 from ..histories.event import MISSING, Missing
+from ..histories.header import key_name
 from ..histories.history import History
 from ..histories.values import Value, to_json
 from ..specs.model import Model
 from .assumptions import EXPLAINED_BY_INITIAL_STATE, possible_initial_values, with_initial_value
+from .inference import InferenceResult
 from .reads_from.relation import Outside
 from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, verdict_name
 
@@ -52,6 +55,21 @@ def describe_start(history: History, outside: Outside) -> CoverageEntry:
     reason += f", except for {len(header.initial_by_key):,} given by key" if header.initial_by_key else ""
     remedy = f"to change this, {_OPTIONS}" if is_start_assumed(history, outside) else ""
     return CoverageEntry(kind="initial", name="state", treatment="interpreted", reason=reason, remedy=remedy)
+
+
+def validate_initial_by_key(inferred: InferenceResult, ids: Collection[str]) -> None:
+    """Raise `UsageError` if the history has initial values by key that the requested check would not use."""
+    history = inferred.history
+    given = history.header.initial_by_key
+    if not given or inferred.problem:
+        return
+    if inferred.model is None or any(name.startswith("eventual.") for name in ids):
+        raise UsageError("initial values by key apply only to a model; pass --model, or one value with --initial")
+    keys = history.columns.key
+    names = [key_name(history.columns.values[code]) for code in distinct_codes(keys[keys != ABSENT])]
+    if given.keys().isdisjoint(names) and "txn" not in history.columns.actions:
+        example = f"the keys look like {names[0]!r}" if names else "the operations have no keys, so pass --initial"
+        raise UsageError(f"no operation has one of the keys of --initial-by-key; {example}")
 
 
 def account_for_start(verdict: Refuted, history: History, model: Model[Any] | None, recheck: Recheck) -> Refuted:
@@ -99,7 +117,8 @@ def _depends_on_start(verdict: Refuted, recheck: Recheck) -> bool:
 
 
 def _counterexample_first(verdict: Refuted, history: History) -> Iterator[History]:
-    if verdict.anomaly.history is not None:
+    """Yield the counterexample, which is quick to check, if it has all operations that affect it; then the history."""
+    if verdict.anomaly.history is not None and verdict.checker == "linearizability":
         yield verdict.anomaly.history
     yield history
 

@@ -8,13 +8,12 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Annotated, Any
 
 from ..histories.errors import UpheldError, UsageError
+from .interpreting import Interpreting
 from .models import parse_model_option, report_model_errors
 from .options import (
     ConsistencyOption,
     ExcerptOption,
     ModelOption,
-    parse_nanoseconds,
-    parse_pairs,
     parse_seconds,
     parse_size,
 )
@@ -41,16 +40,7 @@ def check(
         Option(metavar="strict|durable|local|set", help="Check strict, durable, local or set linearizability."),
     ] = None,
     reading: Reading,
-    actions: Annotated[
-        str | None, Option(metavar="NAME=ACTION,...", help="Standard names of actions, such as addFirst=push-front.")
-    ] = None,
-    accept: Annotated[
-        str | None, Option(metavar="NAME,...|all", help="Decide although these parts of the input are not checked.")
-    ] = None,
-    settle: Annotated[
-        str | None,
-        Option(metavar="DURATION", help="Treat reads that begin this long after the last heal and write as final."),
-    ] = None,
+    interpreting: Interpreting,
     steps: Annotated[int | None, Option(min=1, metavar="N", help="Stop a search after N steps.")] = None,
     memory: Annotated[str | None, Option(metavar="SIZE", help="Memory limit for a search, such as 4G.")] = None,
     timeout: Annotated[str | None, Option(metavar="DURATION", help="Time limit for each history, such as 90s.")] = None,
@@ -82,9 +72,7 @@ def check(
         outside="anything" if excerpt else reading.outside,
         frontier=details or (output.json and (consistency is not None or model is None)),
         weakest=output.json or not output.quiet,
-        actions=parse_pairs(actions, "--actions", "NAME=ACTION", "addFirst=push-front"),
-        accept=tuple(name.strip() for name in (accept or "").split(",") if name.strip()),
-        settle_ns=parse_nanoseconds(settle, "--settle"),
+        **interpreting.fields(),
     )
     session = _Session(output, reading, question, ["--model", model] if model and ":" in model else [], details=details)
     if follow:
@@ -146,7 +134,7 @@ class _Session:
             return
         self.interrupted = assessment.interrupted
         self.results.append({"path": path, **report})
-        self.output.show(lambda: _render_briefly(path, report) if self.is_batch else _render_details(path, report))
+        self.output.show(lambda: self._render(path, report))
 
     def follow(self, paths: Sequence[str]) -> None:
         """Check one history while it is being written."""
@@ -160,7 +148,12 @@ class _Session:
         verdicts = [{**describe(verdict), "implied_by": ""}]
         report = {"verdicts": verdicts, "frontier": None, "also_violated": None, "jepsen": None}
         self.results.append({"path": paths[0], **report})
-        self.output.show(lambda: _render_details(paths[0], report))
+        self.output.show(lambda: self._render(paths[0], report))
+
+    def _render(self, path: str, report: dict[str, Any]) -> RenderableType:
+        if self.is_batch and not self.details:
+            return _render_briefly(path, report)
+        return _render_fully(path, report, details=self.details)
 
     def _jepsen(self, path: str) -> dict[str, Any] | None:
         """Return Jepsen's own result, if its results file is next to the history."""
@@ -208,7 +201,8 @@ def _render_briefly(path: str, assessment: dict[str, Any]) -> RenderableType:
     return Passage(*(render_verdict_briefly(path, verdict) for verdict in assessment["verdicts"]))
 
 
-def _render_details(path: str, assessment: dict[str, Any]) -> RenderableType:
+def _render_fully(path: str, assessment: dict[str, Any], *, details: bool) -> RenderableType:
+    from ..reports.coverage import render_coverage
     from ..reports.text import Passage
     from ..reports.verdicts import render_also_violated, render_frontier, render_jepsen_result, render_verdict
 
@@ -218,11 +212,17 @@ def _render_details(path: str, assessment: dict[str, Any]) -> RenderableType:
     shown = (_without_repetition(verdict, verdicts[:index], requested) for index, verdict in enumerate(verdicts))
     jepsen_lines = [render_jepsen_result(assessment["jepsen"])] if assessment["jepsen"] else []
     return Passage(
-        *(render_verdict(path, verdict) for verdict in shown),
+        *(render_verdict(path, {**verdict, "coverage": None}) for verdict in shown),
         *([render_also_violated(assessment["also_violated"])] if assessment["also_violated"] else []),
         *([frontier_lines] if frontier_lines else []),
         *jepsen_lines,
+        render_coverage(_with_widest_coverage(verdicts), details=details, hint="see --details"),
     )
+
+
+def _with_widest_coverage(verdicts: Sequence[dict[str, Any]]) -> dict[str, Any]:
+    """Return the verdict whose coverage is shown. Verdicts on one history differ only in their checkers' entries."""
+    return max(verdicts, key=lambda verdict: len(verdict["coverage"]["entries"]))
 
 
 def _without_repetition(verdict: dict[str, Any], earlier: list[dict[str, Any]], requested: list[str]) -> dict[str, Any]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
+from .interpreting import Interpreting
 from .models import parse_model_option, report_model_errors
 from .options import (
     STORE,
@@ -37,6 +38,7 @@ def report(
     model: ModelOption = None,
     consistency: ConsistencyOption = None,
     reading: Reading,
+    interpreting: Interpreting,
     store: StoreOption = STORE,
 ) -> Status:
     """Write an interactive HTML report on runs or histories.
@@ -53,6 +55,7 @@ def report(
         model=parse_model_option(model),
         assumed_initial=reading.assumes_initial,
         outside=reading.outside,
+        **interpreting.fields(),
         consistency=consistency,
     )
     with out.progress("writing the report") as line, report_model_errors(question.model):

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 from ..histories.errors import UsageError
+from .interpreting import Interpreting
 from .models import parse_model_option, report_model_errors
 from .options import (
     STORE,
@@ -47,6 +48,7 @@ def show(
         str, Option(metavar="DURATION", help="Time limit for the check; the timeline is drawn regardless.")
     ] = "10s",
     reading: Reading,
+    interpreting: Interpreting,
     store: StoreOption = STORE,
 ) -> Status:
     """Draw a history as a timeline.
@@ -62,6 +64,7 @@ def show(
         model=parse_model_option(model),
         assumed_initial=reading.assumes_initial,
         outside=reading.outside,
+        **interpreting.fields(),
         timeout_s=parse_seconds(timeout, "--timeout"),
     )
     with output.progress(f"reading {subject}"), report_model_errors(question.model):

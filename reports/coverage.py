@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, Final
 
 import msgspec
 
 from ..histories.coverage import Coverage, Treatment
+from .text import Prose, counted, indented
 
 _HEADINGS: Final[Mapping[Treatment, str]] = {
     "unchecked": "not checked",
@@ -16,6 +17,12 @@ _HEADINGS: Final[Mapping[Treatment, str]] = {
     "interpreted": "interpreted",
     "checked": "checked",
     "ignored": "ignored",
+}
+_COUNTED: Final[Mapping[Treatment, Callable[[int], str]]] = {
+    "unchecked": lambda count: f"{counted(count, 'item')} not checked",
+    "accepted": lambda count: f"{counted(count, 'item')} accepted",
+    "ignored": lambda count: f"{counted(count, 'item')} ignored",
+    "interpreted": lambda count: counted(count, "interpretation"),
 }
 _PROMINENT: Final = ("unchecked", "accepted")
 """The treatments that are named without `--details`."""
@@ -26,6 +33,14 @@ PROMINENT_ENTRIES_MAX: Final = 5
 def _coverage(verdict: Mapping[str, Any]) -> Coverage:
     """Return the coverage in a verdict's JSON. A verdict that an earlier release saved has none."""
     return msgspec.convert(verdict.get("coverage") or {}, Coverage)
+
+
+def render_coverage(verdict: Mapping[str, Any], *, details: bool = False, hint: str = "") -> Prose:
+    """Render the summary of a verdict's coverage or, with `details`, all of it."""
+    if not details:
+        return indented(summarize_coverage(verdict, hint), "dim")
+    sections = ((f"{heading}:", *(f"  {line}" for line in lines)) for heading, lines in list_coverage(verdict))
+    return indented([line for section in sections for line in section])
 
 
 def summarize_coverage(verdict: Mapping[str, Any], hint: str = "") -> list[str]:
@@ -39,10 +54,11 @@ def summarize_coverage(verdict: Mapping[str, Any], hint: str = "") -> list[str]:
     prominent = [each for each in coverage if each.treatment in _PROMINENT and str(each) not in verdict["reason"]]
     lines = [f"{_HEADINGS[entry.treatment]}: {entry}" for entry in prominent[:PROMINENT_ENTRIES_MAX]]
     counts = Counter(entry.treatment for entry in coverage)
-    parts = [f"{counts[each]} {_HEADINGS[each]}" for each in _HEADINGS if counts[each] and each != "checked"]
-    totals = f"operations: {coverage.totals}" if coverage.operations else ""
-    others = f"other input: {', '.join(parts)}{hint and f' ({hint})'}" if parts else ""
-    return [*lines, f"coverage of {'; '.join(filter(None, (totals, others)))}"] if totals or others else lines
+    parts = [_COUNTED[each](counts[each]) for each in _COUNTED if counts[each]]
+    total = sum(msgspec.structs.astuple(coverage.totals))
+    totals = f"{counted(total, 'operation')} ({coverage.totals})" if total else ""
+    others = f"{', '.join(parts)}{hint and f' ({hint})'}" if parts else ""
+    return [*lines, f"coverage: {'; '.join(filter(None, (totals, others)))}"] if totals or others else lines
 
 
 def list_coverage(verdict: Mapping[str, Any]) -> list[tuple[str, list[str]]]:

@@ -11,6 +11,7 @@ from typing import Any
 from ..checkers.consistency import BOUNDS
 from ..checkers.runs.notes import milliseconds
 from ..specs.consistency.models import MODELS
+from .coverage import render_coverage
 from .text import Headed, Passage, Prose, StyledLine, counted, indented, plain, tally, verdict_part
 
 
@@ -23,13 +24,14 @@ def render_verdict(subject: str, verdict: Mapping[str, Any], about: str = "") ->
     line = Headed(head, about or format_basis(verdict), "dim")
     anomaly = verdict["anomaly"]
     explanation = anomaly["story"] if anomaly else [verdict["reason"]] if verdict["reason"] else []
-    return Passage(line, indented(explanation), indented([f"note: {note}" for note in verdict["notes"]], "dim"))
+    notes = indented([f"note: {note}" for note in verdict["notes"]], "dim")
+    return Passage(line, indented(explanation), notes, render_coverage(verdict))
 
 
 def render_verdict_briefly(subject: str, verdict: Mapping[str, Any]) -> Prose:
     """Render a verdict on one line, with the first sentence of its explanation."""
     anomaly = verdict["anomaly"]
-    first_sentence = anomaly["story"][0].partition("\n")[0] if anomaly else verdict["reason"]
+    first_sentence = (anomaly["story"][0] if anomaly else verdict["reason"]).partition("\n")[0].rstrip(":")
     return Headed(StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold")), first_sentence)
 
 

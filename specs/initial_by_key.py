@@ -2,17 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterator, Mapping
 from enum import Enum
 from typing import Any, Final
 
 from ..histories.errors import UsageError
+from ..histories.event import Missing
 from ..histories.header import key_name
-from ..histories.values import Value
+from ..histories.values import Value, identity
 from .model import Call, Model, get_with_initial, is_cell, model_name
 
 _SHARED_MEMBERS: Final = frozenset(
-    {"acknowledgements", "actions", "appends", "by_process", "puts", "shard", "shows", "steps_tell", "validate"}
+    {
+        "acknowledgements",
+        "actions",
+        "appends",
+        "by_process",
+        "is_pure",
+        "puts",
+        "shard",
+        "shows",
+        "steps_tell",
+        "validate",
+    }
 )
 """The optional members that do not depend on the initial state. The monitors and order repair need others."""
 
@@ -48,28 +60,38 @@ class InitialByKey:
             raise UsageError(f"the model {self.name} defines its own initial state; omit --initial-by-key")
 
     def __getattr__(self, name: str) -> Any:
-        if name in _SHARED_MEMBERS or name == "is_pure":
+        if name in _SHARED_MEMBERS:
             return getattr(self._model, name)
         if name in {"accepts", "explain"} and hasattr(self._model, name):
-            return self._forward(name)
+            return getattr(self, f"_{name}")
         raise AttributeError(name)
 
     def initial(self) -> Any:
-        """Return a placeholder. The first call shows which key it stands for."""
+        """Return a placeholder for the initial state. Each call shows which key it stands for."""
         return _Start.STATE
 
-    def step(self, state: Any, call: Call) -> Iterable[tuple[Any, Value]]:
+    def step(self, state: Any, call: Call) -> Iterator[tuple[Any, Value]]:
         """Yield every possible next state with its result."""
-        model, state = self._resolve(state, call)
-        return model.step(state, call)
+        model, start = self._model_and_start(call)
+        for after, result in model.step(_actual(state, start), call):
+            yield _stored(after, start), result
 
-    def _forward(self, name: str) -> Callable[..., Any]:
-        def forwarded(state: Any, call: Call, *more: Any) -> Any:
-            model, state = self._resolve(state, call)
-            return getattr(model, name)(state, call, *more)
+    def _accepts(self, state: Any, call: Call, result: Value | Missing) -> Iterator[Any]:
+        model, start = self._model_and_start(call)
+        return (_stored(after, start) for after in model.accepts(_actual(state, start), call, result))
 
-        return forwarded
+    def _explain(self, state: Any, call: Call) -> Any:
+        model, start = self._model_and_start(call)
+        return model.explain(_actual(state, start), call)
 
-    def _resolve(self, state: Any, call: Call) -> tuple[Model[Any], Any]:
-        model, start = self._by_key.get(key_name(call.key), self._default)
-        return model, start if state is _Start.STATE else state
+    def _model_and_start(self, call: Call) -> tuple[Any, Any]:
+        return self._by_key.get(key_name(call.key), self._default)
+
+
+def _actual(state: Any, start: Any) -> Any:
+    return start if state is _Start.STATE else state
+
+
+def _stored(state: Any, start: Any) -> Any:
+    """Return the placeholder for the initial state, because the search requires that a read keeps the state as it is."""
+    return _Start.STATE if state is start or identity(state) == identity(start) else state

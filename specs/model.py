@@ -31,7 +31,7 @@ from typing import Any, Final, NamedTuple, Protocol, TypeVar
 
 import msgspec
 
-from ..histories.event import MISSING, Missing, Process
+from ..histories.event import MISSING, Missing, Operation, Process, echoes_argument
 from ..histories.history import History
 from ..histories.values import Value
 from .renamed import MODEL_OLD_NAMES, member_name
@@ -350,6 +350,17 @@ def acknowledgements(model: Model[Any]) -> Mapping[str, Value]:
     """Return, by action, the result implied by an ok completion that has no value of its own."""
     results: Mapping[str, Value] = getattr(model, "acknowledgements", {})
     return results
+
+
+def returns_flag(model: Model[Any], action: str) -> bool:
+    """Return whether the update returns true or false. Such a result is literal, even if it equals the argument."""
+    return isinstance(acknowledgements(model).get(action), bool) or bool(getattr(model, "reports_changes", False))
+
+
+def implies_acknowledgement(model: Model[Any], operation: Operation) -> bool:
+    """Return whether an ok operation only acknowledges an update: it has no result, or repeats its argument."""
+    is_flag = isinstance(operation.result, bool) and returns_flag(model, operation.action)
+    return operation.action in acknowledgements(model) and echoes_argument(operation) and not is_flag
 
 
 def is_by_process(model: Model[Any]) -> bool:

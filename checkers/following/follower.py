@@ -214,6 +214,7 @@ def _is_plain(history: History, assessment: Assessment) -> bool:
         and is_as_recorded
         and assessment.question.condition is None
         and history.header.nil_read == "absent"
+        and not history.header.initial_by_key
     )
 
 

@@ -6,6 +6,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ...histories.coverage import ACCEPT_ALL
 from ...histories.errors import UpheldError
 from ...histories.history import History
 from ...specs.model import Model
@@ -70,7 +71,7 @@ def describe_reading(reading: StrongerReading, history: History) -> str:
 
 
 def _linearizable(model: Model[Any], history: History, *, explains: bool) -> Checker:
-    return Linearizable(model, steps_max=quick_step_limit(history), explains=explains)
+    return Linearizable(model, steps_max=quick_step_limit(history), explains=explains, accept=[ACCEPT_ALL])
 
 
 def _check_quickly(checker: Checker, history: History) -> Verdict | None:

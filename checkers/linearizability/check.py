@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 from functools import partial
 from typing import Any, Literal
@@ -14,6 +15,7 @@ from ...histories.values import to_json
 from ...specs.model import Model, get_with_initial, model_name
 from ...specs.objects import CasRegister, KeyValue, Register
 from ...specs.objects.registry import guess_model, model_named
+from ..coverage import coverage_of, with_coverage
 from ..minimal import on_keys_of
 from ..reads_from.relation import Outside
 from ..reads_from.session_order import confirm_session_order
@@ -39,6 +41,7 @@ class Linearizable:
         outside: What the history may omit: `nothing`, the `start` state of each object, or `anything`, including writes
             by other clients. The history is refuted only if no such omission explains it.
         explains: Whether to build a counterexample for a refutation. This takes longer than finding the verdict.
+        accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
     """
 
     def __init__(
@@ -50,18 +53,25 @@ class Linearizable:
         engine: Literal["native", "pure"] | None = None,
         outside: Outside = "nothing",
         explains: bool = True,
+        accept: Collection[str] = (),
     ) -> None:
         self.model: Model[Any] | None = model_named(model) if isinstance(model, str) else model
         self.steps_max, self.engine, self.outside, self.explains = steps_max, engine, outside, explains
-        self.memory_max = memory_max
+        self.memory_max, self.accept = memory_max, accept
 
     def check(self, history: History, /) -> Verdict:
-        """Return the verdict on `history`. It is deterministic, on every platform.
+        """Return the verdict on `history`, with its coverage. It is deterministic, on every platform.
 
         Raises:
             UsageError: The model lacks an action, the model does not exist, or the backend is unavailable.
             MalformedHistory: The history is invalid, or an operation lacks a required value.
         """
+        verdict = self.decide(history)
+        is_simulated = history.header.system is not None and history.path is None
+        return verdict if is_simulated else with_coverage(verdict, coverage_of(history), accept=self.accept)
+
+    def decide(self, history: History, /) -> Verdict:
+        """Return the verdict on the operations alone, for a caller that accounts for the rest of the input."""
         if not history.header.has_real_time:
             return Undecided(
                 "not applicable: the times come from several clocks of unknown error, so the order of events is unknown. "

@@ -63,7 +63,7 @@ def strict(checker: Linearizable, history: History) -> Verdict:
     Source: Aguilera and Frolund, 2003.
     """
     history = _with_crash_events(history)
-    verdict = checker.check(history)
+    verdict = checker.decide(history)
     if isinstance(verdict, Refuted) or not np.any(
         (history.pairing.ended == ABSENT) & (history.pairing.completion != ABSENT)
     ):
@@ -73,7 +73,7 @@ def strict(checker: Linearizable, history: History) -> Verdict:
     cut = _CrashBoundedHistory(
         history.columns, header=history.header, notes=history.notes, path=history.path, lines=history.lines
     )
-    verdict = checker.check(cut)
+    verdict = checker.decide(cut)
     return replace(
         verdict,
         notes=(*verdict.notes, "an info event is treated as a crash: its operation took effect before it, or never"),
@@ -100,7 +100,7 @@ def local(checker: Linearizable, history: History) -> Verdict:
     verdicts = []
     for producer in dict.fromkeys(producers.values()) or [None]:
         pairs = zip(history.operations, elements, strict=True)
-        verdict = checker.check(
+        verdict = checker.decide(
             history.only(each for each, element in pairs if producers.get(element, producer) == producer)
         )
         if isinstance(verdict, Refuted):

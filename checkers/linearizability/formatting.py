@@ -9,9 +9,9 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
-from ...histories.event import MISSING, Kind, Missing, Operation, echoes_argument
+from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
-from ...specs.model import Model, acknowledgements
+from ...specs.model import Model, acknowledgements, implies_acknowledgement
 from ..abbreviation import abbreviate
 from ..operation_table import format_call, format_operation_table, number_operations
 
@@ -70,7 +70,7 @@ def _with_acknowledgment(operation: Operation, model: Model[Any]) -> Operation:
     acks = acknowledgements(model)
     if operation.outcome is not Kind.OK or operation.action not in acks:
         return operation
-    result = acks[operation.action] if echoes_argument(operation) else operation.result
+    result = acks[operation.action] if implies_acknowledgement(model, operation) else operation.result
     return replace(operation, result=MISSING if result is None else result)
 
 

@@ -14,7 +14,7 @@ import numpy.typing as npt
 from ...histories.columnar.columns import ABSENT, CODES, Table, renumber_codes, stable_argsort
 from ...histories.columnar.pairing import Pairing
 from ...histories.errors import MalformedHistory, UsageError
-from ...histories.event import MISSING, Kind, Missing, Operation, echoes_argument
+from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identities
 from ...specs.model import (
@@ -27,9 +27,11 @@ from ...specs.model import (
     get_shifts,
     get_validate,
     hints_are_exact,
+    implies_acknowledgement,
     is_by_process,
     is_pure,
     model_name,
+    returns_flag,
     shard_of,
     sums_of,
 )
@@ -214,7 +216,10 @@ def _signatures_of(history: History, model: Model[Any], kind: Integers) -> tuple
     is_implicit_ack = is_ok & ((result == 0) | (result == argument))
     for code, name in enumerate(columns.actions):
         if name in acks:
-            result[is_implicit_ack & (action == code)] = index_of(acks[name], values)
+            rows = is_implicit_ack & (action == code)
+            if returns_flag(model, name):
+                rows &= ~np.isin(result, [at for at, value in enumerate(values) if isinstance(value, bool)])
+            result[rows] = index_of(acks[name], values)
     is_interrupted, by_process = (kind == CODES[Kind.INFO]) & (pairing.ended != ABSENT), is_by_process(model)
     process = columns.process[pairing.invocation] if by_process else np.zeros_like(kind)
     first, signature_codes = _distinct((action, key, argument, result, is_interrupted, process))
@@ -298,9 +303,8 @@ def result_of(history: History, model: Model[Any], operation: Operation) -> Valu
     """Return an operation's result, with an implicit acknowledgment filled in, or MISSING if it is not ok."""
     if operation.outcome is not Kind.OK:
         return MISSING
-    acks = acknowledgements(model)
-    if operation.action in acks and echoes_argument(operation):
-        return acks[operation.action]
+    if implies_acknowledgement(model, operation):
+        return acknowledgements(model)[operation.action]
     if isinstance(operation.result, Missing) and operation.completion is not None:
         raise MalformedHistory(
             f"an ok {operation.action} of process {operation.process} must have a result",

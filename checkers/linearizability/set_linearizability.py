@@ -29,7 +29,7 @@ def check_set_linearizability(checker: Linearizable, history: History) -> Verdic
     """Check set-linearizability. The witness lists the concurrency classes of each object in order."""
     if checker.model is None or not hasattr(checker.model, "together"):
         return undecided_on(history, "not applicable: the model does not define `together`")
-    plain_verdict = checker.check(history)
+    plain_verdict = checker.decide(history)
     if isinstance(plain_verdict, Upheld) or is_vacuous(plain_verdict) or not history.header.has_real_time:
         return plain_verdict
     if checker.outside != "nothing" or not history.keeps_own_order:

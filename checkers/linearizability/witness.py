@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.event import Kind, Operation, echoes_argument
+from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, same
 from ...specs.model import (
@@ -17,6 +17,7 @@ from ...specs.model import (
     Model,
     acknowledgements,
     get_accepts,
+    implies_acknowledgement,
     is_by_process,
     is_cell,
     shard_of,
@@ -148,7 +149,7 @@ def _find_order_error(
 
 def _result(model: Model[Any], operation: Operation) -> Any:
     acks = acknowledgements(model)
-    is_implicit_ack = operation.outcome is Kind.OK and operation.action in acks and echoes_argument(operation)
+    is_implicit_ack = operation.outcome is Kind.OK and implies_acknowledgement(model, operation)
     return acks[operation.action] if is_implicit_ack else operation.result
 
 

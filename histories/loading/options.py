@@ -21,8 +21,8 @@ from ..header import EMPTY_HEADER, Header, NilRead, Order, key_name
 from ..history import History
 from ..io.encodings import validate_encoding
 from ..io.sources import DEFAULT_LIMITS, Limits, Source, open_source
-from ..values import Map, Value, freeze
 from ..outcomes.words import parse_overrides
+from ..values import Map, Value, freeze
 from .spilling import SpillingHistory
 
 D = TypeVar("D", bound=PartialHistory)

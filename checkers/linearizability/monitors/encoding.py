@@ -127,7 +127,12 @@ class _Encoder:
         is_implicit_ack = raw_result == ABSENT
         if action not in self.acks:
             return self.values.encode(kind.result, raw_result) if not is_implicit_ack.any() else reject()
-        is_implicit_ack |= raw_result == self.argument[rows]
+        is_echo = raw_result == self.argument[rows]
+        if self.acks[action] is True and any(
+            self.events.values[each] is False for each in set(raw_result[is_echo & ~is_implicit_ack].tolist())
+        ):
+            raise NotEncodable  # false is a refusal, although it equals the argument
+        is_implicit_ack |= is_echo
         encoded = np.full(len(rows), _encode_acknowledgment(kind.result, self.acks[action]), dtype=np.int32)
         if not is_implicit_ack.all():
             # An operation without a result may only return null.
