@@ -27,7 +27,9 @@ def history(*operations, **by_key):
     ("operations", "option"),
     [
         pytest.param(["read -> 5", "write 6", "read -> 6"], "--initial 5 ", id="one value"),
-        pytest.param(['read -> "a b"', 'write "c"', 'read -> "c"'], """--initial '"a b"' """, id="quoted for the shell"),
+        pytest.param(
+            ['read -> "a b"', 'write "c"', 'read -> "c"'], """--initial '"a b"' """, id="quoted for the shell"
+        ),
         pytest.param(["read x: -> 3", "read y: -> 4", "write x: 1", "read x: -> 1"], "--initial unknown", id="by key"),
     ],
 )

@@ -31,10 +31,11 @@ def operations_of(name, seed, *, size=9, without=()):
         state = states.get(key, model.initial())
         call = model.call_mix.random_call(rng.getrandbits(16), key, rng.randrange(1, NUMBERS), state)
         call = Call(call.action, key, call.argument, process if is_by_process(model) else None)
-        steps = list(model.step(state, call))
+        shard = (key, call.argument) if name == "multiset" else key  # its state is the count of one element
+        steps = list(model.step(states.get(shard, model.initial()), call))
         if call.action in without or not steps:
             continue
-        states[key], result = rng.choice(steps)
+        states[shard], result = rng.choice(steps)
         now = 20 * len(operations) + 100
         times = {"start": now - 2 * rng.randrange(1, 12), "end": now + 2 * rng.randrange(12) + 1}
         fields = {"action": call.action, "key": key, "argument": thaw(call.argument), "result": thaw(result)}
@@ -128,6 +129,11 @@ def _spans(operations):
 
 _TEXT_WRITERS = {"records": _records, "table": _table, "porcupine": _porcupine, "otlp": _spans}
 FORMATS = ("jsonl", "json", "edn", "jepsen-json", "csv", "short", *_TEXT_WRITERS)
+
+
+def formats_of(name):
+    """Return the formats that can express the model. A Porcupine read has no argument, and a log's read needs one."""
+    return [each for each in FORMATS if (name, each) != ("log", "porcupine")]
 
 
 def write(operations, format_name, path):

@@ -6,10 +6,11 @@ import random
 
 import pytest
 from definitions.orders import is_linearizable
-from definitions.recordings import FORMATS, NUMBERS, history_of, operations_of, write
+from definitions.recordings import NUMBERS, formats_of, history_of, operations_of, write
 
 from upheld import MalformedHistory, Refuted, Undecided, Upheld, check_linearizability, read_history
 from upheld.specs.model import with_initial_state
+from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.registry import MODELS
 
 SEEDS = range(40 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 2)
@@ -27,6 +28,16 @@ AWKWARD_VALUES = [
 ]  # fmt: skip
 
 
+class _AcknowledgingSet(ElementSet):
+    """A set whose updates always return true."""
+
+    def step(self, state, call):
+        return [
+            (after, result if call.action in {"read", "contains"} else True)
+            for after, result in super().step(state, call)
+        ]
+
+
 def verdict_of(operations, name, format_name, tmp_path):
     path = write(operations, format_name, tmp_path / "history")
     return check_linearizability(read_history(path, initial=MODELS[name].call_mix.initial), name)
@@ -37,6 +48,8 @@ def is_valid(operations, name):
     if name == "unique-ids":  # its `step` yields only one of the possible IDs
         return len({(each["key"], each["result"]) for each in operations}) == len(operations)
     history, model = history_of(operations), MODELS[name](MODELS[name].call_mix.initial)
+    if name == "set" and all(each["result"] is True for each in operations if each["action"] in {"add", "remove"}):
+        return is_linearizable(history, _AcknowledgingSet())
     return is_linearizable(history, with_initial_state(model.reporting_changes() if name == "set" else model, history))
 
 
@@ -67,7 +80,7 @@ def renaming(rng):
 
 @pytest.mark.parametrize("name", COMPARE_ONLY)
 def test_renaming_values_never_changes_the_verdict(name, tmp_path):
-    for number, format_name in enumerate(FORMATS):
+    for number, format_name in enumerate(formats_of(name)):
         for seed in (100 * number + each for each in SEEDS):
             operations, rename = (
                 operations_of(name, seed, without={"append"} if name == "kv" else ()),
@@ -94,7 +107,7 @@ def add_column(operations, rng):
 @pytest.mark.parametrize("change", [rename_processes_and_keys, add_column])
 @pytest.mark.parametrize("name", MODELS)
 def test_irrelevant_changes_never_change_the_verdict(name, change, tmp_path):
-    for number, format_name in enumerate(FORMATS):
+    for number, format_name in enumerate(formats_of(name)):
         for seed in (100 * number + number + each for each in SEEDS[::2]):
             operations = operations_of(name, seed)
             expected = check_linearizability(history_of(operations, MODELS[name].call_mix.initial), name)
@@ -133,7 +146,7 @@ def corrupt(operations, rng):
 @pytest.mark.parametrize("name", MODELS)
 def test_a_corrupted_field_is_refuted_or_valid_or_named_in_the_coverage(name, tmp_path):
     outcomes = set()
-    for number, format_name in enumerate(FORMATS):
+    for number, format_name in enumerate(formats_of(name)):
         for seed in (100 * number + 2 * each for each in SEEDS):
             corrupted = corrupt(operations_of(name, seed), random.Random(seed))
             try:
@@ -148,7 +161,7 @@ def test_a_corrupted_field_is_refuted_or_valid_or_named_in_the_coverage(name, tm
 
 
 @pytest.mark.parametrize("part", ["request", "response"])
-@pytest.mark.parametrize("name", MODELS)
+@pytest.mark.parametrize("name", sorted(MODELS.keys() - {"log"}))
 def test_an_unknown_field_of_a_request_or_response_is_never_upheld(name, part, tmp_path):
     operations = operations_of(name, 0)
     operations[3][part] = {"Mode": "b"}
