@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import inspect
-import threading
 from collections.abc import Callable
 from concurrent.futures import Future, wait
 from functools import partial
-from queue import SimpleQueue
 from typing import Any
 
 from ...histories.errors import UsageError
@@ -15,34 +13,9 @@ from ...histories.event import MISSING
 from ...histories.recorder import Recorder
 from ...specs.model import Call, Model, acknowledgements
 from ..plan import PlannedOperation
-from ..threads.client import format_result
+from ..threads.call_thread import CallThread
+from ..threads.client_verdicts import format_result
 from .node import Server
-
-
-class CallThread:
-    """A thread for calls that may never return. Unlike an executor, it does not keep Python from exiting."""
-
-    def __init__(self) -> None:
-        self._calls: SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None] = SimpleQueue()
-        threading.Thread(target=self._work, name="upheld client", daemon=True).start()
-
-    def submit(self, function: Callable[[], Any]) -> Future[Any]:
-        """Queue a call."""
-        future: Future[Any] = Future()
-        self._calls.put((function, future))
-        return future
-
-    def close(self) -> None:
-        """Stop the thread after the queued calls have returned."""
-        self._calls.put(None)
-
-    def _work(self) -> None:
-        while call := self._calls.get():
-            function, future = call
-            try:
-                future.set_result(function())
-            except BaseException as error:  # noqa: BLE001  # re-raised by `Future.result`
-                future.set_exception(error)
 
 
 def in_background(function: Callable[..., Any], *arguments: Any) -> Future[Any]:

@@ -7,15 +7,17 @@ requested fault is injected, one after another, with time to recover in between.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Final
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from ...histories.errors import MalformedHistory, UsageError, no_such
+from ...histories.event import Kind
 from ...histories.open_operation import freeze_for_recording
 from ...impl.node import MS, SECOND, Rng
-from ...specs.model import Call, acknowledgements, get_validate, is_pure, model_name
+from ...specs.model import Call, Model, acknowledgements, get_validate, is_pure, model_name
+from ...specs.workloads import WORKLOADS, Attempt, Client, Workload, workload_for
 from ..faults import FAULTS, PROFILES
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Fault, Plan, PlannedOperation
@@ -37,9 +39,6 @@ FAULTS_BY_NAME: Final[Mapping[str, Fault]] = {
 ACTIVE_KEYS: Final = 3
 OPERATIONS_PER_KEY: Final = 30
 """The operations per key. The key is then left alone until the final reads, so that no later write hides a lost one."""
-
-ELEMENT_ACTIONS: Final = frozenset({"contains", "count", "remove"})
-"""The actions that refer to a previously added value."""
 
 
 def fault_names(faults: str) -> dict[str, bool]:
@@ -101,7 +100,13 @@ def draw_operations(
         UsageError: The model does not accept the generated operations.
     """
     rng, nodes = SeededRng(stream(plan.seed, "operations")), plan.node_ids
-    draw = draw or _reads_and_writes(subject)
+    workload = plannable_workload(subject.model, subject.actions)
+    if draw is None and workload is not None and workload.initial_read is not None:
+        raise UsageError(
+            f"cannot generate operations for {model_name(subject.model)} without its initial value. "
+            "Pass `draw`, or a model instance that has one"
+        )
+    draw = draw or (_reads_and_writes(subject) if workload is None else _steps(workload, rng))
     count = max(1, round(rate * plan.phases.heal_ns / SECOND))
     calls = [draw(rng, number) for number in range(1, count + 1)]
     for call, at_ns in zip(calls, sorted(rng.below(plan.phases.heal_ns) for _ in calls), strict=True):
@@ -111,15 +116,52 @@ def draw_operations(
         if problem := _why_invalid(subject, Call(call.action, key, argument)):
             raise UsageError(f"cannot generate operations for {model_name(subject.model)}: {problem}. Pass `draw`")
         yield PlannedOperation(client, at_ns, call.action, key, argument, node)
+    frozen = [Call(call.action, freeze_for_recording(call.key), freeze_for_recording(call.argument)) for call in calls]
+    for read in _final_reads(subject, workload, frozen, rng):
+        for number in range(len(nodes)) if is_pure(subject.model, read, 1) else [rng.below(len(nodes))]:
+            yield PlannedOperation(number, plan.phases.final_ns, read.action, read.key, read.argument, nodes[number])
+
+
+def plannable_workload(model: Model[Any], actions: Collection[str]) -> Workload | None:
+    """Return the model's workload if its calls can be written into a plan, and otherwise None."""
+    declared = getattr(model, "workload", "")
+    kind = WORKLOADS.get(declared, declared)
+    workload = workload_for(model, actions) if getattr(kind, "is_plannable", False) else None
+    return workload if workload is not None and workload.is_plannable else None
+
+
+class _Planner(Client):
+    """A client that only collects calls. Their outcomes are not known yet."""
+
+    def perform(self, call: Call) -> Attempt:
+        self.attempts.append(Attempt(call, Kind.INFO))
+        return self.attempts[-1]
+
+
+def _steps(workload: Workload, rng: Rng) -> Callable[[Rng, int], Call]:
+    """Return a generator of the calls that one client of the workload makes."""
+    planner = _Planner(0, 1, rng.below)
+
+    def draw(_rng: Rng, number: int) -> Call:
+        while len(planner.attempts) < number:
+            workload.step(planner)
+        return planner.attempts[number - 1].call
+
+    return draw
+
+
+def _final_reads(subject: Subject, workload: Workload | None, calls: Sequence[Call], rng: Rng) -> list[Call]:
+    """Return reads that cover the writes among `calls`, whichever of them take effect."""
+    if workload is not None:
+        planner = _Planner(0, 1, rng.below)
+        workload.read_back(planner, [Attempt(call, Kind.INFO) for call in calls])
+        reads = [attempt.call for attempt in planner.attempts]
+        return [read for read in reads if read.argument is None] or reads  # a read of everything is enough
     writes = sum(call.action in acknowledgements(subject.model) for call in calls)
-    read_actions = tuple(
-        each for each in subject.actions if each not in ELEMENT_ACTIONS and not _why_invalid(subject, Call(each))
-    )
-    reader = Subject(make=subject.make, model=subject.model, actions=read_actions, perform=subject.perform)
-    for read in final_reads(reader, tuple(dict.fromkeys(freeze_for_recording(call.key) for call in calls)), writes + 1):
-        is_read_only = is_pure(subject.model, Call(read.action, read.key), 1)
-        for number in range(len(nodes)) if is_read_only else [rng.below(len(nodes))]:
-            yield PlannedOperation(number, plan.phases.final_ns, read.action, read.key, node=nodes[number])
+    actions = tuple(each for each in subject.actions if not _why_invalid(subject, Call(each)))
+    reader = Subject(make=subject.make, model=subject.model, actions=actions, perform=subject.perform)
+    keys: tuple[Any, ...] = tuple(dict.fromkeys(call.key for call in calls))
+    return [Call(read.action, read.key, read.argument) for read in final_reads(reader, keys, writes + 1)]
 
 
 def _why_invalid(subject: Subject, call: Call) -> str:
@@ -140,8 +182,6 @@ def _reads_and_writes(subject: Subject) -> Callable[[Rng, int], Call]:
     def draw(rng: Rng, number: int) -> Call:
         action = rng.choice(rng.choice([actions for actions in (writes, reads) if actions]))
         key = f"k{number // OPERATIONS_PER_KEY + rng.below(ACTIVE_KEYS)}" if KEYED & subject.model.actions else None
-        if action in ELEMENT_ACTIONS:
-            return Call(action, key, max(1, written[key] - rng.below(10)))
         written[key] += action in writes
         return Call(action, key, make_operation(subject, action, 0, key, written[key]).argument)
 

@@ -5,23 +5,33 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
+from typing import Any, Final
 
 import msgspec
 
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
+from ...checkers.coverage import add_entries
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, finding_fields
+from ...histories.coverage import CoverageEntry
+from ...histories.event import Kind
 from ...histories.files import read_history
 from ...histories.formats import trace
+from ...histories.history import History
 from ...histories.trace import Trace
-from ...specs.model import Model, acknowledgements, model_name
+from ...histories.values import identity
+from ...specs.model import Call, Model, acknowledgements, is_pure, model_name
+from ...specs.objects.cell import present
+from ...specs.workloads import WORKLOADS
 from ..campaigns.store import write_atomically
 from ..modules import display_path
-from ..threads.client import qualify_verdict
+from ..threads.client_verdicts import FINAL_READS, final_reads_entry, qualify_verdict, unsuccessful_actions
 from .explain import explain_with_faults, format_fault
 from .generation import FAULTS_BY_NAME, fault_names
 from .run import LiveRun
+
+TRIES_MIN: Final = 10
+"""The number of tries from which an action that never succeeded is unchecked. Faults can explain fewer."""
 
 
 def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Mapping[str, str]) -> Verdict:
@@ -35,9 +45,9 @@ def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Map
     """
     history, folder = read_history(run.path), run.path.parent
     reads = any(each.action not in acknowledgements(model) for each in run.plan.operations)
-    verdict = _with_faults(
-        qualify_verdict(assess(history, question).verdict, history, run.results, reads=reads), run, left_out
-    )
+    entries = [*unsuccessful_actions(history, tries_min=TRIES_MIN), _final_reads_entry(run, history, model)]
+    verdict = add_entries(assess(history, question).verdict, entries, accept=question.accept)
+    verdict = _with_faults(qualify_verdict(verdict, history, run.results, reads=reads), run, left_out)
     notes = run.targets.network.bypasses[:1]
     if notes:
         verdict = _make_undecided(verdict, "some traffic bypassed the proxy")
@@ -58,8 +68,33 @@ def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Map
     return verdict
 
 
+def _final_reads_entry(run: LiveRun, history: History, model: Model[Any]) -> CoverageEntry:
+    """Return the entry for the acknowledged writes. Those to a key count as covered once any node has served its reads.
+
+    A removal may fail once the object is empty, so one that succeeds is enough.
+    """
+    declared = getattr(model, "workload", "")
+    workload = WORKLOADS.get(declared, declared)
+    write_actions = getattr(workload, "write_actions", None) or acknowledgements(model)
+    if workload is WORKLOADS["lock"]:
+        return CoverageEntry(kind="run", name=FINAL_READS, treatment="ignored", reason="a lock holds no data to read")
+    read = {identity(each.key) for each in run.read}
+    succeeded = {identity((each.action, each.key, each.argument)) for each in run.read}
+    failed = {
+        identity(each.key) for each in run.unread if identity((each.action, each.key, each.argument)) not in succeeded
+    }
+    uncovered = sum(
+        each.outcome is Kind.OK
+        and each.action in write_actions
+        and (identity(each.key) not in read or identity(each.key) in failed)
+        and not is_pure(model, Call(each.action, each.key, each.argument), present(each.result))
+        for each in history.operations
+    )
+    return final_reads_entry(uncovered, have_failed=bool(failed), remedy="raise `recovery` to wait longer")
+
+
 def _with_faults(verdict: Verdict, run: LiveRun, left_out: Mapping[str, str]) -> Verdict:
-    """Add the fault notes. Upheld requires that each requested kind of fault had an effect and each key was read."""
+    """Add the fault notes. Upheld requires that each requested kind of fault had an effect."""
     explicit = [
         FAULTS_BY_NAME[name].fault for name, is_explicit in fault_names(run.plan.profile).items() if is_explicit
     ]
@@ -82,10 +117,6 @@ def _with_faults(verdict: Verdict, run: LiveRun, left_out: Mapping[str, str]) ->
     if isinstance(verdict, Refuted):
         explanation = explain_with_faults(verdict.anomaly, run.faults)
         return replace(verdict, anomaly=replace(verdict.anomaly, explanation=explanation))
-    if {read.key for read in run.unread} - {read.key for read in run.read}:
-        return _make_undecided(
-            verdict, "some final reads failed on every node, so writes may be lost; raise `recovery` to wait longer"
-        )
     if missing or (left_out and not fired):
         return _make_undecided(verdict, f"the servers were never affected by {', '.join(missing or left_out)}")
     return verdict

@@ -2,26 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
-from concurrent.futures import ThreadPoolExecutor
+import inspect
+import re
+import shlex
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Any, Final
+from typing import Any
 
 from ...checkers.assess import assess
-from ...checkers.verdict import Undecided, Verdict, finding_fields
-from ...histories.errors import UsageError
-from ...histories.event import MISSING, PHASES, Event, Kind
+from ...checkers.coverage import add_entries
+from ...checkers.verdict import Refuted, Undecided, Verdict
+from ...histories.coverage import CoverageEntry
+from ...histories.errors import MalformedHistory, UsageError
+from ...histories.event import MISSING, Missing
 from ...histories.files import read_history
-from ...histories.history import Header, History
-from ...histories.recorder import Recorder, record
-from ...histories.values import freeze, to_json
-from ...specs.model import Call, Model, acknowledgements
+from ...histories.history import Header
+from ...histories.open_operation import describe_exception, freeze_for_recording
+from ...histories.recorder import record
+from ...histories.values import Value, to_json
+from ...specs.model import Call, Model, acknowledgements, get_with_initial, model_name
 from ...specs.objects import model_named
-from ..randomness import SeededRng, stream
-from .plan import ThreadOperation, draw
-from .subject import Subject
+from ...specs.workloads import Workload, workload_for
+from ...specs.workloads.base import FILLED_SIZE_MAX
+from .call_thread import CallThread
+from .client_run import ClientRun, RecordingClient
+from .client_verdicts import final_reads_entry, qualify_verdict, unsuccessful_actions
 
 
 def exercise(
@@ -34,13 +41,17 @@ def exercise(
     seed: int = 0,
     definite: tuple[type[BaseException], ...] = (),
     path: Path | str | None = None,
+    initial: Any = MISSING,
+    timeout: float = 10.0,
+    accept: Collection[str] = (),
 ) -> Verdict:
     """Run concurrent clients against a system, as fast as it responds, and check the history for linearizability.
 
         exercise(lambda call: ask_server(call.action, call.key, call.argument), "kv")
 
-    The verdict's notes show when operations succeeded, and how long before the end the last one did. The verdict is
-    undecided if no operation succeeded, or if all returned the same result.
+    The clients run the model's workload: first in turns, then all at once, and then one of them reads everything back.
+    The verdict is undecided instead of upheld if an action never succeeded, if the final reads miss an acknowledged
+    write, if a call did not return, or if all operations returned the same result.
 
     Args:
         invoke: Performs an operation and returns its result. `call.process` identifies the client, which is useful for
@@ -48,127 +59,117 @@ def exercise(
         model: The model to check against.
         actions: The model actions that the system supports. Default: all.
         clients: The number of clients. Each is a thread.
-        operations: The maximum number of operations per client.
+        operations: The approximate number of operations per client while all run at once.
         seed: The random seed for the operations. It does not control their timing.
         definite: Exceptions that mean the operation had no effect.
         path: The file in which to record the history. By default it is not saved.
+        initial: The initial value, as for `--initial`: the contents of the object, or its size if the model has one.
+        timeout: Seconds after which a client whose call has not returned is stopped.
+        accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
 
     Raises:
-        UsageError: A result is not a JSON value, or a recording already exists at `path`.
+        UsageError: An argument is invalid, a result is not a JSON value, or a recording already exists at `path`.
     """
-    resolved_model = model_named(model) if isinstance(model, str) else model
-    subject = Subject(
-        make=lambda: None,
-        model=resolved_model,
-        actions=tuple(sorted(resolved_model.actions if actions is None else actions)),
-        perform=lambda _, call: invoke(call),
-    )
-    program = draw(subject, SeededRng(stream(seed, "exercise")), threads=clients, operations=operations)
+    if clients < 1 or operations < 1 or not timeout > 0:
+        raise UsageError(f"clients, operations and timeout must be above 0, got {clients}, {operations} and {timeout}")
+    if inspect.iscoroutinefunction(invoke):
+        raise UsageError("the client is async; give a plain function, which may call asyncio.run")
+    accept = [accept] if isinstance(accept, str) else accept
+    initial = freeze_for_recording(initial)
+    workload = workload_for(_with_initial(model, initial), actions)
+    entries = []
+    if workload.initial_read is not None:
+        initial = _read_initial(invoke, workload, workload.initial_read, timeout)
+        workload = workload_for(_with_initial(model, initial), actions)
+        reason = f"taken from a first read: {to_json(initial)}"
+        entries.append(
+            CoverageEntry(kind="initial", name="value", treatment="interpreted", reason=reason, remedy="pass initial=")
+        )
     with TemporaryDirectory() as folder:
         file = path or Path(folder) / "history.jsonl"
-        header = Header(model=model if isinstance(model, str) else None, seed=seed)
-        with record(file, header=header, definite=definite) as recorder, ThreadPoolExecutor(clients) as pool:
-            schedule = [
-                [each for each in program if each.thread == client and not each.last] for client in range(clients)
-            ]
-            running = [pool.submit(_run_client, subject, recorder, client_operations) for client_operations in schedule]
-            results = [each for client in running for each in client.result()]
-            results += _run_client(subject, recorder, [each for each in program if each.last])
+        header = Header(model=model if isinstance(model, str) else None, seed=seed, initial=initial)
+        with record(file, header=header, definite=definite, fsync="close" if path else "never") as recorder:
+            pool = [RecordingClient(invoke, workload, recorder, number, clients, seed) for number in range(clients)]
+            run = ClientRun(workload, pool, timeout)
+            run.perform(operations)
         history = read_history(file)
-        reads = not acknowledgements(resolved_model).keys() >= set(subject.actions)
-        return qualify_verdict(assess(history, model=resolved_model).verdict, history, results, reads=reads)
+        if not len(history):
+            raise UsageError(f"no operation can be made with only {', '.join(sorted(workload.actions))}; add an action")
+        verdict = assess(history, model=workload.model, accept=accept).verdict
+        entries += [*unsuccessful_actions(history), *_run_entries(run, workload, timeout)]
+        results = [result for client in pool for result in client.results]
+        reads = not acknowledgements(workload.model).keys() >= workload.actions
+        verdict = qualify_verdict(add_entries(verdict, entries, accept=accept), history, results, reads=reads)
+    return _with_hints(verdict, model, initial)
 
 
-def _run_client(subject: Subject, recorder: Recorder, schedule: Sequence[ThreadOperation]) -> list[str]:
-    """Perform one client's operations and return their results. Errors are recorded, and the client continues."""
-    results = []
-    for planned in schedule:
-        argument = MISSING if planned.argument is None else planned.argument
-        call = Call(planned.action, planned.key, planned.argument, planned.thread)
-        try:
-            with recorder.operation(
-                process=planned.thread, action=planned.action, key=planned.key, argument=argument
-            ) as operation:
-                result = subject.perform(None, call)
-                operation.result = subject.to_value(planned.action, result)
-        except UsageError:
-            raise
-        except Exception:  # noqa: BLE001, S112  # the recorder has recorded the error
-            continue
-        results.append(format_result(result))
-    return results
-
-
-# --- vacuity: a server that is down, or that always returns the same result, contradicts no model
-
-
-SLICES: Final = 10
-"""The number of equal time slices in which successful operations are counted."""
-
-
-def format_result(result: Any) -> str:
-    """Return a canonical string for a result, so that equal results compare equal."""
+def _with_initial(model: Model[Any] | str, initial: Value | Missing) -> Model[Any]:
+    """Return the model with the initial value, or raise `UsageError` if it does not take it."""
+    resolved = model_named(model) if isinstance(model, str) else model
+    if isinstance(initial, Missing):
+        return resolved
+    with_initial = get_with_initial(resolved)
     try:
-        return to_json(freeze(result))
-    except Exception:  # noqa: BLE001  # an acknowledgment may be any object
-        return repr(result)
+        started = resolved if with_initial is None else with_initial(initial)
+        started.initial()
+    except MalformedHistory as problem:
+        raise UsageError(f"invalid initial value: {problem}") from problem
+    if started is resolved:
+        raise UsageError(f"the model {model_name(resolved)} takes no initial value, or has one already; omit initial=")
+    return started
 
 
-def qualify_verdict(verdict: Verdict, history: History, results: Collection[str], *, reads: bool) -> Verdict:
-    """Add success statistics to a verdict, and make it undecided if the run proves nothing.
-
-    Args:
-        verdict: The checker's verdict on `history`.
-        history: The client history, with times.
-        results: The raw result of each successful operation, even if the history omits it.
-        reads: Whether some operations return more than an acknowledgment.
-    """
-    completions = [
-        event for event in history if event.kind is not Kind.INVOKE and event.process not in {"nemesis", PHASES}
-    ]
-
-    reason = _why_vacuous(results, completions, reads=reads)
-    if reason:
-        fields = finding_fields(verdict, consistency="", evidence={}, notes=())
-        verdict = Undecided(f"nothing was proven: {reason}", is_vacuous=True, **fields)
-    if isinstance(verdict, Undecided) and verdict.is_vacuous:
-        error = next((event.error for event in completions if event.error is not None), None)
-        verdict = replace(verdict, reason=verdict.reason + (f"; the first error: {error}" if error else ""))
-    return _with_successes(verdict, history[0].time or 0, completions)
+def _read_initial(invoke: Callable[[Call], Any], workload: Workload, read: Call, timeout_s: float) -> Value:
+    """Ask the system for its initial value, or raise `UsageError`."""
+    problem = f"`actions` has no {read.action}"
+    if read.action in workload.actions:
+        thread = CallThread()
+        future = thread.submit(lambda: invoke(Call(read.action, read.key, read.argument, 0)))
+        thread.close()
+        try:
+            value: Value = freeze_for_recording(future.result(timeout_s))
+        except Exception as error:  # noqa: BLE001  # the user's function may raise anything
+            problem = f"{read.action} raised {describe_exception(error)}"
+        else:
+            if value:
+                return value
+            problem = f"{read.action} returned {to_json(value)}"
+    raise UsageError(
+        f"the initial value of the {model_name(workload.model)} is unknown, since {problem}; pass initial="
+    )
 
 
-def _why_vacuous(results: Collection[str], completions: Sequence[Event], *, reads: bool) -> str:
-    """Return the reason why the results prove nothing under any model, or ""."""
-    if not results:
-        return f"none of {len(completions)} operations succeeded"
-    if reads and len(set(results)) == 1:
-        return (
-            f"every operation returned {next(iter(results))}, {len(results)} times; "
-            "does the function return the system's response?"
+def _run_entries(run: ClientRun, workload: Workload, timeout_s: float) -> Iterator[CoverageEntry]:
+    yield final_reads_entry(
+        run.uncovered, have_failed=run.have_reads_failed, remedy="return None instead of raising if nothing is there"
+    )
+    if run.stuck:
+        yield CoverageEntry(
+            kind="run",
+            name="timeouts",
+            treatment="unchecked",
+            reason=f"{run.stuck[0].action} did not return within {timeout_s:g} s, so its client stopped",
+            count=len(run.stuck),
+            remedy="look for a deadlock or a lost element, or raise timeout=",
         )
-    return ""
-
-
-def _with_successes(verdict: Verdict, begin_ns: int, completions: Sequence[Event]) -> Verdict:
-    """Add the times of successful operations. A system that stopped responding was only tested until then."""
-    times = [event.time or 0 for event in completions if event.kind is Kind.OK]
-    end_ns, last_ns = completions[-1].time or 0, max(times, default=begin_ns)
-    slice_ns, silent_ns = (end_ns - begin_ns) // SLICES + 1, end_ns - last_ns
-    counts = [0] * SLICES
-    for time_ns in times:
-        counts[(time_ns - begin_ns) // slice_ns] += 1
-    over_time = f"operations that succeeded in each tenth of the run: {' '.join(map(str, counts))}"
-    notes = [over_time + (f"; none in the last {format_seconds(silent_ns)}" if silent_ns > slice_ns else "")]
-    unsuccessful = [event for event in completions if (event.time or 0) > last_ns]
-    if len(unsuccessful) > 1:
-        notes.append(
-            f"nothing succeeded in the last {format_seconds(silent_ns)}, in which {len(unsuccessful)} operations were tried: "
-            f"the verdict covers what came before; the first error after that: {unsuccessful[0].error}"
+    if workload.size > FILLED_SIZE_MAX:
+        yield CoverageEntry(
+            kind="run",
+            name="capacity",
+            treatment="unchecked",
+            reason=f"the size of {workload.size:,} was not tested",
+            remedy=f"configure the system with a size of at most {FILLED_SIZE_MAX:,}",
         )
-    evidence = {**verdict.evidence, "successes": counts, "slice_ns": slice_ns, "silent_ns": silent_ns}
-    return replace(verdict, evidence=evidence, notes=(*verdict.notes, *(notes if times else ())))
 
 
-def format_seconds(time_ns: int) -> str:
-    """Format a duration, as in `1.250 s`."""
-    return f"{time_ns / 1_000_000_000:.3f} s"
+def _with_hints(verdict: Verdict, model: Model[Any] | str, initial: Value | Missing) -> Verdict:
+    """Name the keywords of `exercise` that the user may need, in place of options of the command line."""
+    if isinstance(verdict, Undecided):
+        reason = re.sub(
+            r"--accept (.+)$", lambda match: f"accept={shlex.split(match[1])[0].split(',')}", verdict.reason
+        )
+        return replace(verdict, reason=reason)
+    is_sized = isinstance(model, str) and getattr(model_named(model), "is_sized", False)
+    if isinstance(verdict, Refuted) and is_sized and isinstance(initial, Missing):
+        return replace(verdict, notes=(*verdict.notes, f"no size was given for the {model}; pass it as initial="))
+    return verdict

@@ -42,6 +42,7 @@ class PriorityQueue(Bag):
     """
 
     name: ClassVar = "priority-queue"
+    workload: ClassVar[str] = "priority-queue"
     tells_all: ClassVar = False
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = container_anomalies("enqueue", "dequeue", is_fifo=False)
 

@@ -54,6 +54,7 @@ class Bank(BuiltinModel):
     actions: ClassVar = frozenset({"read", "transfer"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"transfer": True}
     is_guessable: ClassVar = True
+    workload: ClassVar[str] = "bank"
     call_mix: ClassVar = CallMix(
         random_call=_random_call,
         read="read",

@@ -55,6 +55,8 @@ class BuiltinModel(AliasedModel):
         name: The name for `--model` and for history headers.
         actions: The model's actions.
         call_mix: The calls that `upheld generate` makes.
+        workload: The name of the workload that `exercise` runs (see `specs/workloads/`). By default one is derived from
+            `call_mix`.
         anomalies: The anomalies that `upheld generate` can plant, by name.
         is_sized: Whether the initial value is a size, which `upheld generate --size` sets.
         is_guessable: Whether a history's actions suffice to select this model. They do not if other objects have the same
@@ -66,6 +68,7 @@ class BuiltinModel(AliasedModel):
     name: ClassVar[str]
     actions: ClassVar[frozenset[str]]
     call_mix: ClassVar[CallMix]
+    workload: ClassVar[str] = ""
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {}
     is_sized: ClassVar[bool] = False
     is_guessable: ClassVar[bool] = False

@@ -67,6 +67,7 @@ class BlockingQueue(BoundedQueue):
     """A FIFO queue whose `enqueue` blocks while it is full and whose `dequeue` blocks while it is empty; `peek` never blocks."""
 
     name: ClassVar = "blocking-queue"
+    workload: ClassVar[str] = "blocking-queue"
     acknowledgements: ClassVar[Mapping[str, Value]] = Queue.acknowledgements
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"phantom": _phantom}
 

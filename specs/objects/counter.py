@@ -29,6 +29,7 @@ class Counter(BuiltinModel):
     adds_up: ClassVar = True
     actions: ClassVar = frozenset({"add", "read"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"add": None}
+    workload: ClassVar[str] = "counter"
     call_mix: ClassVar = CallMix(
         random_call=_random_call, read="read", change=lambda _, key, __, state: Call("add", key, state + 1)
     )

@@ -42,6 +42,7 @@ class ElementSet(BuiltinModel):
     actions: ClassVar = frozenset({"add", "contains", "remove", "read"})
     steps_tell: ClassVar = True
     acknowledgements: ClassVar[Mapping[str, Value]] = {"add": None, "remove": None}
+    workload: ClassVar[str] = "set"
     call_mix: ClassVar = CallMix(random_call=_random_call, read="read", change=with_number("add"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": stale_read}
 

@@ -46,6 +46,7 @@ class KeyValue(BuiltinModel):
     synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "delete": ("del", "remove", "unset", "erase", "unlink", "hdel")
     }
+    workload: ClassVar[str] = "cells"
     call_mix: ClassVar = CallMix(
         random_call=_random_call, read="get", change=lambda _, key, number, __: Call("put", key, str(number))
     )

@@ -33,6 +33,7 @@ class Log(BuiltinModel):
     name: ClassVar = "log"
     actions: ClassVar = frozenset({"append", "read"})
     takes_raw_history: ClassVar = True  # inference would treat offsets as keys and acknowledgements
+    workload: ClassVar[str] = "log"
     call_mix: ClassVar = CallMix(random_call=_random_call, change=with_number("append"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"duplicate": _same_offset}
 

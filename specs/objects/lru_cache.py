@@ -38,6 +38,7 @@ class LruCache(BuiltinModel):
     actions: ClassVar = frozenset({"get", "put"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"put": None}
     is_sized: ClassVar = True
+    workload: ClassVar[str] = "cache"
     call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("put"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": _stale_read}
 

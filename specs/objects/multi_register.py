@@ -66,6 +66,7 @@ class MultiRegister(BuiltinModel):
     actions: ClassVar = frozenset({"txn"})
     steps_tell: ClassVar = True
     is_guessable: ClassVar = True
+    workload: ClassVar[str] = "transactions"
     call_mix: ClassVar = CallMix(
         random_call=_random_call,
         read="txn",

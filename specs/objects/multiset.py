@@ -30,6 +30,7 @@ class Multiset(BuiltinModel):
     sums: ClassVar = (("the count", 0),)
     actions: ClassVar = frozenset({"add", "count", "remove"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"add": None, "remove": True}
+    workload: ClassVar[str] = "multiset"
     call_mix: ClassVar = CallMix(random_call=_random_call, change=with_number("add"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"lost-element": _lost_element}
 

@@ -38,6 +38,7 @@ class Mutex(BuiltinModel):
         "acquire": ("lock", "try-lock", "try-acquire", "trylock", "lock-interruptibly", "acquire-uninterruptibly"),
         "release": ("unlock",),
     }
+    workload: ClassVar[str] = "lock"
     call_mix: ClassVar = Semaphore.call_mix
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = Semaphore.anomalies
 

@@ -46,6 +46,7 @@ class Queue(BuiltinModel):
         "enqueue": ("enq", "offer", "publish", "produce"),
         "dequeue": ("deq", "take", "consume", "receive", "recv"),
     }
+    workload: ClassVar[str] = "container"
     call_mix: ClassVar = _call_mix("enqueue", "dequeue")
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = container_anomalies("enqueue", "dequeue", is_fifo=True)
 

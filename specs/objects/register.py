@@ -42,6 +42,7 @@ class Register(BuiltinModel):
             *("get-and-set", "getset", "swap", "exchange"),
         ),
     }
+    workload: ClassVar[str] = "cells"
     call_mix: ClassVar = CallMix(random_call=_random_call, read="read", change=with_number("write"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = READ_ANOMALIES
 

@@ -32,6 +32,7 @@ class Semaphore(BuiltinModel):
     actions: ClassVar = frozenset({"acquire", "release"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"acquire": True, "release": True}
     is_sized: ClassVar = True
+    workload: ClassVar[str] = "lock"
     call_mix: ClassVar = CallMix(random_call=_random_call, change=without_argument("acquire"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"double-acquire": double_acquire}
 

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from upheld import Call, exercise
-from upheld.checkers.verdict import Undecided, Upheld
+from upheld.checkers.verdict import Refuted, Undecided, Upheld
 
 ACTIONS = ("get", "put")
 
@@ -58,8 +58,16 @@ def test_of_a_server_that_refuses_everything_for_certain_nothing_is_proven() -> 
 @pytest.mark.parametrize(
     ("answer", "told"), [(None, "null"), ("OK", '"OK"'), ({"error": "no leader"}, '{"error":"no leader"}')]
 )
-def test_a_server_that_answers_everything_alike_proves_nothing(answer: Any, told: str) -> None:
-    assert f"every operation returned {told}, " in nothing_proven(invoke=lambda _: answer)
+def test_a_server_that_answers_everything_alike_is_refuted_with_a_hint(answer: Any, told: str) -> None:
+    verdict = exercise(lambda _: answer, "kv", actions=ACTIONS, operations=5)
+    assert isinstance(verdict, Refuted)
+    assert any(note.startswith(f"every operation returned {told}, ") for note in verdict.notes)
+
+
+def test_equal_results_that_the_model_allows_prove_nothing() -> None:
+    verdict = exercise(lambda _: None, "lossy-map", operations=5)
+    assert isinstance(verdict, Undecided)
+    assert verdict.reason.startswith("nothing was proven: every operation returned null, ")
 
 
 def test_it_is_told_how_many_operations_succeeded_in_each_part_of_the_run() -> None:
@@ -81,7 +89,7 @@ def test_of_a_server_that_dies_the_verdict_covers_what_came_before_and_says_sinc
         time.sleep(0.005)
         raise ConnectionResetError("gone")
 
-    verdict = exercise(dies, "kv", actions=ACTIONS)
+    verdict = exercise(dies, "kv", actions=ACTIONS, accept=["final-reads"])
     assert isinstance(verdict, Upheld)
     assert verdict.evidence["successes"][-1] == 0
     silent_s = verdict.evidence["silent_ns"] / 1e9

@@ -165,3 +165,13 @@ def test_a_seed_draws_every_fault_that_is_named_one_after_the_other(nodes):
         assert (faults, {fault.fault for fault in faults}) == (again, set(ACTIONS))
         assert [*times, plan.phases.heal_ns] == sorted([*times, plan.phases.heal_ns])
         assert not any(FAULTS[fault.fault].problem(fault) for fault in faults if fault.fault in FAULTS)
+
+
+def test_an_action_that_only_raises_programming_errors_is_not_upheld():
+    def without_delete(call, server):
+        return {"get": ask, "put": ask}[call.action](call, server)
+
+    with cluster(KV, nodes=1) as servers:
+        verdict = servers.exercise(without_delete, "kv", **BRIEFLY | {"actions": ["get", "put", "delete"]})
+    assert isinstance(verdict, Undecided)
+    assert [entry.name for entry in verdict.coverage.unchecked] == ["delete"]

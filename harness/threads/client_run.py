@@ -1,0 +1,190 @@
+"""Runs a workload with one thread per client, and records the history."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Mapping
+from concurrent.futures import FIRST_EXCEPTION, Future, wait
+from functools import partial
+from typing import Any, Final
+
+from ...histories.errors import UsageError
+from ...histories.event import MISSING, Kind, Missing
+from ...histories.recorder import Recorder
+from ...histories.values import Value, freeze
+from ...specs.model import Call, acknowledgements
+from ...specs.workloads import Attempt, Client, Workload
+from ..randomness import SeededRng, stream
+from .call_thread import CallThread
+from .client_verdicts import format_result
+
+BLOCKED_AFTER_S: Final = 0.3
+"""The time after which a turn that may block is taken to be blocked, and the next turn starts."""
+
+POLL_S: Final = 0.05
+TRIES_MAX: Final = 10
+"""The number of tries for a final read. After one has used them all, the others get two."""
+
+RETRY_DELAY_S: Final = 0.01
+IDLE_STEPS_MAX: Final = 100
+"""The number of consecutive steps without a call after which a client stops."""
+
+CONDITIONAL: Final = frozenset({"acquire", "cas"})
+"""The actions for which None may mean either outcome. It is recorded as null and left to the interpretation step."""
+
+
+class _StoppedError(Exception):
+    """Ends the work of a client that was given up."""
+
+
+class RecordingClient(Client):
+    """A client that calls the user's function on its own thread.
+
+    Attributes:
+        results: The result of each successful operation, as text.
+        open_call: The call in progress and the time at which it began, or None.
+        is_stopped: Whether the client must make no more calls.
+        has_given_up: Whether a call failed in all of its tries.
+    """
+
+    def __init__(
+        self,
+        invoke: Callable[[Call], Any],
+        workload: Workload,
+        recorder: Recorder,
+        number: int,
+        clients: int,
+        seed: int,
+    ) -> None:
+        super().__init__(number, clients, SeededRng(stream(seed, "exercise", str(number))).below)
+        self._invoke, self._workload, self._recorder = invoke, workload, recorder
+        self.thread = CallThread()
+        self.results: list[str] = []
+        self.open_call: tuple[Call, float] | None = None
+        self.is_stopped = self.has_given_up = False
+
+    def perform(self, call: Call) -> Attempt:
+        """Try the call once and record it.
+
+        Raises:
+            UsageError: The result is not a JSON value, or cannot be recorded.
+        """
+        if self.is_stopped:
+            raise _StoppedError
+        argument = MISSING if call.argument is None else call.argument
+        try:
+            with self._recorder.operation(
+                process=self.number, action=call.action, key=call.key, argument=argument
+            ) as operation:
+                process = operation.process if self._workload.by_process else self.number
+                self.open_call = call, time.monotonic()
+                result = self._invoke(Call(call.action, call.key, call.argument, process))
+                operation.result = self._to_value(call.action, result)
+        except UsageError:
+            raise
+        except Exception as error:  # noqa: BLE001  # the recorder has recorded the error
+            attempt = Attempt(call, operation.failure(error))
+        else:
+            attempt = Attempt(call, Kind.OK, operation.result)
+            self.results.append(format_result(result))
+        finally:
+            self.open_call = None
+        self.attempts.append(attempt)
+        return attempt
+
+    def insist(self, call: Call) -> Attempt:
+        attempt = self.perform(call)
+        for _ in range(1 if self.has_given_up else TRIES_MAX - 1):
+            if attempt.is_ok:
+                break
+            time.sleep(0 if self.has_given_up else RETRY_DELAY_S)
+            attempt = self.perform(call)
+        self.has_given_up |= not attempt.is_ok
+        return attempt
+
+    def _to_value(self, action: str, result: Any) -> Value | Missing:
+        """Convert a result to its value in the history. A mere acknowledgement has none."""
+        if not self._workload.has_result(action):
+            return MISSING
+        if result is None and action in acknowledgements(self._workload.model) and action not in CONDITIONAL:
+            return MISSING  # such as a release that returns nothing
+        try:
+            return freeze(result)
+        except Exception as error:
+            raise UsageError(f"{action} returned {result!r}, which is not a JSON value; convert it first") from error
+
+
+class ClientRun:
+    """One run of a workload.
+
+    A client whose call does not return within `timeout_s` is stopped, and its operation stays pending.
+
+    Attributes:
+        stuck: The calls that did not return in time.
+        uncovered: The number of acknowledged writes that the final reads did not cover.
+        have_reads_failed: Whether a final read failed or could not be made.
+    """
+
+    def __init__(self, workload: Workload, clients: list[RecordingClient], timeout_s: float) -> None:
+        self._workload, self._clients, self._timeout_s = workload, clients, timeout_s
+        self.stuck: list[Call] = []
+        self.uncovered, self.have_reads_failed = 0, False
+
+    def perform(self, operations: int) -> None:
+        """Run all phases, with about `operations` calls per client in the concurrent one."""
+        try:
+            self._open()
+            self._wait(self._start(partial(self._run_steps, operations=operations), *self._clients))
+            self._wait(self._start(self._workload.closing, *self._running()[:1]))
+            self._read_back()
+        finally:
+            for client in self._clients:
+                client.is_stopped = True
+                client.thread.close()
+
+    def _open(self) -> None:
+        started: dict[Future[Any], RecordingClient] = {}
+        for turn in self._workload.opening(len(self._clients)):
+            current = self._start(turn.act, self._clients[turn.client % len(self._clients)])
+            started |= current
+            if turn.may_block:
+                wait(current, BLOCKED_AFTER_S)
+            else:
+                self._wait(current)
+        self._wait(started)
+
+    def _run_steps(self, client: Client, operations: int) -> None:
+        end, idle_steps = len(client.attempts) + operations, 0
+        while (before := len(client.attempts)) < end and idle_steps < IDLE_STEPS_MAX:
+            self._workload.step(client)
+            idle_steps = idle_steps + 1 if len(client.attempts) == before else 0
+        self._workload.finish(client)
+
+    def _read_back(self) -> None:
+        attempts = [attempt for client in self._clients for attempt in client.attempts]
+        self.uncovered = sum(each.is_ok and self._workload.may_have_written(each) for each in attempts)
+        self.have_reads_failed = True
+        for reader in self._running()[:1]:
+            reader.has_given_up = False
+            (future,) = started = self._start(partial(self._workload.read_back, attempts=attempts), reader)
+            self._wait(started)
+            if not reader.is_stopped:
+                self.uncovered, self.have_reads_failed = future.result(), reader.has_given_up
+
+    def _running(self) -> list[RecordingClient]:
+        return [client for client in self._clients if not client.is_stopped]
+
+    def _start(self, act: Callable[[Client], Any], *clients: RecordingClient) -> dict[Future[Any], RecordingClient]:
+        return {client.thread.submit(partial(act, client)): client for client in clients}
+
+    def _wait(self, started: Mapping[Future[Any], RecordingClient]) -> None:
+        """Wait until each client has finished or is stopped, and raise the first error of a client's thread."""
+        pending = set(started)
+        while pending := {future for future in pending if not started[future].is_stopped}:
+            done, pending = wait(pending, POLL_S, FIRST_EXCEPTION)
+            for future in done:
+                future.result()
+            for client in self._running():
+                if (call := client.open_call) is not None and time.monotonic() - call[1] > self._timeout_s:
+                    client.is_stopped = True
+                    self.stuck.append(call[0])

@@ -1,0 +1,60 @@
+"""Workloads: the calls that clients make to a real system, and the final reads that cover their writes.
+
+A model names its workload in the attribute `workload`. One that names none gets a workload derived from its `call_mix`,
+or else from its `step`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Any, Final
+
+from ...histories.errors import UsageError, no_such
+from ..model import Model, model_name
+from .base import Attempt, Client, Turn, Workload
+from .cells import CacheWorkload, CellWorkload, TransactionWorkload
+from .containers import BlockingQueueWorkload, ContainerWorkload, LogWorkload, PriorityQueueWorkload
+from .derived import DerivedWorkload
+from .locks import LockWorkload
+from .totals import BankWorkload, CounterWorkload, MultisetWorkload, SetWorkload
+
+__all__ = ["WORKLOADS", "Attempt", "Client", "Turn", "Workload", "workload_for"]
+
+WORKLOADS: Final[Mapping[str, type[Workload]]] = {
+    "bank": BankWorkload,
+    "blocking-queue": BlockingQueueWorkload,
+    "cache": CacheWorkload,
+    "cells": CellWorkload,
+    "container": ContainerWorkload,
+    "counter": CounterWorkload,
+    "lock": LockWorkload,
+    "log": LogWorkload,
+    "multiset": MultisetWorkload,
+    "priority-queue": PriorityQueueWorkload,
+    "set": SetWorkload,
+    "transactions": TransactionWorkload,
+}
+"""The standard workloads by name."""
+
+
+def workload_for(model: Model[Any], actions: Collection[str] | None = None) -> Workload:
+    """Return a new workload for one run, restricted to `actions` (default: all of the model).
+
+    A standard workload is used only if it knows all of the actions, since a subclass of a model may add its own.
+
+    Raises:
+        UsageError: There are no actions, the model lacks one of them, or it names an unknown workload.
+    """
+    chosen = frozenset(model.actions if actions is None else actions)
+    if isinstance(actions, str) or not chosen:
+        raise UsageError(f"actions is {actions!r}; give a list with some of {', '.join(sorted(model.actions))}")
+    if unknown := sorted(chosen - model.actions):
+        raise no_such("action", unknown[0], sorted(model.actions), of=model_name(model))
+    declared = getattr(model, "workload", "")
+    if isinstance(declared, type) and issubclass(declared, Workload):
+        return declared(model, chosen)
+    if declared and declared not in WORKLOADS:
+        raise no_such("workload", str(declared), sorted(WORKLOADS))
+    if declared and chosen <= WORKLOADS[declared].known_actions:
+        return WORKLOADS[declared](model, chosen)
+    return DerivedWorkload(model, chosen)

@@ -1,0 +1,154 @@
+"""The interface between a workload and the clients that perform its calls."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, ClassVar, Final, NamedTuple, TypeVar
+
+from ...histories.event import MISSING, Kind, Missing
+from ...histories.values import Value
+from ..model import Call, Model, acknowledgements, is_by_process, is_pure
+
+T = TypeVar("T")
+
+FILLED_SIZE_MAX: Final = 1024
+"""The largest capacity that a workload fills in order to test what happens at the limit."""
+
+
+class Attempt(NamedTuple):
+    """A call and how it ended. `result` is MISSING unless the outcome is ok and has a result."""
+
+    call: Call
+    outcome: Kind
+    result: Value | Missing = MISSING
+
+    @property
+    def is_ok(self) -> bool:
+        return self.outcome is Kind.OK
+
+
+class Client:
+    """One client of the system. A subclass performs the calls.
+
+    Args:
+        number: The client's number, from 0.
+        clients: The number of clients.
+        below: Returns a random integer from 0 up to, but not including, its argument.
+    """
+
+    def __init__(self, number: int, clients: int, below: Callable[[int], int]) -> None:
+        self.number, self.clients, self.below = number, clients, below
+        self.attempts: list[Attempt] = []
+        self._numbers_drawn = 0
+
+    def perform(self, call: Call) -> Attempt:
+        """Try the call once, and append the attempt to `attempts`."""
+        raise NotImplementedError
+
+    def insist(self, call: Call) -> Attempt:
+        """Try the call until it succeeds or the client gives up, and return the last attempt."""
+        return self.perform(call)
+
+    def unique(self) -> int:
+        """Return a positive integer that no client has drawn before."""
+        self._numbers_drawn += 1
+        return (self._numbers_drawn - 1) * self.clients + self.number + 1
+
+    def choice(self, options: Sequence[T]) -> T:
+        return options[self.below(len(options))]
+
+
+class Turn(NamedTuple):
+    """Calls that one client makes while the others wait.
+
+    Attributes:
+        client: The client's number, modulo the number of clients.
+        act: Makes the calls.
+        may_block: Whether a correct system may block until a later turn.
+    """
+
+    client: int
+    act: Callable[[Client], object]
+    may_block: bool = False
+
+
+class Workload:
+    """The calls of one run, in four phases.
+
+    1. `opening`: the clients take turns. Nothing overlaps, so a systematic fault shows under any scheduling.
+    2. `step`, repeatedly, and then `finish`: all clients run at once.
+    3. `closing`: one client makes a last write. If it is lost, no concurrent write can explain that.
+    4. `read_back`: one client makes the final reads.
+
+    A subclass needs `step`, `write_actions` and `reads_of`.
+
+    Attributes:
+        model: The model.
+        actions: The actions that the system supports.
+        known_actions: The actions that a standard workload can call.
+        is_plannable: Whether the calls can be drawn in advance, because none needs the result of another.
+        write_actions: The actions whose effects the final reads must cover.
+        initial_read: A call that returns the initial value, if the workload needs one and the model has none.
+        size: The capacity that the opening tests, or 0 if there is none.
+        by_process: Whether the system must see the process number of the history, which changes after an `info`.
+    """
+
+    known_actions: ClassVar[frozenset[str]] = frozenset()
+    is_plannable: ClassVar[bool] = False
+    write_actions: frozenset[str] = frozenset()
+    initial_read: Call | None = None
+    size = 0
+
+    def __init__(self, model: Model[Any], actions: frozenset[str]) -> None:
+        self.model, self.actions = model, actions
+        self.by_process = is_by_process(model)
+
+    def opening(self, clients: int) -> Iterator[Turn]:  # noqa: ARG002  # for subclasses
+        """Yield the turns before the concurrent phase."""
+        yield from ()
+
+    def step(self, client: Client) -> None:
+        """Make one or a few calls. Several threads run this at once, each with its own client."""
+        raise NotImplementedError
+
+    def finish(self, client: Client) -> None:
+        """Give back whatever the client holds."""
+
+    def closing(self, client: Client) -> None:
+        """Make a last write."""
+
+    def reads_of(self, write: Call) -> Sequence[Call]:
+        """Return the reads that together show the effect of `write`, or none if `actions` has no such read."""
+        raise NotImplementedError
+
+    def read_back(self, client: Client, attempts: Sequence[Attempt]) -> int:
+        """Make the final reads for these attempts, and return the number of acknowledged writes that they miss."""
+        writes = [(each, self.reads_of(each.call)) for each in attempts if self.may_have_written(each)]
+        distinct = dict.fromkeys(read for _, reads in writes for read in reads)
+        succeeded = {read for read in distinct if client.insist(read).is_ok}
+        return sum(write.is_ok and not (reads and succeeded.issuperset(reads)) for write, reads in writes)
+
+    def may_have_written(self, attempt: Attempt) -> bool:
+        """Return whether the attempt is a write that was not rejected."""
+        call, outcome, result = attempt
+        if call.action not in self.write_actions or outcome is Kind.FAIL:
+            return False
+        return not is_pure(self.model, call, None if isinstance(result, Missing) else result)
+
+    def has_result(self, action: str) -> bool:
+        """Return whether the model checks the result of `action`. Otherwise the system may return any object."""
+        return acknowledgements(self.model).get(action, MISSING) is not None
+
+    def supported(self, *actions: str) -> list[str]:
+        """Return those of `actions` that the system supports."""
+        return [action for action in actions if action in self.actions]
+
+    def draw_action(self, client: Client, weights: Mapping[str, int]) -> str:
+        """Return a supported action, with a probability proportional to its weight (default: 1)."""
+        return client.choice([action for action in sorted(self.actions) for _ in range(weights.get(action, 1))])
+
+    def perform_supported(self, client: Client, *calls: Call) -> None:
+        """Perform those of the calls that the system supports."""
+        for call in calls:
+            if call.action in self.actions:
+                client.perform(call)

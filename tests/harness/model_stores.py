@@ -1,0 +1,138 @@
+"""Stores that execute a model's own `step`, correctly or with one deterministic fault."""
+
+from __future__ import annotations
+
+import threading
+from typing import Any
+
+from upheld import Call
+from upheld.histories.values import identity
+from upheld.specs.model import Model, acknowledgements, shard_of
+
+BLOCK_MAX_S = 0.6
+REORDERED_WRITES = 5
+
+
+class WouldBlockError(Exception):
+    """The call is impossible in the current state, and had no effect."""
+
+
+class Store:
+    """A linearizable store. A call that the model does not allow waits for a while, as on a blocking queue.
+
+    Attributes:
+        writes: The number of writes that changed the state.
+        faults: The number of times that a subclass deviated from the model.
+    """
+
+    def __init__(self, model: Model[Any]) -> None:
+        self.model, self.writes, self.faults = model, 0, 0
+        self._states: dict[Any, Any] = {}
+        self._changed = threading.Condition()
+
+    def __call__(self, call: Call) -> Any:
+        shard = identity(shard_of(self.model, call))
+        with self._changed:
+            self._states.setdefault(shard, self.model.initial())
+            if not self._changed.wait_for(
+                lambda: list(self.model.step(self._states[shard], call)), 0 if self.faults else BLOCK_MAX_S
+            ):
+                raise WouldBlockError
+            before = self._states[shard]
+            right = self.apply(before, call)
+            self.writes += self.is_write(call, before, right[0])
+            actual = self.execute(shard, call, before, *right)
+            self.faults += actual != right
+            self._states[shard] = actual[0]
+            self._changed.notify_all()
+            return actual[1]
+
+    def apply(self, state: Any, call: Call) -> tuple[Any, Any]:
+        return next(iter(self.model.step(state, call)), (state, None))
+
+    def is_write(self, call: Call, before: Any, after: Any) -> bool:
+        return after != before and call.action != "get"  # a cache's get changes only the order of eviction
+
+    def execute(self, shard: Any, call: Call, before: Any, after: Any, result: Any) -> tuple[Any, Any]:
+        return after, result
+
+
+class LosesOne(Store):
+    """Acknowledges the write with this number, from 1, and drops it."""
+
+    def __init__(self, model: Model[Any], number: int = 1) -> None:
+        super().__init__(model)
+        self._number = number
+
+    def execute(self, shard: Any, call: Call, before: Any, after: Any, result: Any) -> tuple[Any, Any]:
+        return before if self.writes == self._number and self.is_write(call, before, after) else after, result
+
+
+class LosesAll(Store):
+    def execute(self, shard: Any, call: Call, before: Any, after: Any, result: Any) -> tuple[Any, Any]:
+        return before, result
+
+
+class LosesLast(Store):
+    """Drops one write that adds something, once `is_closing` is set."""
+
+    is_closing = False
+
+    def execute(self, shard: Any, call: Call, before: Any, after: Any, result: Any) -> tuple[Any, Any]:
+        adds = call.action in (acknowledgements(self.model) or self.model.actions)
+        is_lost = self.is_closing and not self.faults and adds and self.is_write(call, before, after)
+        return before if is_lost else after, result
+
+
+class Duplicates(Store):
+    """Applies one write twice in a row: the first for which that makes a difference."""
+
+    def execute(self, shard: Any, call: Call, before: Any, after: Any, result: Any) -> tuple[Any, Any]:
+        return after if self.faults else self.apply(after, call)[0], result
+
+
+class Replays(Store):
+    """Applies each write again after the next one, as a delayed retry does."""
+
+    def __init__(self, model: Model[Any]) -> None:
+        super().__init__(model)
+        self._previous: dict[Any, Call] = {}
+
+    def execute(self, shard: Any, call: Call, before: Any, after: Any, result: Any) -> tuple[Any, Any]:
+        if not self.is_write(call, before, after):
+            return after, result
+        previous, self._previous[shard] = self._previous.get(shard), call
+        return after if previous is None else self.apply(after, previous)[0], result
+
+
+class Reorders(Store):
+    """Applies each batch of writes in reverse order."""
+
+    def __init__(self, model: Model[Any]) -> None:
+        super().__init__(model)
+        self._batches: dict[Any, tuple[Any, list[Call]]] = {}
+
+    def execute(self, shard: Any, call: Call, before: Any, after: Any, result: Any) -> tuple[Any, Any]:
+        if not self.is_write(call, before, after):
+            return after, result
+        state, batch = self._batches.setdefault(shard, (before, []))
+        batch.insert(0, call)
+        for write in batch:
+            state = self.apply(state, write)[0]
+        if len(batch) == REORDERED_WRITES:
+            del self._batches[shard]
+        return state, result
+
+
+class Stale(Store):
+    """Keeps every write, but computes results from the state before the latest one."""
+
+    def __init__(self, model: Model[Any]) -> None:
+        super().__init__(model)
+        self._old: dict[Any, Any] = {}
+
+    def execute(self, shard: Any, call: Call, before: Any, after: Any, result: Any) -> tuple[Any, Any]:
+        old = self._old.get(shard, before)
+        if self.is_write(call, before, after):
+            self._old[shard] = before
+        return after, next((stale for _, stale in self.model.step(old, call)), result)

@@ -1,0 +1,259 @@
+"""The verdict of `exercise` accounts for unread writes, actions that never succeeded and calls that hang."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Iterator
+from itertools import combinations, count
+from pathlib import Path
+from typing import Any
+
+import pytest
+from model_stores import LosesOne, Store, WouldBlockError
+
+from upheld import Call, Refuted, Undecided, Upheld, UsageError, Verdict, exercise, read_history
+from upheld.checkers.assess import assess
+from upheld.harness.plan import Phases, Plan
+from upheld.harness.servers.generation import draw_operations
+from upheld.harness.threads import client_run
+from upheld.harness.threads.subject import Subject
+from upheld.histories.values import freeze
+from upheld.specs.objects import MODELS, model_named
+from upheld.specs.objects.base import CallMix
+from upheld.specs.objects.element_set import ElementSet
+from upheld.specs.objects.register import Register
+
+BALANCES = {"alice": 10, "bob": 0}
+
+
+@pytest.fixture(autouse=True)
+def short_waits(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(client_run, "RETRY_DELAY_S", 0)
+    monkeypatch.setattr(client_run, "BLOCKED_AFTER_S", 0.01)
+
+
+def unchecked(verdict: Verdict) -> list[str]:
+    return [entry.name for entry in verdict.coverage.unchecked]
+
+
+def failing(store: Callable[[Call], Any], fails: Callable[[Call], bool]) -> Callable[[Call], Any]:
+    def invoke(call: Call) -> Any:
+        if fails(call):
+            raise TypeError("unsupported operand")
+        return store(call)
+
+    return invoke
+
+
+def test_action_that_always_raises_is_undecided_unless_accepted() -> None:
+    def run(**options: Any) -> Verdict:
+        invoke = failing(Store(model_named("kv")), lambda call: call.action == "delete")
+        return exercise(invoke, "kv", actions=["get", "put", "delete"], operations=5, **options)
+
+    verdict = run()
+    assert isinstance(verdict, Undecided)
+    assert unchecked(verdict) == ["delete"]
+    assert "never succeeded; the first error: TypeError: unsupported operand" in verdict.reason
+    assert verdict.reason.endswith("pass accept=['delete']")
+    assert isinstance(run(accept=["delete"]), Upheld)
+
+
+def test_unchecked_action_does_not_hide_a_refutation() -> None:
+    invoke = failing(LosesOne(model_named("kv")), lambda call: call.action == "cas")
+    assert isinstance(exercise(invoke, "kv", operations=5, definite=(TypeError,)), Refuted)
+
+
+def test_key_that_cannot_be_read_is_undecided() -> None:
+    invoke = failing(Store(model_named("kv")), lambda call: (call.action, call.key) == ("get", "y"))
+    verdict = exercise(invoke, "kv", actions=["get", "put"])
+    assert isinstance(verdict, Undecided)
+    assert unchecked(verdict) == ["final-reads"]
+    assert "acknowledged writes may be lost, because final reads failed" in verdict.reason
+
+
+@pytest.mark.parametrize(
+    ("name", "actions"),
+    [("queue", ["enqueue", "peek"]), ("cas-register", ["write", "cas"]), ("log", ["append"]), ("kv", ["put"])],
+)
+def test_actions_without_a_full_read_are_undecided(name: str, actions: list[str]) -> None:
+    verdict = exercise(Store(model_named(name)), name, actions=actions, operations=5)
+    assert isinstance(verdict, Undecided)
+    assert unchecked(verdict) == ["final-reads"]
+
+
+def test_queue_that_raises_when_empty_is_covered_by_the_elements_that_it_returned() -> None:
+    def run(store: Store) -> Verdict:
+        def invoke(call: Call) -> Any:
+            if (result := store(call)) is None and call.action == "dequeue":
+                raise IndexError
+            return result
+
+        return exercise(invoke, "bag", actions=["enqueue", "dequeue"], operations=5, definite=(IndexError,))
+
+    assert isinstance(run(Store(model_named("bag"))), Upheld)
+    assert unchecked(run(LosesOne(model_named("bag")))) == ["final-reads"]
+
+
+def test_call_that_hangs_ends_the_run_undecided() -> None:
+    store, calls, released = Store(model_named("register")), count(), threading.Event()
+    verdict = exercise(lambda call: released.wait() if next(calls) == 9 else store(call), "register", timeout=0.2)
+    released.set()
+    assert isinstance(verdict, Undecided)
+    assert "timeouts" in unchecked(verdict)
+
+
+@pytest.mark.parametrize("name", MODELS)
+def test_correct_store_with_lost_responses_is_not_refuted(name: str) -> None:
+    initial = 3 if MODELS[name].is_sized else MODELS[name].call_mix.initial
+    store, calls = Store(model_named(name, initial=initial)), count()
+
+    def invoke(call: Call) -> Any:
+        number = next(calls)
+        result = None if number % 13 == 5 else store(call)
+        if number % 13 == 5 or number % 17 == 7:
+            raise TimeoutError
+        return result
+
+    verdict = exercise(invoke, name, initial=initial, operations=6, definite=(WouldBlockError,))
+    assert not isinstance(verdict, Refuted), verdict
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", MODELS)
+def test_every_subset_of_actions_runs(name: str) -> None:
+    initial = 3 if MODELS[name].is_sized else MODELS[name].call_mix.initial
+    actions = sorted(MODELS[name].actions)
+    for subset in (each for size in (1, 2, 3) for each in combinations(actions, size)):
+        store = Store(model_named(name, initial=initial))
+        if subset not in {("release",), ("dequeue",)}:
+            verdict = exercise(store, name, actions=subset, initial=initial, operations=6)
+            assert not isinstance(verdict, Refuted), (subset, verdict)
+            assert verdict.coverage.operations.keys() <= set(subset)
+
+
+def test_bank_reads_its_initial_balances_and_saves_them(tmp_path: Path) -> None:
+    path = tmp_path / "history.jsonl"
+    verdict = exercise(Store(model_named("bank", initial=freeze(BALANCES))), "bank", operations=5, path=path)
+    assert isinstance(verdict, Upheld)
+    assert any(entry.kind == "initial" and "first read" in entry.reason for entry in verdict.coverage)
+    assert isinstance(assess(read_history(path)).verdict, Upheld)
+
+
+def test_set_that_reports_changes_has_its_reports_checked() -> None:
+    model = ElementSet(reports_changes=True)
+    assert isinstance(exercise(Store(model), model, operations=5), Upheld)
+    store = Store(model)
+    assert isinstance(exercise(lambda call: store(call) or call.action == "add", model, operations=5), Refuted)
+
+
+def test_size_that_is_missing_or_too_large_is_named() -> None:
+    verdict = exercise(Store(model_named("lru-cache", initial=1)), "lru-cache", operations=5)
+    assert "no size was given for the lru-cache; pass it as initial=" in verdict.notes
+    model = model_named("lru-cache", initial=10**6)
+    assert unchecked(exercise(Store(model), model, operations=5)) == ["capacity"]
+
+
+@pytest.mark.parametrize(
+    ("model", "options", "message"),
+    [
+        ("kv", {"actions": ["read"]}, "kv has no action 'read'"),
+        ("kv", {"actions": []}, "give a list with some of"),
+        ("kv", {"clients": 0}, "must be above 0"),
+        ("lru-cache", {"initial": "big"}, "invalid initial value"),
+        ("unique-ids", {"initial": 1}, "takes no initial value"),
+        (Register(1), {"initial": 2}, "has one already"),
+        ("bank", {}, "read returned null; pass initial="),
+        ("mutex", {"actions": ["release"]}, "no operation can be made with only release"),
+    ],
+)
+def test_invalid_argument_is_named(model: Any, options: dict[str, Any], message: str) -> None:
+    with pytest.raises(UsageError, match=message):
+        exercise(lambda _: None, model, **options)
+
+
+# --- models that name no workload
+
+
+class Tally:
+    """A model with only the required members."""
+
+    actions = frozenset({"bump", "total"})
+
+    def initial(self) -> Any:
+        return 0
+
+    def step(self, state: Any, call: Call) -> Iterator[tuple[Any, Any]]:
+        yield (state + call.argument, None) if call.action == "bump" else (state, state)
+
+
+class Inbox(Tally):
+    actions = frozenset({"send", "next"})
+
+    def initial(self) -> Any:
+        return ()
+
+    def step(self, state: Any, call: Call) -> Iterator[tuple[Any, Any]]:
+        yield ((*state, call.argument), None) if call.action == "send" else (state[1:], state[0] if state else None)
+
+
+class Names(Inbox):
+    actions = frozenset({"enroll", "has"})
+
+    def step(self, state: Any, call: Call) -> Iterator[tuple[Any, Any]]:
+        name = call.argument.upper()
+        yield (tuple(sorted({*state, name})), None) if call.action == "enroll" else (state, name in state)
+
+
+class Pairs(Inbox):
+    actions = frozenset({"link", "links"})
+    call_mix = CallMix(
+        random_call=lambda bits, key, number, _: Call("link", key, (number, 0, 1)) if bits & 1 else Call("links", key),
+        change=lambda _bits, key, number, _state: Call("link", key, (number, 0, 1)),
+        read="links",
+    )
+
+    def step(self, state: Any, call: Call) -> Iterator[tuple[Any, Any]]:
+        yield (
+            (tuple(sorted((*state, call.argument[2] * call.argument[0]))), None)
+            if call.action == "link"
+            else (state, state)
+        )
+
+
+class SwapRegister(Register):
+    """A subclass with an action that the inherited workload and call mix do not know."""
+
+    actions = Register.actions | {"swap"}
+
+    def step(self, state: Any, call: Call) -> Iterator[tuple[Any, Any]]:
+        yield from [(call.argument, state)] if call.action == "swap" else super().step(state, call)
+
+
+@pytest.mark.parametrize("kind", [Tally, Inbox, Names, Pairs, SwapRegister])
+def test_own_model_gets_a_workload_that_finds_each_lost_write(kind: Callable[[], Any]) -> None:
+    verdict = exercise(Store(kind()), kind(), operations=8)
+    assert isinstance(verdict, Upheld), verdict
+    assert verdict.coverage.operations.keys() == kind().actions
+    for number in range(1, 6):
+        assert isinstance(exercise(LosesOne(kind(), number), kind(), clients=1, operations=20), Refuted), number
+
+
+# --- plans for real servers
+
+
+@pytest.mark.parametrize(
+    ("name", "actions"),
+    [("log", None), ("multi-register", None), ("multiset", None), ("set", ("add", "contains")), ("bank", None)],
+)
+def test_final_reads_of_a_server_plan_show_any_lost_write(name: str, actions: tuple[str, ...] | None) -> None:
+    model = model_named(name, initial=MODELS[name].call_mix.initial)
+    subject = Subject(make=dict, model=model, actions=actions or tuple(model.actions), perform=lambda *_: None)
+    plan = Plan(system="live", nodes=1, phases=Phases(10**9, 10**9, 10**9, 2 * 10**9))
+    planned = list(draw_operations(plan, subject, None, clients=1, rate=40))
+
+    def final_results(store: Store) -> list[Any]:
+        results = [store(Call(each.action, each.key, each.argument)) for each in planned]
+        return results[40:]
+
+    correct = Store(model)
+    assert final_results(correct) != final_results(LosesOne(model, correct.writes))
