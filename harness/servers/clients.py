@@ -11,7 +11,8 @@ from typing import Any
 from ...histories.errors import UsageError
 from ...histories.event import MISSING
 from ...histories.recorder import Recorder
-from ...specs.model import Call, Model, acknowledgements
+from ...specs.model import Call, Model
+from ...specs.workloads.base import is_result_recorded
 from ..plan import PlannedOperation
 from ..threads.call_thread import CallThread
 from ..threads.client_verdicts import format_result
@@ -73,7 +74,7 @@ class LiveClient:
                 except TimeoutError:
                     operation.indeterminate = True  # even if TimeoutError was declared definite
                     raise
-                if acknowledgements(self._model).get(planned.action, MISSING) is not None:
+                if is_result_recorded(self._model, planned.action, result):
                     operation.result = result
         except UsageError as error:
             raise UsageError(f"the client's {planned.action}: {error}") from error

@@ -7,22 +7,24 @@ requested fault is injected, one after another, with time to recover in between.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import islice
 from typing import Any, Final
 
 from msgspec.structs import replace
 
 from ...histories.errors import MalformedHistory, UsageError, no_such
-from ...histories.event import Kind
 from ...histories.open_operation import freeze_for_recording
 from ...impl.node import MS, SECOND, Rng
-from ...specs.model import Call, Model, acknowledgements, get_validate, is_pure, model_name
-from ...specs.workloads import WORKLOADS, Attempt, Client, Workload, workload_for
+from ...specs.model import Call, acknowledgements, get_validate, is_pure, model_name
+from ...specs.workloads import Workload, plannable_workload
+from ...specs.workloads.derived import KEYED_ACTIONS
+from ...specs.workloads.planning import planned_calls, planned_final_reads
 from ..faults import FAULTS, PROFILES
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Fault, Plan, PlannedOperation
 from ..randomness import SeededRng, stream
-from ..threads.plan import KEYED, final_reads, make_operation
+from ..threads.plan import final_reads, make_operation
 from ..threads.subject import Subject
 from .faults import ACTIONS
 
@@ -106,9 +108,12 @@ def draw_operations(
             f"cannot generate operations for {model_name(subject.model)} without its initial value. "
             "Pass `draw`, or a model instance that has one"
         )
-    draw = draw or (_reads_and_writes(subject) if workload is None else _steps(workload, rng))
     count = max(1, round(rate * plan.phases.heal_ns / SECOND))
-    calls = [draw(rng, number) for number in range(1, count + 1)]
+    if draw is None and workload is not None:
+        calls = list(islice(planned_calls(workload, rng.below), count))
+    else:
+        draw = draw or _reads_and_writes(subject)
+        calls = [draw(rng, number) for number in range(1, count + 1)]
     for call, at_ns in zip(calls, sorted(rng.below(plan.phases.heal_ns) for _ in calls), strict=True):
         client = rng.below(clients)
         node = nodes[client % len(nodes)] if clients >= len(nodes) else rng.choice(nodes)
@@ -117,46 +122,14 @@ def draw_operations(
             raise UsageError(f"cannot generate operations for {model_name(subject.model)}: {problem}. Pass `draw`")
         yield PlannedOperation(client, at_ns, call.action, key, argument, node)
     frozen = [Call(call.action, freeze_for_recording(call.key), freeze_for_recording(call.argument)) for call in calls]
-    for read in _final_reads(subject, workload, frozen, rng):
+    for read in _final_reads(subject, workload, frozen):
         for number in range(len(nodes)) if is_pure(subject.model, read, 1) else [rng.below(len(nodes))]:
             yield PlannedOperation(number, plan.phases.final_ns, read.action, read.key, read.argument, nodes[number])
 
 
-def plannable_workload(model: Model[Any], actions: Collection[str]) -> Workload | None:
-    """Return the model's workload if its calls can be written into a plan, and otherwise None."""
-    declared = getattr(model, "workload", "")
-    kind = WORKLOADS.get(declared, declared)
-    workload = workload_for(model, actions) if getattr(kind, "is_plannable", False) else None
-    return workload if workload is not None and workload.is_plannable else None
-
-
-class _Planner(Client):
-    """A client that only collects calls. Their outcomes are not known yet."""
-
-    def perform(self, call: Call) -> Attempt:
-        self.attempts.append(Attempt(call, Kind.INFO))
-        return self.attempts[-1]
-
-
-def _steps(workload: Workload, rng: Rng) -> Callable[[Rng, int], Call]:
-    """Return a generator of the calls that one client of the workload makes."""
-    planner = _Planner(0, 1, rng.below)
-
-    def draw(_rng: Rng, number: int) -> Call:
-        while len(planner.attempts) < number:
-            workload.step(planner)
-        return planner.attempts[number - 1].call
-
-    return draw
-
-
-def _final_reads(subject: Subject, workload: Workload | None, calls: Sequence[Call], rng: Rng) -> list[Call]:
-    """Return reads that cover the writes among `calls`, whichever of them take effect."""
+def _final_reads(subject: Subject, workload: Workload | None, calls: Sequence[Call]) -> list[Call]:
     if workload is not None:
-        planner = _Planner(0, 1, rng.below)
-        workload.read_back(planner, [Attempt(call, Kind.INFO) for call in calls])
-        reads = [attempt.call for attempt in planner.attempts]
-        return [read for read in reads if read.argument is None] or reads  # a read of everything is enough
+        return planned_final_reads(workload, calls)
     writes = sum(call.action in acknowledgements(subject.model) for call in calls)
     actions = tuple(each for each in subject.actions if not _why_invalid(subject, Call(each)))
     reader = Subject(make=subject.make, model=subject.model, actions=actions, perform=subject.perform)
@@ -181,7 +154,11 @@ def _reads_and_writes(subject: Subject) -> Callable[[Rng, int], Call]:
 
     def draw(rng: Rng, number: int) -> Call:
         action = rng.choice(rng.choice([actions for actions in (writes, reads) if actions]))
-        key = f"k{number // OPERATIONS_PER_KEY + rng.below(ACTIVE_KEYS)}" if KEYED & subject.model.actions else None
+        key = (
+            f"k{number // OPERATIONS_PER_KEY + rng.below(ACTIVE_KEYS)}"
+            if KEYED_ACTIONS & subject.model.actions
+            else None
+        )
         written[key] += action in writes
         return Call(action, key, make_operation(subject, action, 0, key, written[key]).argument)
 

@@ -22,7 +22,7 @@ from ...histories.trace import Trace
 from ...histories.values import identity
 from ...specs.model import Call, Model, acknowledgements, is_pure, model_name
 from ...specs.objects.cell import present
-from ...specs.workloads import WORKLOADS
+from ...specs.workloads import WORKLOADS, declared_workload
 from ..campaigns.store import write_atomically
 from ..modules import display_path
 from ..threads.client_verdicts import FINAL_READS, final_reads_entry, qualify_verdict, unsuccessful_actions
@@ -73,8 +73,7 @@ def _final_reads_entry(run: LiveRun, history: History, model: Model[Any]) -> Cov
 
     A removal may fail once the object is empty, so one that succeeds is enough.
     """
-    declared = getattr(model, "workload", "")
-    workload = WORKLOADS.get(declared, declared)
+    workload = declared_workload(model)
     write_actions = getattr(workload, "write_actions", None) or acknowledgements(model)
     if workload is WORKLOADS["lock"]:
         return CoverageEntry(kind="run", name=FINAL_READS, treatment="ignored", reason="a lock holds no data to read")

@@ -96,7 +96,7 @@ def exercise(
         if not len(history):
             raise UsageError(f"no operation can be made with only {', '.join(sorted(workload.actions))}; add an action")
         verdict = assess(history, model=workload.model, accept=accept).verdict
-        entries += [*unsuccessful_actions(history), *_run_entries(run, workload, timeout)]
+        entries += [*unsuccessful_actions(history), *_run_entries(run, workload, clients, timeout)]
         results = [result for client in pool for result in client.results]
         reads = not acknowledgements(workload.model).keys() >= workload.actions
         verdict = qualify_verdict(add_entries(verdict, entries, accept=accept), history, results, reads=reads)
@@ -139,9 +139,11 @@ def _read_initial(invoke: Callable[[Call], Any], workload: Workload, read: Call,
     )
 
 
-def _run_entries(run: ClientRun, workload: Workload, timeout_s: float) -> Iterator[CoverageEntry]:
+def _run_entries(run: ClientRun, workload: Workload, clients: int, timeout_s: float) -> Iterator[CoverageEntry]:
     yield final_reads_entry(
-        run.uncovered, have_failed=run.have_reads_failed, remedy="return None instead of raising if nothing is there"
+        run.uncovered,
+        have_failed=run.have_reads_failed,
+        remedy="keep the system running, and return None instead of raising if nothing is there",
     )
     if run.stuck:
         yield CoverageEntry(
@@ -151,6 +153,14 @@ def _run_entries(run: ClientRun, workload: Workload, timeout_s: float) -> Iterat
             reason=f"{run.stuck[0].action} did not return within {timeout_s:g} s, so its client stopped",
             count=len(run.stuck),
             remedy="look for a deadlock or a lost element, or raise timeout=",
+        )
+    if clients < workload.clients_min:
+        yield CoverageEntry(
+            kind="run",
+            name="contention",
+            treatment="unchecked",
+            reason="was not tested, because there were too few clients",
+            remedy=f"pass clients={workload.clients_min} or more",
         )
     if workload.size > FILLED_SIZE_MAX:
         yield CoverageEntry(

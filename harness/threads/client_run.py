@@ -12,8 +12,9 @@ from ...histories.errors import UsageError
 from ...histories.event import MISSING, Kind, Missing
 from ...histories.recorder import Recorder
 from ...histories.values import Value, freeze
-from ...specs.model import Call, acknowledgements
+from ...specs.model import Call
 from ...specs.workloads import Attempt, Client, Workload
+from ...specs.workloads.base import is_result_recorded
 from ..randomness import SeededRng, stream
 from .call_thread import CallThread
 from .client_verdicts import format_result
@@ -28,9 +29,6 @@ TRIES_MAX: Final = 10
 RETRY_DELAY_S: Final = 0.01
 IDLE_STEPS_MAX: Final = 100
 """The number of consecutive steps without a call after which a client stops."""
-
-CONDITIONAL: Final = frozenset({"acquire", "cas"})
-"""The actions for which None may mean either outcome. It is recorded as null and left to the interpretation step."""
 
 
 class _StoppedError(Exception):
@@ -104,10 +102,8 @@ class RecordingClient(Client):
 
     def _to_value(self, action: str, result: Any) -> Value | Missing:
         """Convert a result to its value in the history. A mere acknowledgement has none."""
-        if not self._workload.has_result(action):
+        if not is_result_recorded(self._workload.model, action, result):
             return MISSING
-        if result is None and action in acknowledgements(self._workload.model) and action not in CONDITIONAL:
-            return MISSING  # such as a release that returns nothing
         try:
             return freeze(result)
         except Exception as error:
@@ -135,7 +131,7 @@ class ClientRun:
         try:
             self._open()
             self._wait(self._start(partial(self._run_steps, operations=operations), *self._clients))
-            self._wait(self._start(self._workload.closing, *self._running()[:1]))
+            self._wait(self._start(self._workload.closing, *self._running()[-1:]))
             self._read_back()
         finally:
             for client in self._clients:

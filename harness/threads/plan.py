@@ -12,7 +12,11 @@ import msgspec
 from ...impl.node import Rng
 from ...specs.model import Call, acknowledgements, is_pure
 from ...specs.objects.element_set import ElementSet
+from ...specs.objects.log import Log
 from ...specs.objects.multiset import Multiset
+from ...specs.workloads import plannable_workload, workload_for
+from ...specs.workloads.derived import KEYED_ACTIONS
+from ...specs.workloads.planning import planned_calls, planned_final_reads
 from ..plan import plain, read_as
 from .subject import Subject
 
@@ -105,8 +109,6 @@ def read_stress_plan(path: Path) -> StressPlan:
 # --- generation: a few operations per thread, followed by reads of the final state
 
 KEYS: Final = ("x", "y")
-KEYED: Final = frozenset({"get", "put", "delete"})
-"""The actions that mark a model as keyed."""
 
 ELEMENTS: Final = (1, 2)
 """The elements of a set or multiset. There are few, so that removals and queries hit elements that were added."""
@@ -117,14 +119,33 @@ BURST: Final = 16
 
 def draw(subject: Subject, rng: Rng, *, threads: int, operations: int) -> tuple[ThreadOperation, ...]:
     """Generate a program with 1 to `operations` operations per thread. Values are unique, except in sets."""
+    if _is_log(subject):
+        callers = [thread for thread in range(threads) for _ in range(1 + rng.below(operations))]
+        return _from_workload(subject, rng.below, callers)
     values = count(1)
-    keys = KEYS[: 1 + rng.below(2)] if KEYED & subject.model.actions else (None,)
+    keys = KEYS[: 1 + rng.below(2)] if KEYED_ACTIONS & subject.model.actions else (None,)
     drawn = [
         make_operation(subject, rng.choice(subject.actions), thread, rng.choice(keys), next(values))
         for thread in range(threads)
         for _ in range(1 + rng.below(operations))
     ]
     return (*drawn, *final_reads(subject, keys, len(drawn)))
+
+
+def _is_log(subject: Subject) -> bool:
+    """Return whether reads take offsets, which only the model's workload can supply."""
+    return isinstance(subject.model, Log) and plannable_workload(subject.model, subject.actions) is not None
+
+
+def _from_workload(subject: Subject, below: Callable[[int], int], callers: list[int]) -> tuple[ThreadOperation, ...]:
+    """Return a program from the model's workload, with one operation for each thread number in `callers`."""
+    workload = workload_for(subject.model, subject.actions)
+    drawn = list(zip(callers, planned_calls(workload, below), strict=False))
+    reads = planned_final_reads(workload, [call for _, call in drawn])
+    return (
+        *(ThreadOperation(thread, call.action, call.key, call.argument) for thread, call in drawn),
+        *(ThreadOperation(0, read.action, read.key, read.argument, last=True) for read in reads),
+    )
 
 
 def make_operation(subject: Subject, action: str, thread: int, key: str | None, number: int) -> ThreadOperation:
@@ -162,9 +183,13 @@ def final_reads(subject: Subject, keys: tuple[str | None, ...], taken_max: int) 
 
 def sequential_programs(subject: Subject) -> Iterator[tuple[ThreadOperation, ...]]:
     """Yield the single-threaded programs: every action in turn until the object is empty, then a burst of additions."""
+    if _is_log(subject):
+        numbers = count()
+        yield _from_workload(subject, lambda limit: next(numbers) // 3 % limit, [0] * BURST)
+        return
     adds = [action for action in subject.actions if action in acknowledgements(subject.model)]
     reads = [action for action in subject.actions if action not in adds]
-    keys = (KEYS[0],) if KEYED & subject.model.actions else (None,)
+    keys = (KEYS[0],) if KEYED_ACTIONS & subject.model.actions else (None,)
     for actions in ([*adds, *reads] * 2, adds * BURST):
         program = [make_operation(subject, action, 0, keys[0], at) for at, action in enumerate(actions, 1)]
         yield (*program, *final_reads(subject, keys, len(program)))

@@ -1,7 +1,7 @@
 """Workloads: the calls that clients make to a real system, and the final reads that cover their writes.
 
-A model names its workload in the attribute `workload`. One that names none gets a workload derived from its `call_mix`,
-or else from its `step`.
+A model names its workload in the attribute `workload`: a key of `WORKLOADS`, or a subclass of `Workload`. One that names
+none gets a workload derived from its `call_mix`, or else from its `step`.
 """
 
 from __future__ import annotations
@@ -18,7 +18,16 @@ from .derived import DerivedWorkload
 from .locks import LockWorkload
 from .totals import BankWorkload, CounterWorkload, MultisetWorkload, SetWorkload
 
-__all__ = ["WORKLOADS", "Attempt", "Client", "Turn", "Workload", "workload_for"]
+__all__ = [
+    "WORKLOADS",
+    "Attempt",
+    "Client",
+    "Turn",
+    "Workload",
+    "declared_workload",
+    "plannable_workload",
+    "workload_for",
+]
 
 WORKLOADS: Final[Mapping[str, type[Workload]]] = {
     "bank": BankWorkload,
@@ -50,11 +59,26 @@ def workload_for(model: Model[Any], actions: Collection[str] | None = None) -> W
         raise UsageError(f"actions is {actions!r}; give a list with some of {', '.join(sorted(model.actions))}")
     if unknown := sorted(chosen - model.actions):
         raise no_such("action", unknown[0], sorted(model.actions), of=model_name(model))
+    return _workload_class(model, chosen)(model, chosen)
+
+
+def plannable_workload(model: Model[Any], actions: Collection[str]) -> Workload | None:
+    """Return a new workload if the model's calls can be drawn in advance, and otherwise None."""
+    return workload_for(model, actions) if _workload_class(model, frozenset(actions)).is_plannable else None
+
+
+def declared_workload(model: Model[Any]) -> type[Workload] | None:
+    """Return the workload that the model names, if any, or raise `UsageError` if there is no such workload."""
     declared = getattr(model, "workload", "")
     if isinstance(declared, type) and issubclass(declared, Workload):
-        return declared(model, chosen)
+        return declared
     if declared and declared not in WORKLOADS:
         raise no_such("workload", str(declared), sorted(WORKLOADS))
-    if declared and chosen <= WORKLOADS[declared].known_actions:
-        return WORKLOADS[declared](model, chosen)
-    return DerivedWorkload(model, chosen)
+    return WORKLOADS.get(declared)
+
+
+def _workload_class(model: Model[Any], actions: frozenset[str]) -> type[Workload]:
+    declared = declared_workload(model)
+    if declared is None or (declared in WORKLOADS.values() and not actions <= declared.known_actions):
+        return DerivedWorkload
+    return declared

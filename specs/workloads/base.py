@@ -7,12 +7,27 @@ from typing import Any, ClassVar, Final, NamedTuple, TypeVar
 
 from ...histories.event import MISSING, Kind, Missing
 from ...histories.values import Value
-from ..model import Call, Model, acknowledgements, is_by_process, is_pure
+from ..model import Call, Model, acknowledgements, get_accepts, is_by_process, is_pure
 
 T = TypeVar("T")
 
 FILLED_SIZE_MAX: Final = 1024
 """The largest capacity that a workload fills in order to test what happens at the limit."""
+
+CONDITIONAL_ACTIONS: Final = frozenset({"acquire", "cas"})
+"""The actions for which a result of None may mean either outcome. It is left to the interpretation step."""
+
+
+def is_result_recorded(model: Model[Any], action: str, result: object) -> bool:
+    """Return whether a client's result belongs in the history. A mere acknowledgement does not, and may be any object.
+
+    A model with `accepts` may check more than the acknowledgement, such as the version that a put returns.
+    """
+    if action not in acknowledgements(model):
+        return True
+    if result is None:
+        return action in CONDITIONAL_ACTIONS
+    return acknowledgements(model)[action] is not None or getattr(model, "reports_changes", bool(get_accepts(model)))
 
 
 class Attempt(NamedTuple):
@@ -78,7 +93,7 @@ class Workload:
     1. `opening`: the clients take turns. Nothing overlaps, so a systematic fault shows under any scheduling.
     2. `step`, repeatedly, and then `finish`: all clients run at once.
     3. `closing`: one client makes a last write. If it is lost, no concurrent write can explain that.
-    4. `read_back`: one client makes the final reads.
+    4. `read_back`: another client makes the final reads.
 
     A subclass needs `step`, `write_actions` and `reads_of`.
 
@@ -90,6 +105,7 @@ class Workload:
         write_actions: The actions whose effects the final reads must cover.
         initial_read: A call that returns the initial value, if the workload needs one and the model has none.
         size: The capacity that the opening tests, or 0 if there is none.
+        clients_min: The number of clients that it takes to show a violation.
         by_process: Whether the system must see the process number of the history, which changes after an `info`.
     """
 
@@ -98,6 +114,7 @@ class Workload:
     write_actions: frozenset[str] = frozenset()
     initial_read: Call | None = None
     size = 0
+    clients_min = 1
 
     def __init__(self, model: Model[Any], actions: frozenset[str]) -> None:
         self.model, self.actions = model, actions
@@ -134,10 +151,6 @@ class Workload:
         if call.action not in self.write_actions or outcome is Kind.FAIL:
             return False
         return not is_pure(self.model, call, None if isinstance(result, Missing) else result)
-
-    def has_result(self, action: str) -> bool:
-        """Return whether the model checks the result of `action`. Otherwise the system may return any object."""
-        return acknowledgements(self.model).get(action, MISSING) is not None
 
     def supported(self, *actions: str) -> list[str]:
         """Return those of `actions` that the system supports."""

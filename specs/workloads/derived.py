@@ -178,7 +178,7 @@ class DerivedWorkload(Workload):
             if not any(same(result, other) for _, other in self._outcomes(self.model.initial(), call)):
                 revealing.add(call.action)
             state = after
-        revealing -= {action for action in self.actions if not self.has_result(action) or self._shapes[action] is None}
+        revealing -= {action for action in self.actions if self._shapes[action] is None}
         self._last_number = 0
         self.write_actions = frozenset(changing | (self.actions & acknowledgements(self.model).keys()))
         self._reads = sorted(revealing - self.write_actions)

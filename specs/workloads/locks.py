@@ -27,6 +27,7 @@ class LockWorkload(Workload):
     """
 
     known_actions = frozenset({"acquire", "release"})
+    clients_min = 2
 
     def __init__(self, model: Model[Any], actions: frozenset[str]) -> None:
         super().__init__(model, actions)

@@ -99,7 +99,8 @@ class SetWorkload(Workload):
 
     def step(self, client: Client) -> None:
         action = self.draw_action(client, {"add": 4, "remove": 2, self._query: 2})
-        element = self._new_element(client) if action == "add" and client.below(2) else client.choice(SHARED_ELEMENTS)
+        is_new = action == "add" and ("remove" not in self.actions or client.below(2))
+        element = self._new_element(client) if is_new else client.choice(SHARED_ELEMENTS)
         if action in self.write_actions:
             self._update(client, action, element, queries=1)
         else:
@@ -111,9 +112,6 @@ class SetWorkload(Workload):
     def reads_of(self, write: Call) -> Sequence[Call]:
         reads = (Call(self._query, write.key, write.argument), Call("read", write.key))
         return [read for read in reads if read.action in self.actions]
-
-    def has_result(self, action: str) -> bool:
-        return getattr(self.model, "reports_changes", False) or super().has_result(action)
 
     def _update(self, client: Client, action: str, element: Value, queries: int) -> None:
         write = Call(action, None, element)

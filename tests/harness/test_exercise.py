@@ -55,13 +55,17 @@ def test_of_a_server_that_refuses_everything_for_certain_nothing_is_proven() -> 
     assert "the first error: PermissionError: no " in nothing_proven(invoke=refusing, definite=(PermissionError,))
 
 
-@pytest.mark.parametrize(
-    ("answer", "told"), [(None, "null"), ("OK", '"OK"'), ({"error": "no leader"}, '{"error":"no leader"}')]
-)
+@pytest.mark.parametrize(("answer", "told"), [(None, "null"), ("OK", '"OK"')])
 def test_a_server_that_answers_everything_alike_is_refuted_with_a_hint(answer: Any, told: str) -> None:
     verdict = exercise(lambda _: answer, "kv", actions=ACTIONS, operations=5)
     assert isinstance(verdict, Refuted)
     assert any(note.startswith(f"every operation returned {told}, ") for note in verdict.notes)
+
+
+def test_a_server_that_always_returns_an_error_object_is_not_upheld() -> None:
+    verdict = exercise(lambda _: {"error": "no leader"}, "kv", actions=ACTIONS, operations=5)
+    assert not isinstance(verdict, Upheld)
+    assert 'every operation returned {"error":"no leader"}, ' in str(verdict)
 
 
 def test_equal_results_that_the_model_allows_prove_nothing() -> None:

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from model_stores import LosesOne, Store, WouldBlockError
 
-from upheld import Call, Refuted, Undecided, Upheld, UsageError, Verdict, exercise, read_history
+from upheld import Call, Refuted, Undecided, Upheld, UsageError, Verdict, exercise, read_history, stress
 from upheld.checkers.assess import assess
 from upheld.harness.plan import Phases, Plan
 from upheld.harness.servers.generation import draw_operations
@@ -131,6 +131,10 @@ def test_every_subset_of_actions_runs(name: str) -> None:
             assert verdict.coverage.operations.keys() <= set(subset)
 
 
+def test_lock_with_one_client_is_undecided() -> None:
+    assert unchecked(exercise(lambda _: True, "mutex", clients=1, operations=2)) == ["contention"]
+
+
 def test_bank_reads_its_initial_balances_and_saves_them(tmp_path: Path) -> None:
     path = tmp_path / "history.jsonl"
     verdict = exercise(Store(model_named("bank", initial=freeze(BALANCES))), "bank", operations=5, path=path)
@@ -238,7 +242,31 @@ def test_own_model_gets_a_workload_that_finds_each_lost_write(kind: Callable[[],
         assert isinstance(exercise(LosesOne(kind(), number), kind(), clients=1, operations=20), Refuted), number
 
 
-# --- plans for real servers
+# --- plans for threads and for real servers
+
+
+class ListLog:
+    def __init__(self) -> None:
+        self.entries: list[Any] = []
+
+    def append(self, entry: Any) -> int:
+        self.entries.append(entry)
+        return self.entries.index(entry)
+
+    def read(self, offset: int) -> Any:
+        return self.entries[offset] if offset < len(self.entries) else None
+
+
+class RacyLog(ListLog):
+    def append(self, entry: Any) -> int:
+        offset = len(self.entries)
+        self.entries.append(entry)
+        return offset
+
+
+@pytest.mark.parametrize(("factory", "expected"), [(ListLog, Upheld), (RacyLog, Refuted)])
+def test_stress_draws_entries_and_offsets_for_a_log(factory: type, expected: type) -> None:
+    assert isinstance(stress(factory, "log", runs=40, store=None).verdict, expected)
 
 
 @pytest.mark.parametrize(

@@ -50,6 +50,13 @@ EXEMPT = {
 }
 """The pairs of a model and a fault for which the faulty store is, or may be, correct, and the reasons."""
 
+UNSEEN_ALONE = {
+    "lossy-map": "a value may disappear at any time",
+    "reentrant-mutex": "a lost release shows only to another client",
+    "fenced-mutex": "a lost release shows only to another client",
+}
+"""The models for which a single client cannot observe every lost write, and the reasons."""
+
 
 def initial_of(name: str) -> Any:
     return SIZE if MODELS[name].is_sized else MODELS[name].call_mix.initial
@@ -91,7 +98,7 @@ def test_faulty_store_is_refuted(name: str, fault: str, monkeypatch: pytest.Monk
 
 
 @pytest.mark.parametrize("stride", [pytest.param(11, id="some"), pytest.param(1, id="all", marks=pytest.mark.long)])
-@pytest.mark.parametrize("name", [name for name in MODELS if (name, "loses the first write") not in EXEMPT])
+@pytest.mark.parametrize("name", [name for name in MODELS if name not in UNSEEN_ALONE])
 def test_any_one_lost_write_of_a_single_client_is_refuted(name: str, stride: int) -> None:
     options = {"clients": 1, "operations": 12}
     correct = make(name)
