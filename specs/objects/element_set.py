@@ -47,11 +47,11 @@ class ElementSet(BuiltinModel):
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": stale_read}
 
     def __init__(self, initial: Value | Missing = MISSING, *, reports_changes: bool = False) -> None:
-        self._initial, self.reports_changes, self._is_per_element = initial, reports_changes, False
+        self._initial, self._reports_changes, self._is_per_element = initial, reports_changes, False
         self._all_elements: list[str] | None = None
 
     def with_initial(self, value: Value) -> ElementSet:
-        return ElementSet(value, reports_changes=self.reports_changes) if isinstance(self._initial, Missing) else self
+        return ElementSet(value, reports_changes=self._reports_changes) if isinstance(self._initial, Missing) else self
 
     def reporting_changes(self) -> ElementSet:
         """Return the same set, in which `add` and `remove` return whether they changed it."""
@@ -59,7 +59,7 @@ class ElementSet(BuiltinModel):
 
     def for_history(self, history: History) -> ElementSet:
         """Treat each element as an independent object if the history never reads the whole set."""
-        model = ElementSet(self._initial, reports_changes=self.reports_changes)
+        model = ElementSet(self._initial, reports_changes=self._reports_changes)
         model._is_per_element = not history.columns.has_action({"read"}).any()
         columns = history.columns
         added = np.flatnonzero(np.bincount(columns.value[columns.has_action({"add"})] - ABSENT)) + ABSENT
@@ -77,8 +77,13 @@ class ElementSet(BuiltinModel):
 
     @property
     def acts_as(self) -> ActsAs | None:
-        is_simple = not self.reports_changes and not self._is_per_element and not self.initial()
+        is_simple = not self._reports_changes and not self._is_per_element and not self.initial()
         return ActsAs("growing-set", {"add": "add", "read": "look"}) if is_simple else None
+
+    @property
+    def reports_changes(self) -> bool:
+        """Whether the results of `add` and `remove` are checked."""
+        return self._reports_changes
 
     def initial(self) -> Elements:
         return frozenset(map(to_json, self._initial)) if isinstance(self._initial, tuple) else frozenset()
@@ -103,12 +108,12 @@ class ElementSet(BuiltinModel):
                 yield state
             return
         for after, expected in self.step(state, call):
-            is_reported = call.action == "contains" or (self.reports_changes and isinstance(result, bool))
+            is_reported = call.action == "contains" or (self._reports_changes and isinstance(result, bool))
             if isinstance(result, Missing) or not is_reported or expected is result:
                 yield after
 
     def is_pure(self, call: Call, result: Value) -> bool:
-        return call.action in {"contains", "read"} or (self.reports_changes and result is False)
+        return call.action in {"contains", "read"} or (self._reports_changes and result is False)
 
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:
         if call.action == "read":
@@ -135,7 +140,7 @@ class ElementSet(BuiltinModel):
 
         element, adds = to_json(call.argument), call.action == "add"
         if call.action in self.acknowledgements:
-            is_reported = self.reports_changes and isinstance(result, bool)
+            is_reported = self._reports_changes and isinstance(result, bool)
             yield Touch(
                 element,
                 register_value(element, result is not adds) if is_reported else MISSING,

@@ -74,7 +74,7 @@ def declared_workload(model: Model[Any]) -> type[Workload] | None:
         return declared
     if declared and declared not in WORKLOADS:
         raise no_such("workload", str(declared), sorted(WORKLOADS))
-    return WORKLOADS.get(declared)
+    return WORKLOADS.get(str(declared))
 
 
 def _workload_class(model: Model[Any], actions: frozenset[str]) -> type[Workload]:

@@ -12,6 +12,12 @@ from upheld.specs.model import Model, acknowledgements, shard_of
 BLOCK_MAX_S = 0.6
 REORDERED_WRITES = 5
 
+BOOKKEEPING = frozenset({"get", "compact", "grant", "revoke", "watch"})
+"""Actions that may change the state without storing data: the order of eviction, retained revisions, leases, streams.
+
+No read returns that state, so the faults leave them alone.
+"""
+
 
 class WouldBlockError(Exception):
     """The call is impossible in the current state, and had no effect."""
@@ -51,7 +57,7 @@ class Store:
         return next(iter(self.model.step(state, call)), (state, None))
 
     def is_write(self, call: Call, before: Any, after: Any) -> bool:
-        return after != before and call.action != "get"  # a cache's get changes only the order of eviction
+        return after != before and call.action not in BOOKKEEPING
 
     def execute(self, shard: Any, call: Call, before: Any, after: Any, result: Any) -> tuple[Any, Any]:
         return after, result

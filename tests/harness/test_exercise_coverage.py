@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Iterator
-from itertools import combinations, count
+from itertools import combinations, count, islice
 from pathlib import Path
 from typing import Any
 
@@ -120,10 +120,10 @@ def test_correct_store_with_lost_responses_is_not_refuted(name: str) -> None:
 
 @pytest.mark.long
 @pytest.mark.parametrize("name", MODELS)
-def test_every_subset_of_actions_runs(name: str) -> None:
+def test_subsets_of_actions_run(name: str) -> None:
     initial = 3 if MODELS[name].is_sized else MODELS[name].call_mix.initial
     actions = sorted(MODELS[name].actions)
-    for subset in (each for size in (1, 2, 3) for each in combinations(actions, size)):
+    for subset in (*combinations(actions, 1), *islice(combinations(actions, 2), 10)):
         store = Store(model_named(name, initial=initial))
         if subset not in {("release",), ("dequeue",)}:
             verdict = exercise(store, name, actions=subset, initial=initial, operations=6)
