@@ -98,9 +98,10 @@ class CacheWorkload(CellWorkload):
         filled = self.size if 0 < self.size <= FILLED_SIZE_MAX else 2
         self._keys = [*SHARED_KEYS, *(f"k{number}" for number in range(filled))]
 
-    def opening(self, clients: int) -> Iterator[Turn]:  # noqa: ARG002
+    def opening(self, clients: int) -> Iterator[Turn]:
         yield Turn(0, partial(self._evict, refresh="get"))
         yield Turn(1, partial(self._evict, refresh="put"))
+        yield from super().opening(clients)
 
     def _evict(self, client: Client, refresh: str) -> None:
         """Fill the cache, use its oldest key again, add one more key, and see which one was evicted."""

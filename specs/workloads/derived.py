@@ -43,7 +43,9 @@ class DerivedWorkload(Workload):
         self._classify()
 
     def opening(self, clients: int) -> Iterator[Turn]:  # noqa: ARG002
-        """Call each action in turn, with the writes before the reads."""
+        """Call each action in turn, with the writes before the reads. Before that, make a few plain updates."""
+        if self._mix is not None:
+            yield from (Turn(number, self._change_and_read) for number in range(3))
         actions = sorted(self.actions, key=lambda action: (action not in self.write_actions, action))
         for number, action in enumerate(actions * 3):
             yield Turn(number, partial(self._perform, key=self._first_key, actions=[action]))
@@ -52,9 +54,7 @@ class DerivedWorkload(Workload):
         self._perform(client, None if self._first_key is None else draw_key(client), sorted(self.actions))
 
     def closing(self, client: Client) -> None:
-        if self._mix is not None:
-            change = self._mix.change(0, self._first_key, client.unique(), self._state_of(self._first_key))
-            self.perform_supported(client, change)
+        self.perform_supported(client, *self._changes(client))
 
     def reads_of(self, write: Call) -> Sequence[Call]:
         if self._mix is not None and self._mix.read in self.actions:
@@ -88,9 +88,21 @@ class DerivedWorkload(Workload):
         return True
 
     def _perform(self, client: Client, key: Value, actions: Sequence[str]) -> None:
-        call = self._draw(client, key, actions, self._state_of(key))
-        if call is None:
-            return
+        if (call := self._draw(client, key, actions, self._state_of(key))) is not None:
+            self._perform_and_read(client, call)
+
+    def _changes(self, client: Client) -> list[Call]:
+        """Return the call mix's plain update, if there is one that the system supports."""
+        if self._mix is None:
+            return []
+        change = self._mix.change(0, self._first_key, client.unique(), self._state_of(self._first_key))
+        return [change] if change.action in self.actions else []
+
+    def _change_and_read(self, client: Client) -> None:
+        for change in self._changes(client):
+            self._perform_and_read(client, change)
+
+    def _perform_and_read(self, client: Client, call: Call) -> None:
         attempt = client.perform(call)
         if attempt.is_ok:
             with self._lock:

@@ -57,6 +57,7 @@ class BankWorkload(Workload):
         for number, amount in enumerate((1, self._total + 1, 2)):
             yield Turn(number, self._read)
             yield Turn(number, partial(self._transfer_from_richest, amount=amount))
+        yield Turn(0, self._read)
 
     def step(self, client: Client) -> None:
         if self.draw_action(client, {}) == "read":

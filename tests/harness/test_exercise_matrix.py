@@ -45,6 +45,7 @@ EXEMPT = {
     },
     **{(name, "reorders"): COMMUTATIVE for name in ("counter", "bank", "unique-ids")},
     **{("lossy-map", fault): "a value may disappear at any time" for fault in FAULTY if fault.startswith("loses")},
+    ("priority-queue", "reorders"): "elements leave in order of priority, whatever the order of their arrival",
     ("unique-ids", "duplicates"): GAPS,
     ("unique-ids", "replays"): GAPS,
 }
