@@ -71,6 +71,9 @@ def live(
     timeout: Annotated[float, Option(metavar="S", help="Seconds until an operation times out.")] = 1,
     settle: Annotated[float, Option(metavar="S", help="Seconds between healing and the final reads.")] = 1,
     recovery: Annotated[float, Option(metavar="S", help="Seconds to keep retrying the final reads.")] = 15,
+    accept: Annotated[
+        str | None, Option(metavar="A,B", help="Unchecked parts that must not make the verdict undecided, or all.")
+    ] = None,
     store: StoreOption = STORE,
 ) -> Status:
     """Start real servers, inject faults and check the client history.
@@ -88,6 +91,7 @@ def live(
         "actions": [action.strip() for action in actions.split(",")] if actions else None,
         "draw": load_object(draw) if draw else None,
         "consistency": consistency,
+        "accept": [name.strip() for name in accept.split(",")] if accept else (),
         "faults": faults,
         "seconds": seconds,
         "interval": interval,

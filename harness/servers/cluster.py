@@ -136,6 +136,7 @@ class ServerCluster:
         consistency: str | None = None,
         definite: tuple[type[BaseException], ...] = REFUSED,
         seed: int = 0,
+        accept: Collection[str] = (),
     ) -> Verdict:
         """Run a workload under faults, heal, read the final state from each server, and check the history.
 
@@ -157,6 +158,7 @@ class ServerCluster:
             consistency: The consistency models to check. Default: linearizability.
             definite: Exceptions that mean the operation had no effect.
             seed: The random seed for the operations, the faults and their times.
+            accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
 
         Raises:
             UsageError: An argument is invalid, a result is not a JSON value, or the cluster has already been used for a
@@ -188,7 +190,7 @@ class ServerCluster:
             seed=seed,
             nodes=len(self.servers),
             client_timeout_ns=nanoseconds("timeout", timeout),
-            settings=asdict(LiveSettings(model if isinstance(model, str) else "", consistency, skipped)),
+            settings=asdict(LiveSettings(model if isinstance(model, str) else "", consistency, skipped, tuple(accept))),
             phases=Phases(heal_ns, heal_ns, final_ns, final_ns + nanoseconds("recovery", recovery, least_ns=0)),
         )
         enabled = [name for name in names if name not in skipped]

@@ -23,11 +23,13 @@ class LiveSettings(msgspec.Struct, frozen=True):
     Attributes:
         model, consistency: What the history is checked against.
         left_out: For each kind of fault that was skipped, the reason.
+        accept: The names of the unchecked coverage entries that the user accepts.
     """
 
     model: str
     consistency: str | None = None
     left_out: dict[str, str] = {}
+    accept: tuple[str, ...] = ()
 
 
 def settings_of(plan: Plan) -> LiveSettings:

@@ -63,7 +63,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
         if request.model is None and not settings.model:
             raise UsageError("the plan does not name its model; pass it as `model`")
         model = resolve_model(settings.model) if request.model is None else request.model
-        question = Question(model=model, consistency=settings.consistency)
+        question = Question(model=model, consistency=settings.consistency, accept=settings.accept)
         takes_server(request.ask)
         check_live_plan(plan, self.targets)
         kinds = dict.fromkeys(fault.fault for fault in plan.faults)

@@ -175,3 +175,14 @@ def test_an_action_that_only_raises_programming_errors_is_not_upheld():
         verdict = servers.exercise(without_delete, "kv", **BRIEFLY | {"actions": ["get", "put", "delete"]})
     assert isinstance(verdict, Undecided)
     assert [entry.name for entry in verdict.coverage.unchecked] == ["delete"]
+
+
+def test_unread_writes_can_be_accepted():
+    def until_the_end(call, server):
+        if '"final"' in (servers.folder / "history.jsonl").read_text():
+            raise ConnectionRefusedError
+        return ask(call, server)
+
+    with cluster(KV, nodes=1) as servers:
+        verdict = servers.exercise(until_the_end, "kv", recovery=0, accept=["final-reads"], **BRIEFLY)
+    assert isinstance(verdict, Upheld)
