@@ -14,7 +14,7 @@ from typing import Any, Final
 
 import msgspec
 
-from ...histories.event import Missing
+from ...histories.event import MISSING, Missing
 from ...histories.history import History
 from ...histories.values import to_json
 from ...specs.model import Model, model_name
@@ -73,6 +73,7 @@ def infer(
     requested = model if header_model is None else header_model
     resolved = model_named(requested) if isinstance(requested, str) else requested
     view = _view_of(history, resolved, actions or {})
+    _drop_guessed_size(view, resolved)
     if (versioned := infer_versioned(view.history(), resolved)) is not None:
         return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     if resolved is not None and type(resolved) not in MODELS.values():
@@ -105,6 +106,18 @@ def _view_of(history: History, model: Model[Any] | None, actions: Mapping[str, s
 
         apply_user_actions(view, actions, _with_peeks(model) if type(model) is Deque else model)
     return view
+
+
+def _drop_guessed_size(view: OperationView, model: Model[Any] | None) -> None:
+    """Discard an initial value that the reader guessed, if the model would take it for its size."""
+    initial = view.header.initial
+    if isinstance(initial, Missing) or not isinstance(model, BuiltinModel) or not model.is_sized:
+        return
+    if any((entry.kind, entry.name) == ("initial", to_json(initial)) for entry in view.recorded.coverage):
+        decision = Decision("initial", to_json(initial), "ignored", "this model's initial value is a size", "")
+        view.apply(
+            decision, view.has_action(*view.actions), header=msgspec.structs.replace(view.header, initial=MISSING)
+        )
 
 
 def _result(view: OperationView, workload: KnownWorkload, *, is_guess: bool) -> InferenceResult:

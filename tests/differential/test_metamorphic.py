@@ -28,14 +28,15 @@ AWKWARD_VALUES = [
 ]  # fmt: skip
 
 
-class _AcknowledgingSet(ElementSet):
-    """A set whose updates always return true."""
+class _RecordedSet(ElementSet):
+    """A set in which an update that never returns false in these operations only acknowledges."""
+
+    def __init__(self, operations):
+        super().__init__(reports_changes=True)
+        self._acknowledging = {"add", "remove"} - {each["action"] for each in operations if each["result"] is False}
 
     def step(self, state, call):
-        return [
-            (after, result if call.action in {"read", "contains"} else True)
-            for after, result in super().step(state, call)
-        ]
+        return [(after, call.action in self._acknowledging or result) for after, result in super().step(state, call)]
 
 
 def verdict_of(operations, name, format_name, tmp_path):
@@ -47,10 +48,17 @@ def is_valid(operations, name):
     """Return whether brute force finds a linearization."""
     if name == "unique-ids":  # its `step` yields only one of the possible IDs
         return len({(each["key"], each["result"]) for each in operations}) == len(operations)
+    if name == "multiset":  # its state is the count of one element
+        operations = [{**each, "key": repr((each["key"], each["argument"]))} for each in operations]
+    acknowledgements = {} if name == "set" else getattr(MODELS[name], "acknowledgements", {})
+    operations = [
+        {**each, "result": acknowledgements[each["action"]]}
+        if each["action"] in acknowledgements and repr(each["result"]) == repr(each["argument"])  # Jepsen's convention
+        else each
+        for each in operations
+    ]
     history, model = history_of(operations), MODELS[name](MODELS[name].call_mix.initial)
-    if name == "set" and all(each["result"] is True for each in operations if each["action"] in {"add", "remove"}):
-        return is_linearizable(history, _AcknowledgingSet())
-    return is_linearizable(history, with_initial_state(model.reporting_changes() if name == "set" else model, history))
+    return is_linearizable(history, _RecordedSet(operations) if name == "set" else with_initial_state(model, history))
 
 
 def rename_values(operation, name, rename):
