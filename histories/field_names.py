@@ -21,6 +21,9 @@ MESSAGES: Final = ("request", "response")
 SPAN_STATUS: Final = "span.status"
 """The name of the column for the status of an OpenTelemetry span."""
 
+VALUE_AS_RESULT: Final = "value of a read without a result"
+"""The name in the coverage of the decision to take a row's value as its result."""
+
 _CACHE_SIZE_MAX: Final = 4096
 
 

@@ -24,6 +24,7 @@ from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.counter import Counter
 from ...specs.objects.deque import Deque
 from ...specs.objects.element_set import ElementSet
+from ...specs.objects.log import Log
 from ...specs.objects.multi_register import MultiRegister
 from ...specs.objects.multiset import Multiset
 from ...specs.objects.register import INITIAL_READ
@@ -34,7 +35,13 @@ from .empty_runs import is_empty_run
 from .grammar import READ_ACTIONS, REQUEST_ACTIONS, VALUE_ACTIONS
 from .hints import find_mismatch, note_type_confusion, suggest_omitting
 from .names import names_in, rename_actions
-from .requests import account_for_read_arguments, drop_empty_arguments, extract_keys, take_values_from_completions
+from .requests import (
+    account_for_read_arguments,
+    drop_empty_arguments,
+    extract_keys,
+    restore_read_offsets,
+    take_values_from_completions,
+)
 from .result import InferenceResult
 from .results import interpret_acknowledgements, interpret_cas, set_aside_results, unwrap_ids
 from .transactions import TRANSACTION, interpret_transactions
@@ -188,6 +195,8 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
         return infer_lock(view, model)
     if isinstance(model, Multiset | BoundedQueue):
         interpret_acknowledgements(view, model)
+    if isinstance(model, Log):
+        restore_read_offsets(view)
     if isinstance(model, Multiset) or (isinstance(model, BuiltinModel) and model.takes_raw_history):
         return named_workload(model)
     if isinstance(model, Bank) or (model is None and "transfer" in actions and actions <= Bank.actions):

@@ -9,8 +9,9 @@ import numpy as np
 
 from ...histories.columnar.columns import ABSENT
 from ...histories.event import MISSING, Kind
+from ...histories.field_names import VALUE_AS_RESULT
 from ...histories.values import Map, Value, same
-from .decisions import Unclear, ignored, interpreted, unchecked
+from .decisions import Decision, Unclear, ignored, interpreted, unchecked
 from .fields import Field, account_for_fields, leaves, other_fields
 from .grammar import (
     KEY,
@@ -189,3 +190,11 @@ def account_for_read_arguments(view: OperationView) -> None:
     view.apply(ignored("argument", "it is empty, or repeats the key or the result"), rows & is_redundant)
     reason, remedy = "the model's reads take no argument", "record a read with its key alone"
     view.apply(unchecked("argument", reason, remedy, is_ambiguous=True), rows & ~is_redundant)
+
+
+def restore_read_offsets(view: OperationView) -> None:
+    """Take the only cell of a log's read in a table as its offset, and not as its result: the read found nothing."""
+    if any(entry.name == VALUE_AS_RESULT for entry in view.recorded.coverage):
+        rows = view.has_action("read") & view.is_ok & ~view.has_value(view.argument)
+        decision = Decision("value", VALUE_AS_RESULT, "interpreted", "read as its offset in the log", "")
+        view.apply(decision, rows, argument=view.result, result=view.column_of(rows, [None]))

@@ -46,8 +46,6 @@ def verdict_of(operations, name, format_name, tmp_path):
 
 def is_valid(operations, name):
     """Return whether brute force finds a linearization."""
-    if name == "unique-ids":  # its `step` yields only one of the possible IDs
-        return len({(each["key"], each["result"]) for each in operations}) == len(operations)
     if name == "multiset":  # its state is the count of one element
         operations = [{**each, "key": repr((each["key"], each["argument"]))} for each in operations]
     acknowledgements = {} if name == "set" else getattr(MODELS[name], "acknowledgements", {})
@@ -58,6 +56,11 @@ def is_valid(operations, name):
         for each in operations
     ]
     history, model = history_of(operations), MODELS[name](MODELS[name].call_mix.initial)
+    if name in {"unique-ids", "fenced-mutex"}:  # their `step` yields only one of the possible numbers
+        results = [each["result"] for each in operations]
+        model.step = lambda state, call: [
+            (after, each) for each in results for after in model.accepts(state, call, each)
+        ]
     return is_linearizable(history, _RecordedSet(operations) if name == "set" else with_initial_state(model, history))
 
 

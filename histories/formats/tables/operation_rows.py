@@ -10,6 +10,7 @@ from typing import Any, Final
 from ...coverage import CoverageEntry
 from ...errors import MalformedHistory
 from ...event import MISSING, Kind
+from ...field_names import VALUE_AS_RESULT
 from ...outcomes.actions import classify_action
 from ...outcomes.decision import is_outcome_word
 from ...outcomes.words import Meaning
@@ -23,7 +24,7 @@ from .row_reader import RowReader
 
 _SAME_CLOCK_HINT: Final = "Both times must use the same clock and unit"
 _VALUE_AS_RESULT: Final = CoverageEntry(
-    kind="value", name="value of a read without a result", treatment="interpreted", reason="read as its result"
+    kind="value", name=VALUE_AS_RESULT, treatment="interpreted", reason="read as its result"
 )
 _EMPTY_RESULT: Final = CoverageEntry(
     kind="value", name="empty result of a read", treatment="interpreted", reason="read as null: nothing was found"
