@@ -57,10 +57,8 @@ def is_valid(operations, name):
     ]
     history, model = history_of(operations), MODELS[name](MODELS[name].call_mix.initial)
     if name in {"unique-ids", "fenced-mutex"}:  # their `step` yields only one of the possible numbers
-        results = [each["result"] for each in operations]
-        model.step = lambda state, call: [
-            (after, each) for each in results for after in model.accepts(state, call, each)
-        ]
+        results, accepts = [each["result"] for each in operations], MODELS[name]().accepts
+        model.step = lambda state, call: [(after, each) for each in results for after in accepts(state, call, each)]
     return is_linearizable(history, _RecordedSet(operations) if name == "set" else with_initial_state(model, history))
 
 
