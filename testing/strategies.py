@@ -118,6 +118,26 @@ LOCK: Final = {"acquire": NOTHING, "release": NOTHING}
 
 QUEUE: Final = {"dequeue": NOTHING, "enqueue": SMALL, "peek": NOTHING}
 
+LEASES: Final = st.fixed_dictionaries({"lease": st.integers(1, 2)})
+REVISIONS: Final = st.fixed_dictionaries({}, optional={"revision": st.integers(1, 4)})
+CONDITIONS: Final = st.dictionaries(st.sampled_from(("version", "mod_revision")), st.integers(0, 3), max_size=1)
+STEPS: Final = st.lists(
+    st.fixed_dictionaries({"f": st.sampled_from(("get", "range", "delete")), "key": KEYS})
+    | st.fixed_dictionaries({"f": st.just("put"), "key": KEYS, "value": SMALL}),
+    max_size=2,
+)
+VERSIONED_STORE: Final[Mapping[str, st.SearchStrategy[Any]]] = {
+    "get": REVISIONS,
+    "put": st.fixed_dictionaries({"value": SMALL}, optional={"if": CONDITIONS, "lease": st.integers(1, 2)}),
+    "delete": NOTHING,
+    "range": st.fixed_dictionaries({}, optional={"limit": SMALL}),
+    "txn": st.fixed_dictionaries({"if": CONDITIONS, "then": STEPS, "else": STEPS}),
+    "watch": REVISIONS,
+    "grant": LEASES,
+    "revoke": LEASES,
+    "compact": SMALL,
+}
+
 ARGUMENTS: Final[Mapping[str, Mapping[str, st.SearchStrategy[Any]]]] = {
     "register": {"read": NOTHING, "write": SMALL},
     "cas-register": {"read": NOTHING, "write": SMALL, "cas": PAIRS},
@@ -144,13 +164,19 @@ ARGUMENTS: Final[Mapping[str, Mapping[str, st.SearchStrategy[Any]]]] = {
     "log": {"read": SMALL, "append": SMALL},
     "unique-ids": {"generate": NOTHING},
     "lru-cache": {"get": NOTHING, "put": SMALL},
+    "versioned-register": {
+        "get": NOTHING,
+        "put": st.fixed_dictionaries({"value": SMALL}, optional={"if_version": st.integers(0, 2)}).map(freeze),
+        "delete": NOTHING,
+    },
+    "versioned-kv": {action: argument.map(freeze) for action, argument in VERSIONED_STORE.items()},
     "append-list": {"read": NOTHING, "append": SMALL},
     "grow-only-map": {"list": NOTHING, "get": KEYS, "create": st.tuples(KEYS, SMALL)},
     "one-value": {"propose": SMALL},
 }
 """The argument strategy of each action, by model name. The simplest action comes first."""
 
-KEYED: Final = frozenset({"kv", "lossy-map", "lru-cache"})
+KEYED: Final = frozenset({"kv", "lossy-map", "lru-cache", "versioned-kv", "versioned-register"})
 
 
 def calls(model: Model[Any]) -> st.SearchStrategy[Call]:

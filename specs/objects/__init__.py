@@ -23,6 +23,8 @@ from .registry import MODELS, Guess, guess_model, model_named
 from .relaxed_queue import RelaxedQueue
 from .semaphore import Semaphore
 from .unique_ids import UniqueIds
+from .versioned_kv import VersionedKeyValue
+from .versioned_register import VersionedRegister
 
 __all__ = [
     "MODELS",
@@ -55,6 +57,8 @@ __all__ = [
     "Semaphore",
     "Stack",
     "UniqueIds",
+    "VersionedKeyValue",
+    "VersionedRegister",
     "guess_model",
     "model_named",
 ]

@@ -51,6 +51,8 @@ add_model(".multiset:Multiset")
 add_model(".log:Log")
 add_model(".unique_ids:UniqueIds")
 add_model(".lru_cache:LruCache")
+add_model(".versioned_register:VersionedRegister")
+add_model(".versioned_kv:VersionedKeyValue")
 
 
 class Guess(msgspec.Struct, frozen=True):
