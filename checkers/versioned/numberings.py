@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import cache, partial
 from typing import Any, Final, NamedTuple
 
 import msgspec
@@ -19,6 +19,7 @@ from ...histories.history import History
 from ...specs.model import Model
 from ...specs.objects.versioned_kv import VersionedKeyValue
 from ...specs.objects.versioned_register import Numbering, VersionedRegister
+from ..linearizability.portfolio import quick_step_limit
 from ..reads_from.relation import Outside
 from ..verdict import Refuted, Undecided, Upheld, Verdict
 from . import vocabulary as words
@@ -46,7 +47,7 @@ class Meaning(NamedTuple):
     is_lenient: bool = False
 
 
-OPAQUE: Final = Meaning("an opaque tag that changes with the value", "opaque", is_lenient=True)
+OPAQUE: Final = Meaning("an opaque tag that stands for one value", "opaque", is_lenient=True)
 COUNTER: Final = Meaning("a version of each key that rises by one", "counter")
 KEY_REVISION: Final = Meaning("the store-wide revision of the key's last write", read_field="mod_revision")
 STORE_REVISION: Final = Meaning("a store-wide revision that rises by one", read_field="revision")
@@ -87,9 +88,9 @@ def _meanings(records: Sequence[Record], layout: Layout, model: Model[Any] | Non
     name = words.plain_name(layout.version or layout.match)
     is_revision = name in words.REVISIONS
     writes = [each for each in records if each.action != "get"]
-    if layout.is_opaque:
+    if layout.is_opaque or not name:
         yield OPAQUE
-    elif layout.is_lab or not name or isinstance(model, VersionedRegister):
+    elif layout.is_lab or isinstance(model, VersionedRegister):
         yield COUNTER
     elif is_revision and isinstance(model, VersionedKeyValue):
         yield from (KEY_REVISION, STORE_REVISION)
@@ -129,15 +130,19 @@ class RecordedChecker:
         if self.layout.absent is not None:
             history = history.replace(header=msgspec.structs.replace(history.header, initial=MISSING))
         records, failures = records_of(history) or [], list[tuple[Meaning, Verdict]]()
+
+        @cache
+        def translate(*, sent_in_version: bool) -> tuple[list[Translated], list[CoverageEntry], History]:
+            layout = msgspec.structs.replace(self.layout, zero_is_version=False) if sent_in_version else self.layout
+            translator = Translator(records, layout, sent_in_version=sent_in_version)
+            operations = translator.translate()
+            return operations, translator.entries(), rewrite(history, operations, register_form, VersionedRegister.name)
+
         for meaning in self.meanings:
-            layout = (
-                msgspec.structs.replace(self.layout, zero_is_version=False) if meaning.sent_in_version else self.layout
-            )
-            translator = Translator(records, layout)
-            operations = translator.translate(sent_in_version=meaning.sent_in_version)
-            if (verdict := self._check_under(meaning, history, operations)) is None:
+            operations, entries, translated = translate(sent_in_version=meaning.sent_in_version)
+            if (verdict := self._check_under(meaning, translated, operations)) is None:
                 continue
-            verdict = replace(verdict, coverage=verdict.coverage.with_entries(translator.entries()))
+            verdict = replace(verdict, coverage=verdict.coverage.with_entries(entries))
             if isinstance(verdict, Upheld):
                 return self._annotate(verdict, meaning, [each for each in failures if meaning.is_lenient])
             failures.append((meaning, verdict))
@@ -150,16 +155,17 @@ class RecordedChecker:
 
     def _check_under(self, meaning: Meaning, history: History, operations: Sequence[Translated]) -> Verdict | None:
         """Return the verdict under one meaning, or None if its model cannot express the history."""
+        is_decisive = meaning.is_lenient or not any(each.is_lenient for each in self.meanings)
+        steps_max = self.steps_max if is_decisive else quick_step_limit(history, self.steps_max)
         if meaning.numbering is not None:
             model = VersionedRegister(numbering=meaning.numbering)
-            explains = meaning.is_lenient or not any(each.is_lenient for each in self.meanings)
-            checker = RegisterChecker(model, self.steps_max, self.outside, explains)
-            return checker.check(rewrite(history, operations, register_form, model.name))
+            checker = RegisterChecker(model, steps_max, self.outside, explains=is_decisive)
+            return checker.check(history)
         if not all(map(has_store_form, operations)) or not isinstance(history.header.initial, Missing):
             return None
         form = partial(store_form, read_field=meaning.read_field)
         store = rewrite(history, operations, form, VersionedKeyValue.name)
-        return RevisionChecker(steps_max=self.steps_max, outside=self.outside).check(store)
+        return RevisionChecker(steps_max=steps_max, outside=self.outside).check(store)
 
     def _annotate(self, verdict: Verdict, meaning: Meaning, stricter: Sequence[tuple[Meaning, Verdict]]) -> Verdict:
         """Add notes on the meaning under which the verdict holds, and on the stricter ones that are refuted."""

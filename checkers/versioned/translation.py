@@ -30,15 +30,15 @@ class Translated(NamedTuple):
 
 
 class Translator:
-    """Translates the records of one history.
+    """Translates the records of one history. With `sent_in_version`, a write's version is its condition, not its result.
 
     Attributes:
         unclear: The number of results that have no meaning in the model, by action.
         refusals: The number of failures that became observations, by error.
     """
 
-    def __init__(self, records: Sequence[Record], layout: Layout) -> None:
-        self._records, self._layout = records, layout
+    def __init__(self, records: Sequence[Record], layout: Layout, *, sent_in_version: bool) -> None:
+        self._records, self._layout, self._sent_in_version = records, layout, sent_in_version
         self.unclear: Counter[str] = Counter()
         self.refusals: Counter[str] = Counter()
         deleted = {each.operation.result for each in records if each.action == "delete"} - {
@@ -50,16 +50,13 @@ class Translator:
         self._deletes_return_values = not deleted.isdisjoint(each.operation.argument for each in records)
         self._has_null_values = any(each.action == "put" and each.operation.argument is None for each in records)
 
-    def translate(self, *, sent_in_version: bool = False) -> list[Translated]:
-        """Return all operations. With `sent_in_version`, a write's version field is its condition and not its result."""
-        self.unclear.clear()
-        self.refusals.clear()
-        return [
-            self._translate(each, sent_in_version=sent_in_version and each.action != "get") for each in self._records
-        ]
+    def translate(self) -> list[Translated]:
+        """Return all operations."""
+        sent = self._sent_in_version
+        return [self._translate(each, sent_in_version=sent and each.action != "get") for each in self._records]
 
     def entries(self) -> list[CoverageEntry]:
-        """Return the coverage of the last translation."""
+        """Return the coverage of the translation."""
         return [
             CoverageEntry(kind="value", name=name, treatment="unchecked", reason="its result is unclear", count=count)
             for name, count in self.unclear.items()

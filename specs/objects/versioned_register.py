@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, ClassVar, Final, Literal, TypeAlias
+from typing import TYPE_CHECKING, Any, ClassVar, Final, Literal, TypeAlias
 
 import msgspec
 from msgspec.structs import replace
@@ -15,6 +15,10 @@ from ...histories.values import Map, Value, identity, same, to_json
 from ..anomaly_scripts import AnomalyScript, stale_read
 from ..model import Call, Touch
 from .base import BuiltinModel, CallMix, with_number
+from .versioned.results import result_fields
+
+if TYPE_CHECKING:
+    from .versioned.bindings import Bindings
 
 Numbering: TypeAlias = Literal["counter", "increasing", "clock", "opaque"]
 
@@ -67,7 +71,7 @@ class VersionedRegister(BuiltinModel):
         initial: The initial value of every key, whose version is then unknown. Default: absent.
         numbering: How a put changes the version. `counter`: it rises by one, from 0 for an absent key. `increasing`:
             it rises by any amount. `clock`: likewise, but a read may return any number up to the next write's. `opaque`:
-            it differs if the value does. Default: `counter`, or `opaque` if a version in the history is not an integer.
+            it stands for one value until the key is deleted. Default: `counter`, or `opaque` if a version in the history is not an integer.
     """
 
     name: ClassVar = "versioned-register"
@@ -83,20 +87,20 @@ class VersionedRegister(BuiltinModel):
         self.numbering: Numbering = numbering or "counter"
         self.cells_start = None if isinstance(initial, Missing) else initial
         self.steps_tell = self.numbering == "counter"
+        self.bindings: Bindings | None = None
 
     def with_initial(self, value: Value) -> VersionedRegister:
         """Return a store whose keys start with `value`, or `self` if it already has an initial value."""
         return VersionedRegister(value, numbering=self._chosen) if isinstance(self._initial, Missing) else self
 
     def for_history(self, history: History) -> VersionedRegister:
-        """Return the model with opaque versions if no numbering was chosen and a version is not an integer."""
-        names = ("version", "if_version", "unless_version")
-        objects = (each for each in history.columns.values if isinstance(each, Map))
-        if self._chosen is None and any(
-            not isinstance(each.get(name), int | None) for each in objects for name in names
-        ):
-            return VersionedRegister(self._initial, numbering="opaque")
-        return self
+        """Return the model that knows which value each version stands for, and whether the versions are numbers."""
+        from .versioned.bindings import find_bindings  # noqa: PLC0415  # every command imports this module
+
+        bindings = find_bindings(history, versions_of_reads=self._chosen != "clock")
+        model = VersionedRegister(self._initial, numbering=self._chosen or ("opaque" if bindings.has_tags else None))
+        model.bindings = bindings
+        return model
 
     def initial(self) -> Versioned:
         """Return an absent key, or one with the initial value."""
@@ -108,7 +112,7 @@ class VersionedRegister(BuiltinModel):
 
     def validate(self, call: Call) -> None:
         """Raise `MalformedHistory` if a put is given an object without a value."""
-        if call.action == "put" and "value" not in _arguments(call):
+        if call.action == "put" and "value" not in argument_fields(call):
             raise MalformedHistory(
                 f'a put needs a "value", got {to_json(call.argument)}',
                 field="value",
@@ -117,21 +121,21 @@ class VersionedRegister(BuiltinModel):
 
     def step(self, state: Versioned, call: Call) -> Iterator[tuple[Versioned, Value]]:
         """Yield the next state and the complete result, with each version that is known."""
-        for before, succeeded in self._branches(state, _arguments(call)):
+        for before, succeeded in self._branches(state, call):
             after = self._apply(before, call) if succeeded else before
-            fields: dict[str, Any] = {"succeeded": succeeded} if call.action != "get" or not succeeded else {}
+            fields: dict[str, Any] = {} if succeeded else {"succeeded": False}
             if succeeded and not isinstance(before.value, Missing):
                 fields["value" if call.action == "get" else "previous"] = before.value
             if succeeded and call.action == "delete":
                 fields["deleted"] = int(before.exists)
-            elif succeeded and (after.version is not None or not after.exists):
-                fields["version"] = after.version or 0
+            elif succeeded and after.version is not None:
+                fields["version"] = after.version
             yield after, Map(fields)
 
     def accepts(self, state: Versioned, call: Call, result: Value | Missing) -> Iterator[Versioned]:
         """Yield the next states in which each field of `result` is right."""
-        fields = NOTHING if isinstance(result, Missing) else _results(call, result)
-        for branch, succeeded in self._branches(state, _arguments(call)):
+        fields = NOTHING if isinstance(result, Missing) else result_fields(call.action, result)
+        for branch, succeeded in self._branches(state, call):
             if not isinstance(result, Missing) and succeeded is not fields.get("succeeded", True):
                 continue
             before = _observe(branch, fields, "value" if call.action == "get" else "previous", succeeded=succeeded)
@@ -139,16 +143,21 @@ class VersionedRegister(BuiltinModel):
                 continue
             after = self._apply(before, call) if succeeded else before
             version = fields.get("version")
-            shown = after if version is None else self._show(after, version, is_put=succeeded and call.action == "put")
+            shown = (
+                after
+                if version is None
+                else self._show(after, call, version, is_put=succeeded and call.action == "put")
+            )
             if shown is not None and (version is None or after.exists or self._may_end_at(before, version)):
                 yield shown
 
-    def _branches(self, state: Versioned, arguments: Mapping[str, Value]) -> Iterator[tuple[Versioned, bool]]:
+    def _branches(self, state: Versioned, call: Call) -> Iterator[tuple[Versioned, bool]]:
         """Yield whether the conditions hold, with the state in which they do or do not."""
+        arguments = argument_fields(call)
         for name in CONDITIONS:
             if name not in arguments:
                 continue
-            holds, fails = self._split(state, name, arguments[name])
+            holds, fails = self._split(state, call, name, arguments[name])
             if fails is not None:
                 yield fails, False
             if holds is None:
@@ -156,7 +165,9 @@ class VersionedRegister(BuiltinModel):
             state = holds
         yield state, True
 
-    def _split(self, state: Versioned, name: str, expected: Value) -> tuple[Versioned | None, Versioned | None]:
+    def _split(
+        self, state: Versioned, call: Call, name: str, expected: Value
+    ) -> tuple[Versioned | None, Versioned | None]:
         """Return the state if the condition holds and the state if it fails. Each is None if it is impossible."""
         if name == "if_value":
             is_known = not isinstance(state.value, Missing)
@@ -169,11 +180,10 @@ class VersionedRegister(BuiltinModel):
             different = state if equal is None else None
         else:
             is_absence = expected is None or (same(expected, 0) and state.version is None)
-            equal = None if is_absence else self._with_version(state, expected)
-            if state.version is None:
-                different = state if equal is None else replace(state, excluded=state.excluded | {expected})
-            else:
-                different = state if equal is None else None
+            equal = None if is_absence else self._with_version(state, call, expected)
+            different = state if equal is None else None
+            if equal is not None and state.version is None and not self._has_only(state, call, expected):
+                different = replace(state, excluded=state.excluded | {expected})
         return (equal, different) if name == "if_version" else (different, equal)
 
     def _apply(self, state: Versioned, call: Call) -> Versioned:
@@ -181,7 +191,7 @@ class VersionedRegister(BuiltinModel):
             return state
         if call.action == "delete":
             return Versioned(least=state.least) if self.numbering == "clock" else _ABSENT
-        new = _holding(_arguments(call)["value"])
+        new = _holding(argument_fields(call)["value"])
         if self.numbering == "opaque":
             is_changed = state.version is not None and not same(state.value, new.value)
             return replace(new, excluded=frozenset({state.version})) if is_changed else new
@@ -189,22 +199,23 @@ class VersionedRegister(BuiltinModel):
             return replace(new, version=state.least + 1, least=state.least + 1)
         return replace(new, least=state.least + 1 if state.exists or state.least else 0)
 
-    def _show(self, state: Versioned, version: Value, *, is_put: bool) -> Versioned | None:
+    def _show(self, state: Versioned, call: Call, version: Value, *, is_put: bool) -> Versioned | None:
         """Return the state after a result has shown `version`, or None if that is impossible."""
         if self.numbering == "clock":
             if type(version) is not int or version < state.least:
                 return None
             return replace(state, least=version, version=version if is_put else state.version)
-        return self._with_version(state, version) if state.exists else state
+        return self._with_version(state, call, version) if state.exists else state
 
     def _may_end_at(self, before: Versioned, version: Value) -> bool:
         """Return whether a delete or a read of an absent key can return `version`."""
         return self.numbering == "opaque" or (type(version) is int and (version == 0 or version >= before.least))
 
-    def _with_version(self, state: Versioned, version: Value) -> Versioned | None:
+    def _with_version(self, state: Versioned, call: Call, version: Value) -> Versioned | None:
         if state.version is not None:
             return state if same(state.version, version) else None
-        if version in state.excluded:
+        value = self._value_at(call, version)
+        if version in state.excluded or not (MISSING in (value, state.value) or same(value, state.value)):
             return None
         if self.numbering in {"opaque", "clock"}:
             return replace(state, version=version, excluded=frozenset())
@@ -212,9 +223,17 @@ class VersionedRegister(BuiltinModel):
             return None
         return replace(state, version=version, least=version, excluded=frozenset())
 
+    def _has_only(self, state: Versioned, call: Call, version: Value) -> bool:
+        """Return whether the history shows that the key's value has no other version than this."""
+        value = self._value_at(call, version, exclusively=True)
+        return self.cells_start is None and not isinstance(value, Missing) and same(value, state.value)
+
+    def _value_at(self, call: Call, version: Value, *, exclusively: bool = False) -> Value | Missing:
+        return MISSING if self.bindings is None else self.bindings.value(call.key, version, exclusively=exclusively)
+
     def is_pure(self, call: Call, result: Value) -> bool:
         """Return whether the operation is a read or a failed write, and cannot reveal an unknown version."""
-        fields, arguments = _results(call, result), _arguments(call)
+        fields, arguments = result_fields(call.action, result), argument_fields(call)
         if call.action != "get" and fields.get("succeeded") is not False:
             return False
         if self.numbering == "counter" and self.cells_start is None:
@@ -223,22 +242,27 @@ class VersionedRegister(BuiltinModel):
 
     def puts(self, call: Call) -> tuple[Value, ...]:
         """Return the value that a put stores."""
-        return (_arguments(call)["value"],) if call.action == "put" else ()
+        return (argument_fields(call)["value"],) if call.action == "put" else ()
 
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:
         """Return the value that a get or a write observed."""
-        value = _results(call, result).get("value" if call.action == "get" else "previous")
+        value = result_fields(call.action, result).get("value" if call.action == "get" else "previous")
         return () if value is None else (value,)
 
     def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
-        """Yield the values that the operation observes and writes. Versions are not described."""
-        arguments = _arguments(call)
-        fields = NOTHING if isinstance(result, Missing) else _results(call, result)
+        """Yield the values that the operation observes and writes. A version counts as the value it stands for."""
+        arguments = argument_fields(call)
+        fields = NOTHING if isinstance(result, Missing) else result_fields(call.action, result)
         found = fields.get("value" if call.action == "get" else "previous", MISSING)
-        if call.action == "get" or fields.get("succeeded") is False:
-            yield Touch(found=found)
+        required = arguments.get("if_value", self._value_at(call, arguments.get("if_version")))
+        if fields.get("succeeded") is not False:
+            left = MISSING if call.action == "get" else arguments.get("value")
+            yield Touch(found=required if isinstance(found, Missing) else found, left=left)
+        elif isinstance(found, Missing) and len(arguments.keys() - {"value"}) == 1:
+            missed = self._value_at(call, arguments.get("if_version"), exclusively=True)
+            yield Touch(missed=arguments.get("if_value", missed if self.cells_start is None else MISSING))
         else:
-            yield Touch(found=arguments.get("if_value", found), left=arguments.get("value"))
+            yield Touch(found=found)
 
     def explain(self, state: Versioned, call: Call) -> str:  # noqa: ARG002  # the same for every call
         """Describe the key's value and version."""
@@ -256,16 +280,11 @@ def _holding(value: Value) -> Versioned:
     return Versioned(exists=True, value=value, value_identity=identity(value))
 
 
-def _arguments(call: Call) -> Mapping[str, Value]:
+def argument_fields(call: Call) -> Mapping[str, Value]:
+    """Return the fields of an argument. One that is not an object is the value of a put."""
     if isinstance(call.argument, Map):
         return call.argument
     return {"value": call.argument} if call.action == "put" else NOTHING
-
-
-def _results(call: Call, result: Value) -> Mapping[str, Value]:
-    if isinstance(result, Map):
-        return result
-    return {"value": result} if call.action == "get" else NOTHING
 
 
 def _with_value(state: Versioned, value: Value) -> Versioned | None:
