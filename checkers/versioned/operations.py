@@ -129,10 +129,11 @@ def _read_result(each: StoreOperation, result: Value, unknown: _UnknownFields) -
     )
     each.ended, each.revision = NEVER if operation.ended is None else operation.ended, fields.get("revision")
     if each.is_watch:
-        revisions = [event.get("revision") for event in fields.get("events", ())]
-        if None in revisions:
-            raise unknown.malformed("each event of a watch needs a revision", result, operation)
-        each.writes, each.revision = False, max(each.revision or 0, fields.get("progress") or 0, *revisions)
+        for event in fields.get("events", ()):
+            if event.get("type") not in {"put", "delete"} or "key" not in event or "revision" not in event:
+                raise unknown.malformed('an event needs a "type" of put or delete, a "key" and a "revision"', event, operation)
+        revisions = [event["revision"] for event in fields.get("events", ())]
+        each.writes, each.revision = False, max(each.revision or 0, fields.get("progress", 0), *revisions)
     elif fields.get("error") is not None or request.action in {"grant", "compact"}:
         each.writes = False
     elif request.action != "revoke":

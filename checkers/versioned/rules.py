@@ -117,7 +117,7 @@ def _stale_revisions(claims: Sequence[tuple[SortKey, Claim]], timeline: Timeline
 
 def _missing_events(batch: Batch, timeline: Timeline) -> Iterator[Violation]:
     span = batch.watch.request.span
-    delivered = {(event["revision"], sort_key(event.get("key"))) for event in events_of(batch.watch)}
+    delivered = {(event["revision"], sort_key(event["key"])) for event in events_of(batch.watch)}
     if span.is_single:
         changes = takewhile(lambda each: each.revision <= batch.last, timeline.changes_from(span.low, batch.first))
         due = [(span.low, change) for change in changes]

@@ -66,8 +66,8 @@ def find_stream_violations(stream: Sequence[StoreOperation]) -> Iterator[Violati
     for watch in stream:
         name, result = name_operation(watch), watch.result or {}
         for event in events_of(watch):
-            revision, key = event["revision"], sort_key(event.get("key"))
-            text = f"{name} delivered the event of {name_key(event.get('key'))} at revision {revision}"
+            revision, key = event["revision"], sort_key(event["key"])
+            text = f"{name} delivered the event of {name_key(event['key'])} at revision {revision}"
             if key not in watch.request.span:
                 yield Violation("watch-filter", f"{text}, but does not watch that key.", (watch,))
             if revision < watch.request.revision:

@@ -167,10 +167,8 @@ class Timeline:
 
     def _add_events(self, watch: StoreOperation) -> None:
         for event in events_of(watch):
-            key, revision = event.get("key"), event["revision"]
-            is_put = event.get("type", "put" if event.get("value") is not None else None) == "put"
-            if is_put or event.get("type") == "delete":
-                self._add_change(Change(key, revision, is_put, event.get("value", MISSING), watch))
+            key, revision, is_put = event["key"], event["revision"], event["type"] == "put"
+            self._add_change(Change(key, revision, is_put, event.get("value", MISSING), watch))
             if "previous" in event:
                 self._add_claim(key, revision - 1, IS_ABSENT if event["previous"] is None else event["previous"], watch)
             if is_put and isinstance(event.get("created"), bool):
