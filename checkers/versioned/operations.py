@@ -131,7 +131,9 @@ def _read_result(each: StoreOperation, result: Value, unknown: _UnknownFields) -
     if each.is_watch:
         for event in fields.get("events", ()):
             if event.get("type") not in {"put", "delete"} or "key" not in event or "revision" not in event:
-                raise unknown.malformed('an event needs a "type" of put or delete, a "key" and a "revision"', event, operation)
+                raise unknown.malformed(
+                    'an event needs a "type" of put or delete, a "key" and a "revision"', event, operation
+                )
         revisions = [event["revision"] for event in fields.get("events", ())]
         each.writes, each.revision = False, max(each.revision or 0, fields.get("progress", 0), *revisions)
     elif fields.get("error") is not None or request.action in {"grant", "compact"}:

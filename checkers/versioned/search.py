@@ -17,11 +17,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from ...histories.values import identity
-from ...specs.objects.versioned.execution import execute, verify
+from ...histories.values import Value, identity
+from ...specs.objects.versioned.execution import COMPACTED, LEASE_NOT_FOUND, execute, verify
 from ...specs.objects.versioned.state import Store, empty_store
 from .candidates import Candidates
 from .operations import NEVER, StoreOperation
+from .retreat import Retreat
 from .streams import split_streams
 from .timeline import Timeline
 
@@ -48,6 +49,11 @@ class Configuration(NamedTuple):
     waiting: tuple[StoreOperation, ...]
     used: int
     order: Order
+
+    @property
+    def placed(self) -> int:
+        """The number of completed operations that are placed."""
+        return self.admitted - len(self.waiting)
 
     def operations(self) -> list[StoreOperation]:
         """Return the placed operations, in order."""
@@ -77,8 +83,9 @@ class Search:
         self._completed = [each for each in operations if each.result is not None]
         pending = [each for each in operations if each.result is None]
         self._positions = {each: position for position, each in enumerate(pending)}
-        self._silent = [each for each in pending if each.request.action in {"grant", "revoke", "compact"}]
-        self._leases = {identity(step.lease) for each in operations for step in each.possible_writes()} - {None}
+        self._silent: dict[tuple[str, Any], list[StoreOperation]] = {}
+        for each in pending:
+            self._silent.setdefault((each.request.action, identity(each.request.lease)), []).append(each)
         self._candidates, self._owners = Candidates(operations, timeline), timeline.owners
         self.due: dict[StoreOperation, int] = {}
         """For each watch response, the revision from which it and the earlier ones of its stream can be delivered."""
@@ -93,21 +100,31 @@ class Search:
         Raises:
             StepLimitReached: The search was cut short.
         """
-        stack: list[Iterator[Configuration]] = [iter([Configuration(empty_store(first_revision), 0, (), 0, None)])]
+        start = Configuration(empty_store(first_revision), 0, (), 0, None)
+        retreat = Retreat()
+        found = self._search(start, retreat)
+        return self._search(start, None) if found is None and retreat.has_skipped else found
+
+    def _search(self, start: Configuration, retreat: Retreat | None) -> Configuration | None:
+        """Search depth first. The search is exhaustive unless `retreat` skips a part of it."""
+        stack: list[Iterator[Configuration]] = [iter([start])]
         visited: set[tuple[Any, ...]] = set()
-        progress_max = -1 if self.furthest is None else self.furthest.admitted - len(self.furthest.waiting)
         while stack:
-            if (found := next(stack[-1], None)) is None:
-                stack.pop()
+            if retreat is not None:
+                del stack[retreat.depth_to_keep(len(stack), self.steps) :]
+            if not stack or (found := next(stack[-1], None)) is None:
+                del stack[-1:]
                 continue
             current, is_stuck = self._place_reads(found)
             if not current.waiting:
                 return current
-            if (progress := current.admitted - len(current.waiting)) > progress_max or self._extends_furthest(current):
-                self.furthest, progress_max = current, progress
+            if self.furthest is None or current.placed > self.furthest.placed or self._extends_furthest(current):
+                self.furthest = current
             if not is_stuck and (key := current[:4]) not in visited:
                 visited.add(key)
                 stack.append(self._moves(current))
+            if retreat is not None:
+                retreat.visit(current.placed, len(stack), self.steps)
         return None
 
     def _extends_furthest(self, current: Configuration) -> bool:
@@ -161,7 +178,7 @@ class Search:
         revision, candidates = current.store.latest.revision + 1, self._candidates
         writes = (
             each
-            for each in self._place_pending(current, candidates.for_revision(revision, deadline))
+            for each in self._place_writes(current, deadline)
             if (latest := each.store.latest).revision == revision
             and candidates.fits(latest)
             and candidates.is_unwatched(latest)
@@ -175,18 +192,40 @@ class Search:
         yield from objected
 
     def _silent_moves(self, current: Configuration, deadline: int) -> Iterator[Configuration]:
-        """Place an indeterminate operation that creates no revision. Only an error or a leased put can need one."""
-        has_error = any(each.result and each.result.get("error") for each in current.waiting)
-        invoked = self._silent[: bisect_left(self._silent, deadline, key=lambda each: each.operation.began)]
-        needed = [
-            each
-            for each in reversed(invoked)
-            if has_error or (each.request.action == "grant" and identity(each.request.lease) in self._leases)
-        ]
-        for each in self._place_pending(current, needed):
-            if each.store.latest is current.store.latest and each.store != current.store:
-                self.has_choices = True
-                yield each
+        """Place an indeterminate operation that creates no revision, if a waiting one needs it. It can wait until then."""
+        for waiting in current.waiting:
+            error = (waiting.result or {}).get("error")
+            if error == COMPACTED["error"]:
+                moves = self._place_silent(current, deadline, "compact", [None])
+            elif error == LEASE_NOT_FOUND["error"]:
+                moves = self._place_silent(current, deadline, "revoke", _leases(waiting))
+            else:
+                moves = self._place_silent(current, deadline, "grant", _leases(waiting))
+            for each in moves:
+                if error is None or self._verify(each.store, waiting):
+                    self.has_choices = True
+                    yield each
+
+    def _place_silent(
+        self, current: Configuration, deadline: int, action: str, leases: Iterable[Value]
+    ) -> Iterator[Configuration]:
+        """Yield the ways to change the state with an indeterminate operation, without creating a revision."""
+        for lease in leases:
+            group = self._silent.get((action, identity(lease)), [])
+            invoked = group[: bisect_left(group, deadline, key=lambda each: each.operation.began)]
+            moves = self._place_pending(current, reversed(invoked) if action == "compact" else invoked)
+            for each in moves if action == "compact" else islice(moves, 1):  # the others have the same effect
+                if each.store.latest is current.store.latest and each.store != current.store:
+                    yield each
+
+    def _place_writes(self, current: Configuration, deadline: int) -> Iterator[Configuration]:
+        """Yield each candidate for the next revision, after the indeterminate grants that it needs."""
+        for each in self._candidates.for_revision(current.store.latest.revision + 1, deadline):
+            yield from self._place_pending(current, [each])
+            granted = current
+            for lease in _leases(each):
+                granted = next(self._place_silent(granted, deadline, "grant", [lease]), granted)
+            yield from self._place_pending(granted, [each] * (granted is not current))
 
     def _place_pending(self, current: Configuration, operations: Iterable[StoreOperation]) -> Iterator[Configuration]:
         for each in operations:
@@ -204,3 +243,7 @@ class Search:
         self.steps += 1
         if self.steps > self._steps_max:
             raise StepLimitReached
+
+
+def _leases(each: StoreOperation) -> list[Value]:
+    return [step.lease for step in each.possible_writes() if step.lease is not None]

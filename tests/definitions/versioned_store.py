@@ -62,7 +62,9 @@ class Store:
             keys = {k: v for k, v in keys.items() if v["lease"] != argument["lease"] or self.has("keeps leased keys")}
         elif action == "txn":
             holds = self.has("ignores conditions") or all(
-                keys.get(each["key"], ABSENT)[name] == each[name] for each in argument["if"] for name in each.keys() - {"key"}
+                keys.get(each["key"], ABSENT)[name] == each[name]
+                for each in argument["if"]
+                for name in each.keys() - {"key"}
             )
             steps = argument["then" if holds != self.has("wrong branch") else "else"]
             result = {"succeeded": holds, "results": [self.step(keys, each["f"], each["key"], each) for each in steps]}
@@ -92,7 +94,9 @@ class Store:
             return {"entries": page, "count": len(page if self.has("counts only the page") else found)}
         if action == "delete":
             return {"deleted": int(keys.pop(key, None) is not None or self.has("counts absent keys"))}
-        version = self.versions.get(key, 0) if self.bug == "version survives delete" else keys.get(key, ABSENT)["version"]
+        version = (
+            self.versions.get(key, 0) if self.bug == "version survives delete" else keys.get(key, ABSENT)["version"]
+        )
         self.versions[key] = version + 1
         keys[key] = {
             "value": fields["value"],
@@ -109,7 +113,11 @@ class Store:
         for revision in range(max(first, 2), last + 1):
             old, new = self.revisions[revision - 1 : revision + 1]
             for each in sorted(old.keys() | new.keys()):
-                if old.get(each) != new.get(each) and (argument["prefix"] or each == key) and not self.has("drops events"):
+                if (
+                    old.get(each) != new.get(each)
+                    and (argument["prefix"] or each == key)
+                    and not self.has("drops events")
+                ):
                     previous = (new if self.has("wrong previous value") else old).get(each)
                     event = {"type": "put", "value": new[each]["value"]} if each in new else {"type": "delete"}
                     more = {"created": each not in old, "previous": previous and shown(previous)}
@@ -165,10 +173,14 @@ def store_history(  # noqa: PLR0913
     while calls or invoked < operations:
         client = rng.randrange(clients)
         if client not in calls:
-            action, key, argument = random_request(rng, store, keys, rng.randrange(values) if values else invoked, client)
+            action, key, argument = random_request(
+                rng, store, keys, rng.randrange(values) if values else invoked, client
+            )
             if invoked < operations and (watches or action != "watch"):
                 invoked, calls[client] = invoked + 1, [action, key, argument, None]
-                events.append(Event(process=processes[client], kind=Kind.INVOKE, action=action, key=key, value=freeze(argument)))
+                events.append(
+                    Event(process=processes[client], kind=Kind.INVOKE, action=action, key=key, value=freeze(argument))
+                )
             continue
         action, key, argument, result = calls[client]
         if action != "watch" and rng.random() < timeouts / 2:
