@@ -100,7 +100,8 @@ class RegisterChecker:
             if is_eligible and (order := order_by_version(operations, history, model)) is not None:
                 orders.append((operations[0].key, np.array(order, dtype=np.int64)))
                 ordered += operations
-        checker = Linearizable(self.model, steps_max=self.steps_max, outside=self.outside, explains=self.explains)
+        general = self.model.with_known_start() if self.outside == "nothing" else self.model
+        checker = Linearizable(general, steps_max=self.steps_max, outside=self.outside, explains=self.explains)
         if not orders:
             return checker.check(history)
         if (error := find_witness_error(Witness(history, orders), history.only(ordered), model)) is not None:

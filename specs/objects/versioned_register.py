@@ -88,6 +88,7 @@ class VersionedRegister(BuiltinModel):
         self.cells_start = None if isinstance(initial, Missing) else initial
         self.steps_tell = self.numbering == "counter"
         self.bindings: Bindings | None = None
+        self._starts_absent = False
 
     def with_initial(self, value: Value) -> VersionedRegister:
         """Return a store whose keys start with `value`, or `self` if it already has an initial value."""
@@ -99,7 +100,13 @@ class VersionedRegister(BuiltinModel):
 
         bindings = find_bindings(history, versions_of_reads=self._chosen != "clock")
         model = VersionedRegister(self._initial, numbering=self._chosen or ("opaque" if bindings.has_tags else None))
-        model.bindings = bindings
+        model.bindings, model._starts_absent = bindings, self._starts_absent and self.cells_start is None
+        return model
+
+    def with_known_start(self) -> VersionedRegister:
+        """Return the model for a check that never starts from `may_begin`. A counter then has no unknown versions."""
+        model = VersionedRegister(self._initial, numbering=self._chosen)
+        model._starts_absent = self.cells_start is None
         return model
 
     def initial(self) -> Versioned:
@@ -236,7 +243,7 @@ class VersionedRegister(BuiltinModel):
         fields, arguments = result_fields(call.action, result), argument_fields(call)
         if call.action != "get" and fields.get("succeeded") is not False:
             return False
-        if self.numbering == "counter" and self.cells_start is None:
+        if self.numbering == "counter" and self._starts_absent:
             return True
         return "version" not in fields and "if_version" not in arguments and "unless_version" not in arguments
 

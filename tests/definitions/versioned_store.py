@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from functools import cache
 from random import Random
 from typing import Any
 
-from upheld.histories.event import MISSING, Event, Kind
+from upheld.histories.event import MISSING, Event, Kind, Operation
 from upheld.histories.header import Header
 from upheld.histories.history import History
 from upheld.histories.values import freeze
+from upheld.specs.model import Call
 
 BUGS = (
     "ignores conditions",
@@ -194,3 +196,98 @@ def store_history(  # noqa: PLR0913
         processes[client] += clients * (kind is Kind.INFO)
         del calls[client]
     return History.of_events(events, header=Header(model="versioned-kv", initial=1))
+
+
+# --- a store with a version or tag per key, whose histories keep the versions in extra fields
+
+KEY_BUGS = ("ignores conditions", "refuses at random", "stale reads", "loses writes")
+FIELDS = {
+    "counter": ("expected_version", "version"),
+    "increasing": ("expected_version", "version"),
+    "revision": ("expected_revision", "revision"),
+    "opaque": ("if_match", "etag"),
+    "previous": ("", ""),
+}
+
+
+def key_history(  # noqa: C901, PLR0913
+    seed: int,
+    operations: int,
+    style: str,
+    *,
+    bug: str = "",
+    clients: int = 3,
+    keys: int = 2,
+    timeouts: float = 0.1,
+    values: int = 0,
+    deletes: bool = False,
+) -> History:
+    """Return a history of gets and conditional puts. A condition names a version that some result has shown."""
+    rng, (condition_field, version_field) = Random(seed), FIELDS[style]
+    past: dict[str, list[tuple[Any, Any]]] = {f"k{each}": [(None, 0)] for each in range(keys)}
+    seen: dict[str, list[Any]] = {key: [] for key in past}
+    events, processes, calls, invoked, revision = list[Event](), list(range(clients)), dict[int, list[Any]](), 0, 1
+
+    def perform(action: str, key: str, value: Any, required: Any) -> tuple[Kind, Any, Any]:
+        nonlocal revision
+        has = {each: each == bug and rng.random() < 0.5 for each in KEY_BUGS}
+        old, version = past[key][-min(len(past[key]), 1 + 2 * (has["stale reads"] and action == "get"))]
+        if action == "get":
+            return Kind.OK, old, version
+        if required is not None and (has["refuses at random"] or (required != version and not has["ignores conditions"])):
+            return Kind.FAIL, MISSING, 0
+        revision += old is not None or action == "put"
+        numbers = {"increasing": 7 * revision, "revision": revision, "opaque": f'"{revision:x}z"'}
+        new = numbers.get(style, len(past[key]) if not deletes else int(str(version).isdecimal() and version) + 1)
+        past[key] += [(value, new if action == "put" else 0)] * (not has["loses writes"])
+        return Kind.OK, old if style == "previous" else MISSING, new if action == "put" else 0
+
+    while calls or invoked < operations:
+        client = rng.randrange(clients)
+        if client not in calls and invoked < operations:
+            key, action = rng.choice(list(past)), rng.choice(("get", "get", "put", "put", "put", *["delete"] * deletes))
+            value = f"v{rng.randrange(values) if values else invoked}" if action == "put" else None
+            is_conditional = action == "put" and condition_field and seen[key] and rng.random() < 0.6
+            required = rng.choice(seen[key][-2:]) if is_conditional else None
+            invoked, calls[client] = invoked + 1, [action, key, value, required, None]
+            extra: Any = freeze({} if required is None else {condition_field: required})
+            events.append(
+                Event(process=processes[client], kind=Kind.INVOKE, action=action, key=key, value=value, extra=extra)
+            )
+        elif client in calls:
+            action, key, *_, outcome = calls[client]
+            if rng.random() < timeouts / 2:
+                outcome = Kind.INFO, MISSING, 0
+            elif outcome is None:
+                calls[client][-1] = perform(*calls[client][:-1])
+                continue
+            kind, result, version = outcome
+            seen[key] += [version] * bool(version)
+            extra = freeze({version_field: version} if version and version_field else {})
+            error = "412" if kind is Kind.FAIL else None
+            events.append(
+                Event(process=processes[client], kind=kind, action=action, key=key, value=result, error=error, extra=extra)
+            )
+            processes[client] += clients * (kind is Kind.INFO)
+            del calls[client]
+    return History.of_events(events)
+
+
+def has_order(history: History, model: Any) -> bool:
+    """Return whether the model accepts some order of the operations that respects real time, by trying all."""
+    model = model.for_history(history) if hasattr(model, "for_history") else model
+
+    @cache
+    def can_finish(state: Any, remaining: frozenset[Operation]) -> bool:
+        return all(each.is_pending for each in remaining) or any(
+            can_finish(after, remaining - {each})
+            for each in remaining
+            if not any(other.precedes(each) for other in remaining)
+            for after in model.accepts(state, Call(each.action, each.key, each.argument), each.result)
+        )
+
+    parts = [history] if hasattr(model, "shard") else [part for _, part in history.by_key()]
+    return all(
+        can_finish(model.initial(), frozenset(each for each in part.operations if each.outcome is not Kind.FAIL))
+        for part in parts
+    )
