@@ -9,12 +9,13 @@ of the results of writes. The package `checkers/versioned` is imported if one of
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from itertools import chain
 from typing import Any, Final
 
 import numpy as np
 
-from ...histories.columnar.columns import ABSENT, CODES
+from ...histories.columnar.columns import ABSENT, CODES, Codes, distinct_codes
 from ...histories.event import Kind
 from ...histories.fields import MESSAGES
 from ...histories.history import History
@@ -25,8 +26,15 @@ from ...specs.objects.versioned_register import VersionedRegister
 from .result import InferenceResult
 
 _FIELD_SIGN: Final = re.compile(r"(?i)ver|rev|etag|match|generation|index|cas|zxid")
-_WRITE_SIGN: Final = re.compile(r"(?i)put|set|write|txn|store|update|insert")
+_WRITE_SIGN: Final = re.compile(r"(?i)put|set|write|txn|store|update|insert|del|remove")
 _SWAP_SIGN: Final = re.compile(r"(?i)(?<![a-z_-])(?:swap|exchange)|get[-_]?(?:and)?[-_]?(?:set|put)")
+_OWN_FORMS: Final = (
+    (VersionedKeyValue, "revision", {"revision", "succeeded", "results", "previous", "deleted", "error"}),
+    (VersionedRegister, "version", {"version", "succeeded", "previous", "deleted"}),
+)
+"""Each model, the field by which the result of a write is recognized, and all fields that such a result may have."""
+
+SAMPLED_RESULTS_MAX: Final = 20
 
 
 def infer_versioned(history: History, model: Model[Any] | None) -> InferenceResult | None:
@@ -38,12 +46,8 @@ def infer_versioned(history: History, model: Model[Any] | None) -> InferenceResu
     if model is not None and type(model) not in {VersionedKeyValue, VersionedRegister}:
         return None
     results, arguments = _write_results(history)
-    sample = history.columns.values[results[0]] if len(results) else None
-    own_form = _model_of_result(sample, history)
-    may_return_previous = bool(np.isin(results, arguments).any()) or any(
-        map(_SWAP_SIGN.search, history.columns.actions)
-    )
-    if own_form is None and (may_return_previous or any(map(_FIELD_SIGN.search, _field_names(history)))):
+    own_form = _model_of_results([history.columns.values[code] for code in results[:SAMPLED_RESULTS_MAX]], history)
+    if own_form is None and (_may_return_previous(history, results, arguments) or _has_version_field(history)):
         from ..versioned.numberings import interpret
 
         if (interpretation := interpret(history, model)) is not None:
@@ -52,51 +56,56 @@ def infer_versioned(history: History, model: Model[Any] | None) -> InferenceResu
     chosen = own_form if model is None else model
     if chosen is None:
         return None
-    notes = () if model is not None else (f"the model {model_name(chosen)} was guessed from the results of the writes",)
-    from ..versioned.check import RevisionChecker
+    name = model_name(chosen)
+    notes = (f"the model {name} was guessed from the results of the writes",) if model is None else ()
+    if isinstance(chosen, VersionedKeyValue):
+        from ..versioned.check import RevisionChecker
+
+        return InferenceResult(history=history, checker=RevisionChecker(chosen), name=name, notes=notes)
     from ..versioned.registers import RegisterChecker
 
-    if isinstance(chosen, VersionedKeyValue):
-        return InferenceResult(history=history, checker=RevisionChecker(chosen), name=chosen.name, notes=notes)
     assert isinstance(chosen, VersionedRegister), "no other model gets here"
-    return InferenceResult(history=history, checker=RegisterChecker(chosen), name=chosen.name, notes=notes)
+    return InferenceResult(history=history, checker=RegisterChecker(chosen), name=name, notes=notes)
 
 
-def _write_results(history: History) -> tuple[Any, Any]:
+def _write_results(history: History) -> tuple[Codes, Codes]:
     """Return the codes of the ok results of writes that do not repeat their argument, and of all their arguments."""
     columns, pairing = history.columns, history.pairing
     is_write = columns.has_action([each for each in columns.actions if _WRITE_SIGN.search(each)])[pairing.invocation]
     arguments, completions = columns.value[pairing.invocation[is_write]], pairing.completion[is_write]
     results = columns.value[completions]
     is_ok = (completions != ABSENT) & (columns.kind[completions] == CODES[Kind.OK])
-    results = results[is_ok & (results != ABSENT) & (results != arguments)]
-    if len(results) and columns.values[results[0]] is None:
-        results = results[results != results[0]]
-    return results, arguments
+    return results[is_ok & (results != ABSENT) & (results != arguments)], arguments
 
 
-def _model_of_result(result: Value, history: History) -> VersionedKeyValue | VersionedRegister | None:
-    """Return the model in whose own form a write returned `result`, if any."""
-    if not isinstance(result, Map):
-        return None
-    actions = {history.columns.actions[code] for code in np.unique(history.columns.action[history.pairing.invocation])}
-    store_fields = {"revision", "succeeded", "results", "previous", "error"}
-    if "revision" in result and result.keys() <= store_fields and actions <= VersionedKeyValue.actions:
-        return VersionedKeyValue()
-    if (
-        "version" in result
-        and result.keys() <= {"version", "succeeded", "previous"}
-        and actions <= VersionedRegister.actions
-    ):
-        return VersionedRegister()
+def _may_return_previous(history: History, results: Codes, arguments: Codes) -> bool:
+    """Return whether an action is a swap, or writes return what others sent, and not all the same acknowledgement."""
+    if any(map(_SWAP_SIGN.search, history.columns.actions)):
+        return True
+    is_sent = np.isin(results, arguments)
+    is_acknowledgement = len(results) > SAMPLED_RESULTS_MAX and bool((results == results[0]).all())
+    return bool(is_sent.any()) and not is_acknowledgement
+
+
+def _model_of_results(results: Sequence[Value], history: History) -> Model[Any] | None:
+    """Return the model in whose own form writes returned these results, if any."""
+    for model, field, fields in _OWN_FORMS:
+        if any(isinstance(each, Map) and field in each and each.keys() <= fields for each in results):
+            columns = history.columns
+            codes = distinct_codes(columns.action[history.pairing.invocation])
+            return model() if {columns.actions[code] for code in codes} <= model.actions else None
     return None
 
 
-def _field_names(history: History) -> set[str]:
-    """Return the names of the extra fields, including those inside requests and responses."""
+def _has_version_field(history: History) -> bool:
+    """Return whether an extra field, or one inside a request or response, is named like a version or a condition."""
     extras, indices = history.columns.extras, history.columns.index
     own = extras.values() if len(extras) <= len(indices) else [*filter(None, map(extras.get, indices.tolist()))]
     names = set(chain.from_iterable(own))
     for message in names.intersection(MESSAGES):
         names.update(chain.from_iterable(each for extra in own if isinstance(each := extra.get(message), Map)))
-    return names
+    if not any(map(_FIELD_SIGN.search, names)):
+        return False
+    from ..versioned.vocabulary import is_version_field
+
+    return any(map(is_version_field, names))

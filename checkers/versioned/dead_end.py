@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import Any, Final
+from itertools import accumulate
+from operator import getitem
+from typing import Final
 
 from ...specs.objects.versioned.execution import execute, verify
 from ...specs.objects.versioned.requests import SortKey, sort_key
@@ -48,7 +50,9 @@ def explain_dead_end(search: Search, timeline: Timeline) -> Violation:
         last = timeline.last_change(sort_key(change.key), revision)
         writers = timeline.unplaced.puts(sort_key(change.key), change.value)[:KEYS_SHOWN_MAX] if change.is_put else ()
         first_due = min(furthest.waiting, key=lambda each: each.ended)
-        return Violation("impossible-write", statement, (last and last.source, *writers, change.source, first_due))
+        return Violation(
+            "impossible-write", statement, (last.source if last else None, *writers, change.source, first_due)
+        )
     each = min(furthest.waiting, key=lambda each: each.ended)
     statement = (
         f"{name_operation(each)} returned revision {each.revision}, but no operation can have created revision "
@@ -60,11 +64,12 @@ def explain_dead_end(search: Search, timeline: Timeline) -> Violation:
 def _creators(furthest: Configuration) -> dict[int, StoreOperation]:
     """Return the operation that created each revision."""
     start = furthest.store.latest.at(0)
-    store, creators = Store(start), {}
+    store, creators = Store(start), dict[int, StoreOperation]()
     for each in furthest.operations():
         if not each.is_read_only:
             store, _ = execute(store, each.request)
-            creators.setdefault(store.latest.revision, each) if store.latest is not start else None
+            if store.latest is not start:
+                creators.setdefault(store.latest.revision, each)
     return creators
 
 
@@ -82,10 +87,8 @@ def _causes(
             if other.request.action == "compact" and other.request.revision == furthest.store.compacted:
                 yield other
                 break
-    record: Any = each.result
     records = [difference.expected, difference.recorded]
-    for part in difference.path[:-1]:
-        records.append(record := record[part])
+    records += accumulate(difference.path[:-1], getitem, initial=each.result)
     records = [record for record in records if isinstance(record, dict) and "key" in record]
     keys: list[SortKey] = [sort_key(record["key"]) for record in records]
     keys += [sort_key(condition.key) for condition in request.conditions]

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Final, NamedTuple
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any, Final, NamedTuple
 
 import msgspec
 
@@ -12,6 +12,7 @@ from ...histories.event import Kind, Missing, Operation
 from ...histories.fields import extra_fields
 from ...histories.history import History
 from ...histories.values import Map, Value, identity, same
+from ..consistency import actions_of
 from . import vocabulary as words
 from .vocabulary import plain_name
 
@@ -43,6 +44,7 @@ class Layout(msgspec.Struct, frozen=True, kw_only=True):
         is_lab: Whether the history is of the key-value server of MIT 6.5840.
         zero_is_version: Whether a present key can have version 0. Otherwise a returned 0 is an unused field.
         returns_previous: Whether a put returns the previous value.
+        delete_returns_previous: Whether a delete does.
         absent: The value that stands for an absent key, besides null.
     """
 
@@ -53,15 +55,18 @@ class Layout(msgspec.Struct, frozen=True, kw_only=True):
     is_lab: bool = False
     zero_is_version: bool = False
     returns_previous: bool = False
+    delete_returns_previous: bool = False
     absent: Value = None
 
 
 def records_of(history: History) -> list[Record] | None:
     """Return the operations as records, or None if one is not a read, write or delete of a single key."""
+    if not all(plain_name(action) in words.ACTIONS for action in actions_of(history)):
+        return None
     extras, records = history.columns.extras, []
     for each in history.operations:
-        action = words.ACTIONS.get(plain_name(each.action))
-        if action is None or (action in {"get", "delete"} and each.key is None and each.argument is not None):
+        action = words.ACTIONS[plain_name(each.action)]
+        if action in {"get", "delete"} and each.key is None and each.argument is not None:
             return None
         sent, received = (extras.get(-1 if index is None else index) for index in (each.invocation, each.completion))
         records.append(Record(each, action, dict(extra_fields(sent or Map())), dict(extra_fields(received or Map()))))
@@ -75,7 +80,7 @@ def version_of(value: Value, *, is_opaque: bool = False) -> Value:
     if not isinstance(value, str | int) or isinstance(value, bool):
         return None
     text = str(value).removeprefix("W/").strip('"')
-    is_number = text.removeprefix("-").isdecimal() and len(text) <= 20  # noqa: PLR2004  # the digits of 64 bits
+    is_number = text.removeprefix("-").isdecimal() and len(text) <= 20  # the digits of 64 bits
     return int(text) if is_number and not is_opaque else text or None
 
 
@@ -87,11 +92,34 @@ def find_layout(history: History, records: Sequence[Record]) -> Layout | None:
     absent = initial if is_zero and not isinstance(initial, Missing) else None
     if not _reads_resemble_writes(records, absent):
         return None
-    layout = _find_versions(
-        history, records, Layout(absent=absent, returns_previous=_returns_previous(records, absent))
+    layout = Layout(
+        absent=absent,
+        returns_previous=_returns_previous(records, absent),
+        delete_returns_previous=_deletes_return_previous(records, written),
     )
-    has_swaps = any(each.action == "swap" for each in records)
-    return layout if layout.version or layout.match or layout.mismatch or layout.returns_previous or has_swaps else None
+    layout = _find_versions(history, records, layout)
+    if any(_has_unclear_version(each, layout) for each in records):
+        return None
+    has_previous = (
+        layout.returns_previous or layout.delete_returns_previous or any(each.action == "swap" for each in records)
+    )
+    return layout if layout.version or layout.match or layout.mismatch or has_previous else None
+
+
+def _has_unclear_version(record: Record, layout: Layout) -> bool:
+    """Return whether a request has a version that is not a condition. A read may ask for an old version."""
+    if record.action == "get" and record.field(layout.match) and plain_name(layout.match) != "ifmatch":
+        return True
+    sent = record.sent.get(layout.version) if layout.version != layout.match else None
+    return bool(sent) and record.operation.outcome is Kind.OK and sent != record.received.get(layout.version)
+
+
+def _deletes_return_previous(records: Sequence[Record], written: Collection[Any]) -> bool:
+    """Return whether most results of deletes are values that were written, and they are not all counts or flags."""
+    shown = [value for value in _results(records, "delete") if value is not None and value != ""]
+    is_acknowledgement = all(value in {0, 1} or str(value).lower() in words.ACKNOWLEDGEMENTS for value in shown)
+    is_echo = any(each.action == "delete" and each.operation.argument is not None for each in records)
+    return not (is_acknowledgement or is_echo) and 2 * sum(identity(value) in written for value in shown) >= len(shown)
 
 
 def _reads_resemble_writes(records: Sequence[Record], absent: Value) -> bool:
@@ -184,7 +212,7 @@ def _varies_with_values(records: Sequence[Record], name: str) -> bool:
 def _has_version_zero(records: Sequence[Record], name: str, absent: Value) -> bool:
     """Return whether versions start at 0, as in ZooKeeper: a write returned 0, others did not, and no read disagrees."""
     ok = [each for each in records if each.operation.outcome is Kind.OK]
-    put = [each for each in ok if each.action != "get" and each.action != "delete"]
+    put = [each for each in ok if each.action not in {"get", "delete"}]
     present = [each for each in ok if each.action == "get" and each.operation.result not in (None, absent)]
     by_puts, by_reads = ({version_of(each.received.get(name)) for each in group} - {None} for group in (put, present))
     return (0 in by_puts and len(by_puts) > 1) or (0 in by_reads and len(by_reads) > 1 and by_puts <= {0})

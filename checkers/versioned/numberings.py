@@ -69,18 +69,28 @@ def interpret(
     entries = [
         CoverageEntry(kind="field", name=name, treatment="checked", reason=reason)
         for name, reason in (
-            (layout.version, "the version that an operation returned"),
+            (layout.version, "the version that a successful operation returned"),
             (layout.match, "the version that a request requires"),
             (layout.mismatch, "the version that a request rules out"),
         )
         if name
     ]
-    if layout.returns_previous:
-        reason = "its result is the previous value, and null means that the key was absent"
-        remedy = "pass --model kv to treat it as an acknowledgement"
-        entries.append(CoverageEntry(kind="value", name="put", treatment="interpreted", reason=reason, remedy=remedy))
+    entries += [
+        CoverageEntry(
+            kind="value",
+            name=action,
+            treatment="interpreted",
+            reason="its result is the previous value, and null means that the key was absent",
+            remedy="pass --model kv if it is not",
+        )
+        for action in _returning_previous(layout)
+    ]
     checker = RecordedChecker(layout, tuple(_meanings(records, layout, model)))
     return checker, VersionedRegister.name, tuple(entries)
+
+
+def _returning_previous(layout: Layout) -> list[str]:
+    return ["put"] * layout.returns_previous + ["delete"] * layout.delete_returns_previous
 
 
 def _meanings(records: Sequence[Record], layout: Layout, model: Model[Any] | None) -> Iterator[Meaning]:
@@ -170,7 +180,8 @@ class RecordedChecker:
     def _annotate(self, verdict: Verdict, meaning: Meaning, stricter: Sequence[tuple[Meaning, Verdict]]) -> Verdict:
         """Add notes on the meaning under which the verdict holds, and on the stricter ones that are refuted."""
         field = self.layout.version or self.layout.match or self.layout.mismatch
-        notes = ["a write's result is treated as the previous value"] if self.layout.returns_previous else []
+        actions = " and ".join(_returning_previous(self.layout))
+        notes = [f"the result of {actions} is treated as the previous value"] if actions else []
         if field:
             is_one_of_many = isinstance(verdict, Refuted) and len(self.meanings) > 1
             others = "; no other plausible meaning explains the history" if is_one_of_many else ""

@@ -107,7 +107,7 @@ class RegisterChecker:
         if (error := find_witness_error(Witness(history, orders), history.only(ordered), model)) is not None:
             raise Contradiction(f"ordering by version gave an order that the model rejects: {error}")
         rest = checker.check(history.without(ordered))
-        about = finding_fields(rest, operations=len(history.pairing))
+        about = finding_fields(rest, operations=len(history.pairing), method="ordering by version")
         if isinstance(rest, Refuted) or (isinstance(rest, Undecided) and not rest.is_vacuous):
             return replace(rest, operations=len(history.pairing))
         if isinstance(rest, Upheld):
@@ -118,7 +118,7 @@ class RegisterChecker:
             orders += [
                 (each[0].key, np.array([one.invocation for one in each if not one.is_pending])) for each in others
             ]
-        return Upheld(Witness(history, orders, outside=self.outside), **about | {"method": "ordering by version"})
+        return Upheld(Witness(history, orders, outside=self.outside), **about)
 
 
 def _is_well_formed(operations: Sequence[Operation], model: VersionedRegister) -> bool:

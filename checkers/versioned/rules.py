@@ -105,7 +105,9 @@ def _stale_revisions(claims: Sequence[tuple[SortKey, Claim]], timeline: Timeline
         last, writer = timeline.last_change(key, claim.revision), timeline.owners.get(modified)
         if modified > claim.revision:
             yield Violation(
-                "future-read", f"{_describe_claim(claim)}, which is an earlier one.", (writer, claim.source)
+                "future-read",
+                f"{_describe_claim(claim)}, but a key cannot come from a later revision.",
+                (writer, claim.source),
             )
         elif last is not None and last.revision != modified:
             statement = f"{_describe_claim(claim)}, but {describe_change(last)}."

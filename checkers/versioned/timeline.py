@@ -67,7 +67,7 @@ class Writers:
             steps = list(each.possible_writes())
             if each.request.action == "revoke" or not all(step.span.is_single for step in steps):
                 self.deleting_many.append(each)
-            names = [(step.span.low, step.action) for step in steps if step.span.is_single]
+            names: list[tuple[Any, ...]] = [(step.span.low, step.action) for step in steps if step.span.is_single]
             names += [(step.span.low, "put", identity(step.value)) for step in steps if step.action == "put"]
             for name in dict.fromkeys(names):
                 self._by_write.setdefault(name, []).append(each)
@@ -107,7 +107,10 @@ class Timeline:
         self.listings: list[Listing] = []
         self.unplaced = Writers([each for each in operations if each.writes is not False and not self._add_owner(each)])
         for each in operations:
-            self._add_events(each) if each.is_watch else self._add_observations(each)
+            if each.is_watch:
+                self._add_events(each)
+            else:
+                self._add_observations(each)
         for claims in self.claims.values():
             claims.sort(key=lambda claim: claim.revision)
         self.listings.sort(key=lambda listing: listing.revision)
@@ -161,7 +164,7 @@ class Timeline:
         if not ENTRY_FIELDS.issuperset(fields):
             fields = {name: value for name, value in fields.items() if name in ENTRY_FIELDS}
         if holds and fields.get("mod_revision"):
-            self._add_change(Change(key, fields["mod_revision"], True, fields.get("value", MISSING), source))  # noqa: FBT003
+            self._add_change(Change(key, fields["mod_revision"], True, fields.get("value", MISSING), source))
         if revision is not None and fields:
             self.claims.setdefault(sort_key(key), []).append(Claim(key, revision, fields, source, not holds))
 
@@ -192,7 +195,8 @@ class Timeline:
             self._add_claim(step.key, revision, result, each)
         elif step.action == "range" and "entries" in result:
             for entry in result["entries"]:
-                self._add_claim(entry.get("key"), revision, entry, each) if "key" in entry else None
+                if "key" in entry:
+                    self._add_claim(entry["key"], revision, entry, each)
             if revision is not None and all("key" in entry for entry in result["entries"]):
                 keys = frozenset(sort_key(entry["key"]) for entry in result["entries"])
                 is_cut = 0 < step.limit <= len(keys)

@@ -47,7 +47,6 @@ class Translator:
             None,
         }
         self._counts_deletes = deleted >= {0, 1}
-        self._deletes_return_values = not deleted.isdisjoint(each.operation.argument for each in records)
         self._has_null_values = any(each.action == "put" and each.operation.argument is None for each in records)
 
     def translate(self) -> list[Translated]:
@@ -72,7 +71,7 @@ class Translator:
         argument = self._conditions(record, layout.version if sent_in_version else layout.match)
         if record.action == "put-if-absent":
             argument["if_exists"] = False
-        if record.action == "cas" and not argument and isinstance(pair := operation.argument, tuple) and len(pair) == 2:  # noqa: PLR2004
+        if record.action == "cas" and not argument and isinstance(pair := operation.argument, tuple) and len(pair) == 2:
             argument |= {"if_value": self._value(pair[0]), "value": pair[1]}
         elif action == "put":
             argument["value"] = operation.argument
@@ -137,10 +136,10 @@ class Translator:
             return {"previous": value}
         if action == "put-if-absent" and not is_flag:
             return {"succeeded": value is None, "previous": value}
-        if action == "delete" and (is_flag or (value in {0, 1} and not self._layout.returns_previous)):
-            return {"deleted": int(bool(value))} if self._counts_deletes else {}
-        if action == "delete" and self._layout.returns_previous and self._deletes_return_values:
+        if action == "delete" and self._layout.delete_returns_previous:
             return {"previous": value}
+        if action == "delete" and value in {0, 1}:
+            return {"deleted": int(bool(value))} if self._counts_deletes else {}
         if is_flag and (action != "put" or self._layout.match or self._layout.mismatch):
             return {} if value else {"succeeded": False}
         is_word = isinstance(value, str) and value.lower() in words.ACKNOWLEDGEMENTS
@@ -165,8 +164,9 @@ def _bare(fields: Fields) -> Value:
 
 def has_store_form(each: Translated) -> bool:
     """Return whether `versioned-kv` can express the operation."""
-    is_conditional_get = each.action == "get" and bool(each.argument)
-    return not (is_conditional_get or "unless_version" in each.argument or each.argument.get("if_exists"))
+    if each.action == "get" and each.argument:
+        return False
+    return not ("unless_version" in each.argument or each.argument.get("if_exists") or "exists" in (each.result or ()))
 
 
 def store_form(each: Translated, *, read_field: str) -> tuple[Value, Value]:
@@ -175,7 +175,7 @@ def store_form(each: Translated, *, read_field: str) -> tuple[Value, Value]:
     conditions = {names[name]: value for name, value in each.argument.items() if name in names}
     conditions |= {"version": 0} if "version" in conditions else {}
     argument = {name: value for name, value in each.argument.items() if name == "value"}
-    result = {name: value for name, value in (each.result or {}).items() if name not in {"version", "exists"}}
+    result = {name: value for name, value in (each.result or {}).items() if name != "version"}
     if each.result and "version" in each.result:
         result[read_field if each.action == "get" else "revision"] = each.result["version"]
     return _bare(argument | ({"if": Map(conditions)} if conditions else {})), _bare(result)

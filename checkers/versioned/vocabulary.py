@@ -57,3 +57,8 @@ ACKNOWLEDGEMENTS: Final = frozenset({"", "ok", "success", "done", "stored", "cre
 def plain_name(name: str) -> str:
     """Return a name without its qualifier and separators, in lowercase: `request.If-Match` becomes `ifmatch`."""
     return re.sub(r"[^a-z]", "", re.split(r"[.:/]", name)[-1].lower())
+
+
+def is_version_field(name: str) -> bool:
+    """Return whether a field is named like a version or like a condition on one."""
+    return plain_name(name) in {*VERSIONS, *MATCH_CONDITIONS, *MISMATCH_CONDITIONS}

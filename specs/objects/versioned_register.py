@@ -76,7 +76,7 @@ class VersionedRegister(BuiltinModel):
 
     name: ClassVar = "versioned-register"
     actions: ClassVar = frozenset({"delete", "get", "put"})
-    acknowledgements: ClassVar[Mapping[str, Value]] = {"delete": None, "put": None}
+    acknowledgements: Mapping[str, Value] = {"delete": None, "put": None}
     takes_raw_history: ClassVar = True
     tells_all: ClassVar = False
     call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("put"))
@@ -101,6 +101,8 @@ class VersionedRegister(BuiltinModel):
         bindings = find_bindings(history, versions_of_reads=self._chosen != "clock")
         model = VersionedRegister(self._initial, numbering=self._chosen or ("opaque" if bindings.has_tags else None))
         model.bindings, model._starts_absent = bindings, self._starts_absent and self.cells_start is None
+        if bindings.has_revealing_writes:  # an acknowledgement other than null counts as a result that could be wrong
+            model.acknowledgements = {"delete": NOTHING, "put": NOTHING}
         return model
 
     def with_known_start(self) -> VersionedRegister:

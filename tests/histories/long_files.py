@@ -13,7 +13,7 @@ from upheld.histories.formats import registry as formats
 from upheld.histories.formats.tables import csv_table as table
 from upheld.histories.formats.tables import operation_sink as operations
 from upheld.histories.formats.tables import record_table as record_parts
-from upheld.histories.formats.third_party import etcd, porcupine
+from upheld.histories.formats.third_party import porcupine
 from upheld.histories.formats.third_party import otlp as spans
 from upheld.histories.io import chunks as unpacking
 from upheld.histories.io import sources
@@ -26,7 +26,6 @@ def few_at_once(size: int) -> Iterator[None]:
     short = {
         (table, "BATCH_ROWS"): size,
         (record_parts, "BATCH_ROWS"): size,
-        (etcd, "BATCH_ROWS"): size,
         (porcupine, "BATCH_ROWS"): size,
         (spans, "BATCH_ROWS"): size,
         (operations, "_BATCH_EVENTS"): size,

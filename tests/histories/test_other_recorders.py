@@ -1,4 +1,4 @@
-"""What other checkers and tracers record: Porcupine's operations and events, etcd's requests, OpenTelemetry's spans."""
+"""What other checkers and tracers record: Porcupine's operations and events, OpenTelemetry's spans."""
 
 from __future__ import annotations
 
@@ -87,74 +87,6 @@ def test_a_call_and_its_return_meet_by_their_id(tmp_path: Path) -> None:
 def test_an_operation_whose_name_nobody_knows_is_refused(tmp_path: Path) -> None:
     with pytest.raises(MalformedHistory, match=r"line 1, field 'Input': unknown operation code 17. Write its name"):
         read(tmp_path, [called(0, {"Op": 17, "Value": 1}, {"Value": 1}, 1, 2)])
-
-
-# --- etcd
-
-
-def asked(request: Mapping[str, Any], answer: Mapping[str, Any], call: int, client: int = 1) -> dict[str, Any]:
-    return called(client, {"Txn": None, **request}, answer, call, call + 5)
-
-
-def put(key: str, value: str, **more: Any) -> dict[str, Any]:
-    return {"Type": "put-operation", "Put": {"Key": key, "Value": {"Value": value}, **more}}
-
-
-def txn(*steps: Mapping[str, Any], otherwise: Sequence[Mapping[str, Any]] = ()) -> dict[str, Any]:
-    return {"Type": "txn", "Txn": {"OperationsOnSuccess": steps, "OperationsOnFailure": otherwise}}
-
-
-def found(**values: str) -> dict[str, Any]:
-    return {"KVs": [{"Key": key, "Value": {"Value": value}} for key, value in values.items()], "Count": len(values)}
-
-
-DONE = {"Txn": {"Failure": False, "Results": [{}]}, "Error": ""}
-
-
-def test_a_range_tells_of_each_key_what_it_holds(tmp_path: Path) -> None:
-    history = read(
-        tmp_path,
-        [
-            asked(txn(put("a", "1")), DONE, 10),
-            asked(txn({"Type": "delete-operation", "Delete": {"Key": "b"}}), DONE, 20),
-            asked({"Type": "range", "Range": {"Start": "a", "End": "c"}}, {"Range": found(a="1")}, 30),
-            asked(
-                {"Type": "range", "Range": {"Start": "a", "End": "c", "Limit": 1}},
-                {"Range": found(a="1") | {"Count": 2}},
-                40,
-            ),
-            asked({"Type": "range", "Range": {"Start": "a", "KeysOnly": True}}, {"Range": found(a="")}, 50),
-            asked({"Type": "range", "Range": {"Start": "a", "Revision": 1}}, {"Range": found()}, 60),
-        ],
-    )
-    reads = [(operation.key, operation.result) for operation in history.operations if operation.action == "get"]
-    assert reads == [("a", "1"), ("b", None), ("a", "1")]
-    assert "ignored 1 read of an old revision" in history.notes
-
-
-def test_a_transaction_does_what_its_answer_says(tmp_path: Path) -> None:
-    look = {"Type": "range-operation", "Range": {"Start": "a"}}
-    both = txn(put("a", "1"), otherwise=[look])
-    failed = {"Txn": {"Failure": True, "Results": [found(a="7")]}, "Error": ""}
-    assert told(read(tmp_path, [asked(both, DONE, 10)])) == ['process 1: put("a", "1")']
-    assert told(read(tmp_path, [asked(both, failed, 10)])) == ['process 1: get("a") -> "7"']
-    assert told(read(tmp_path, [asked(both, {"Error": "timeout"}, 10)])) == ['process 1: put("a", "1") -> ?']
-
-
-def test_a_key_may_go_with_its_lease(tmp_path: Path) -> None:
-    revoke = {"Type": "leaseRevoke", "LeaseRevoke": {"LeaseID": 5}}
-    history = read(tmp_path, [asked(txn(put("a", "1", LeaseID=5)), DONE, 10), asked(revoke, {"Error": ""}, 20)])
-    assert told(history) == ['process 1: delete("a") -> ?', 'process 1: put("a", "1")']
-
-
-def test_one_of_several_clients_is_not_judged_alone(tmp_path: Path) -> None:
-    for name in ("client-1", "client-2"):
-        (tmp_path / name).mkdir()
-        (tmp_path / name / "operations.json").write_text(json.dumps(asked(txn(put("a", "1")), DONE, 10)))
-    with pytest.raises(
-        MalformedHistory, match=r"one of 2 clients.* cat .*/client-\*/operations.json \| upheld check -"
-    ):
-        read_history(tmp_path / "client-1" / "operations.json")
 
 
 # --- OpenTelemetry

@@ -18,11 +18,13 @@ class Bindings(NamedTuple):
         values: The value that the first result with a version showed, by key and version.
         writes: The number of puts that may have taken effect, by key and value.
         has_tags: Whether some version is not an integer.
+        has_revealing_writes: Whether a completed write has a condition or a result.
     """
 
     values: dict[tuple[Any, Any], Value]
     writes: Counter[tuple[Any, Any]]
     has_tags: bool
+    has_revealing_writes: bool
 
     def value(self, key: Value, version: Value, *, exclusively: bool = False) -> Value | Missing:
         """Return the value of a version, or MISSING. With `exclusively`, the value must have no other version."""
@@ -62,7 +64,13 @@ def find_bindings(history: History, *, versions_of_reads: bool) -> Bindings:
         is_bound = version is not None and key not in deleted and (versions_of_reads or each.action == "put")
         if is_bound and not isinstance(value, Missing) and version != 0:
             values.setdefault((key, identity(version)), value)
-    return Bindings(values, writes, has_tags)
+    return Bindings(values, writes, has_tags, any(map(_is_revealing_write, history.operations)))
+
+
+def _is_revealing_write(operation: Operation) -> bool:
+    is_conditional = isinstance(operation.argument, Map) and bool(operation.argument.keys() - {"value"})
+    has_result = isinstance(operation.result, Map) and bool(operation.result) and operation.result != operation.argument
+    return operation.action != "get" and operation.outcome is Kind.OK and (is_conditional or has_result)
 
 
 def _written(put: Operation) -> Value:

@@ -32,9 +32,7 @@ def execute(store: Store, request: Request) -> Outcome:
             store, response = _administer(store, request)
         case _:
             store, response = _transact(store, request)
-    if "error" not in response:
-        response["revision"] = store.latest.revision
-    return store, response
+    return store, {**response, "revision": store.latest.revision}
 
 
 def verify(store: Store, request: Request, recorded: Mapping[str, Value]) -> Store | Difference:
@@ -44,6 +42,8 @@ def verify(store: Store, request: Request, recorded: Mapping[str, Value]) -> Sto
     after, response = execute(store, request)
     if response.get("error") != recorded.get("error"):
         return Difference(("error",), response.get("error"), recorded.get("error"))
+    if request.action != "txn" and response.get("succeeded") is False and "succeeded" not in recorded:
+        return Difference(("succeeded",), expected=False, recorded=True)
     return find_difference(response, recorded) or after
 
 
@@ -137,8 +137,14 @@ def _transact(store: Store, request: Request) -> Outcome:
         return transaction.commit(), {"succeeded": succeeded, "results": results}
     if request.action in {"get", "range"} and succeeded:
         return store, results[0]
-    unchanged = {"deleted": 0} if request.action == "delete" else {}
-    return transaction.commit(), {"succeeded": succeeded, **(results[0] if results else unchanged)}
+    if succeeded:
+        return transaction.commit(), {"succeeded": True, **results[0]}
+    current = lookup(entries, request.then[0].span.low, ABSENT)
+    return store, {
+        "succeeded": False,
+        "previous": current.value,
+        **({"deleted": 0} if request.action == "delete" else {}),
+    }
 
 
 def _administer(store: Store, request: Request) -> Outcome:

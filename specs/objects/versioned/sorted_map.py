@@ -61,7 +61,7 @@ def with_item(tree: Tree, key: Any, value: Any) -> Tree:
     if key == tree[0]:
         return key, value, tree[2], tree[3], tree[4], tree[5]
     is_left = key < tree[0]
-    child = with_item(tree[4 if is_left else 5], key, value)
+    child = with_item(tree[4] if is_left else tree[5], key, value)
     assert child is not None, "it contains the new item"
     if child[2] <= tree[2]:
         return _node(tree, child, tree[5]) if is_left else _node(tree, tree[4], child)

@@ -6,6 +6,7 @@ from functools import cache
 from random import Random
 from typing import Any
 
+from upheld.checkers.linearizability.prepare import result_of
 from upheld.histories.event import MISSING, Event, Kind, Operation
 from upheld.histories.header import Header
 from upheld.histories.history import History
@@ -156,7 +157,7 @@ def random_request(rng: Random, store: Store, keys: int, value: Any, client: int
     return rng.choices(requests, [each[0] for each in requests])[0][1:]
 
 
-def store_history(  # noqa: PLR0913
+def store_history(
     seed: int,
     operations: int,
     *,
@@ -210,7 +211,7 @@ FIELDS = {
 }
 
 
-def key_history(  # noqa: C901, PLR0913
+def key_history(
     seed: int,
     operations: int,
     style: str,
@@ -234,7 +235,9 @@ def key_history(  # noqa: C901, PLR0913
         old, version = past[key][-min(len(past[key]), 1 + 2 * (has["stale reads"] and action == "get"))]
         if action == "get":
             return Kind.OK, old, version
-        if required is not None and (has["refuses at random"] or (required != version and not has["ignores conditions"])):
+        if required is not None and (
+            has["refuses at random"] or (required != version and not has["ignores conditions"])
+        ):
             return Kind.FAIL, MISSING, 0
         revision += old is not None or action == "put"
         numbers = {"increasing": 7 * revision, "revision": revision, "opaque": f'"{revision:x}z"'}
@@ -266,7 +269,9 @@ def key_history(  # noqa: C901, PLR0913
             extra = freeze({version_field: version} if version and version_field else {})
             error = "412" if kind is Kind.FAIL else None
             events.append(
-                Event(process=processes[client], kind=kind, action=action, key=key, value=result, error=error, extra=extra)
+                Event(
+                    process=processes[client], kind=kind, action=action, key=key, value=result, error=error, extra=extra
+                )
             )
             processes[client] += clients * (kind is Kind.INFO)
             del calls[client]
@@ -283,7 +288,9 @@ def has_order(history: History, model: Any) -> bool:
             can_finish(after, remaining - {each})
             for each in remaining
             if not any(other.precedes(each) for other in remaining)
-            for after in model.accepts(state, Call(each.action, each.key, each.argument), each.result)
+            for after in model.accepts(
+                state, Call(each.action, each.key, each.argument), result_of(history, model, each)
+            )
         )
 
     parts = [history] if hasattr(model, "shard") else [part for _, part in history.by_key()]
