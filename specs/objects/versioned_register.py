@@ -86,7 +86,7 @@ class VersionedRegister(BuiltinModel):
         self._initial, self._chosen = initial, numbering
         self.numbering: Numbering = numbering or "counter"
         self.cells_start = None if isinstance(initial, Missing) else initial
-        self.steps_tell = self.numbering == "counter"
+        self.steps_tell = self.adds_up = self.numbering == "counter"
         self.bindings: Bindings | None = None
         self._starts_absent = False
 
@@ -104,6 +104,10 @@ class VersionedRegister(BuiltinModel):
         if bindings.has_revealing_writes:  # an acknowledgement other than null counts as a result that could be wrong
             model.acknowledgements = {"delete": NOTHING, "put": NOTHING}
         return model
+
+    def with_numbering(self, numbering: Numbering) -> VersionedRegister:
+        """Return the model with the same initial value and another numbering."""
+        return VersionedRegister(self._initial, numbering=numbering)
 
     def with_known_start(self) -> VersionedRegister:
         """Return the model for a check that never starts from `may_begin`. A counter then has no unknown versions."""
@@ -254,9 +258,8 @@ class VersionedRegister(BuiltinModel):
         return (argument_fields(call)["value"],) if call.action == "put" else ()
 
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:
-        """Return the value that a get or a write observed."""
-        value = result_fields(call.action, result).get("value" if call.action == "get" else "previous")
-        return () if value is None else (value,)
+        """Return the value that the operation observed, by its result or by a condition that held."""
+        return tuple(each.found for each in self.touches(call, result) if not isinstance(each.found, Missing | None))
 
     def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
         """Yield the values that the operation observes and writes. A version counts as the value it stands for."""

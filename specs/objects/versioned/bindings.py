@@ -38,12 +38,12 @@ def shown_version(operation: Operation) -> tuple[Value, Value | Missing]:
     if operation.action == "delete" or fields.get("succeeded") is False:
         return None, MISSING
     if operation.action == "put":
-        return fields.get("version"), _written(operation)
+        return fields.get("version"), written_value(operation)
     is_absent = fields.get("value", MISSING) is None
     return None if is_absent else fields.get("version"), fields.get("value", MISSING)
 
 
-def deleted_keys(history: History) -> set[Any]:
+def _deleted_keys(history: History) -> set[Any]:
     """Return the identities of the keys that may have been deleted."""
     return {
         identity(each.key) for each in history.operations if each.action == "delete" and each.outcome is not Kind.FAIL
@@ -53,14 +53,14 @@ def deleted_keys(history: History) -> set[Any]:
 def find_bindings(history: History, *, versions_of_reads: bool) -> Bindings:
     """Return the bindings. Without `versions_of_reads`, only the versions that puts return stand for a value."""
     values, writes, has_tags = dict[tuple[Any, Any], Value](), Counter[tuple[Any, Any]](), False
-    deleted = deleted_keys(history)
+    deleted = _deleted_keys(history)
     for each in history.operations:
         key, (version, value) = identity(each.key), shown_version(each)
         required = each.argument if isinstance(each.argument, Map) else {}
         versions = (version, required.get("if_version"), required.get("unless_version"))
         has_tags = has_tags or not all(isinstance(version, int | None) for version in versions)
         if each.action == "put" and each.outcome is not Kind.FAIL:
-            writes[key, identity(_written(each))] += 1
+            writes[key, identity(written_value(each))] += 1
         is_bound = version is not None and key not in deleted and (versions_of_reads or each.action == "put")
         if is_bound and not isinstance(value, Missing) and version != 0:
             values.setdefault((key, identity(version)), value)
@@ -73,5 +73,6 @@ def _is_revealing_write(operation: Operation) -> bool:
     return operation.action != "get" and operation.outcome is Kind.OK and (is_conditional or has_result)
 
 
-def _written(put: Operation) -> Value:
+def written_value(put: Operation) -> Value:
+    """Return the value that a put stores."""
     return put.argument.get("value") if isinstance(put.argument, Map) else put.argument

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from random import Random
 from typing import Any
 
@@ -9,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 from versioned_stores import FIELDS, KEY_BUGS, has_order, key_history
 
-from upheld import History, Refuted, Undecided, Upheld, check_linearizability
+from upheld import History, Refuted, Undecided, Upheld, check_linearizability, read_history
 from upheld.checkers.inference.versions import infer_versioned
 from upheld.checkers.verdict import verdict_name
 from upheld.checkers.versioned import registers
@@ -17,6 +18,8 @@ from upheld.checkers.versioned.layout import find_layout, records_of
 from upheld.checkers.versioned.translation import Translator, register_form, rewrite
 from upheld.histories.event import MISSING, Event, Kind
 from upheld.histories.values import Map, freeze
+from upheld.specs.generation.generator import generate
+from upheld.specs.generation.options import GenerationOptions
 from upheld.specs.objects import KeyValue, VersionedRegister
 
 Events = list[Event]
@@ -165,6 +168,14 @@ def test_upheld_meaning_is_named(operations: list[Events], meaning: str, *, is_l
     assert isinstance(verdict, Upheld), verdict
     assert any("is treated as" in note and meaning in note for note in verdict.notes), verdict.notes
     assert any("is refuted if" in note for note in verdict.notes) == is_lenient
+
+
+def test_counterexample_does_not_rest_on_omitted_puts(tmp_path: Path) -> None:
+    options = GenerationOptions(model="versioned-register", operations=600, anomaly="stale-read", pending=0.02)
+    (tmp_path / "generated.jsonl").write_bytes(b"".join(generate(options)))
+    verdict = check_linearizability(read_history(tmp_path / "generated.jsonl"))
+    assert isinstance(verdict, Refuted)
+    assert verdict.anomaly.operations[-1].invocation == 604, verdict  # the planted read
 
 
 def test_named_model_fixes_the_meaning() -> None:
