@@ -14,7 +14,6 @@ from ...histories.event import Missing
 from ...histories.history import History
 from ...specs.consistency.lattice import Contradiction
 from ...specs.objects.versioned_kv import FIRST_REVISION, VersionedKeyValue
-from ..assumptions import allow_for_omissions
 from ..linearizability.witness import Witness, find_witness_error
 from ..reads_from.relation import Outside
 from ..verdict import Refuted, Undecided, Upheld, Verdict
@@ -24,10 +23,17 @@ from .rules import find_violations
 from .search import Configuration, Search, StepLimitReached
 from .streams import events_of, split_streams
 from .timeline import Timeline
-from .violation import Violation, operations_of, to_anomaly
+from .violation import Violation, operations_of, sentence, to_anomaly
 
 STEPS_BASE: Final = 200_000
 STEPS_PER_OPERATION: Final = 40
+
+_EXCUSED: Final = {
+    "nothing": (),
+    "start": ("thin-air-read",),
+    "anything": ("thin-air-read", "lost-write", "impossible-result", "revision-gap"),
+}
+"""The violations of `rules.py` that each kind of omission may explain."""
 
 
 @dataclass(frozen=True)
@@ -80,17 +86,29 @@ class RevisionChecker:
                 "few results show which write created each revision. Raise --steps, or record a watch of all keys",
                 **about,
             )
-        return self._refute(explain_dead_end(search, timeline), history, about)
+        violation = explain_dead_end(search, timeline)
+        if self.outside != "nothing":
+            return _excuse(violation, about)
+        return self._refute(violation, history, about)
 
     def _refute(self, violation: Violation, history: History, about: dict[str, Any]) -> Verdict:
+        if violation.kind in _EXCUSED[self.outside]:
+            return _excuse(violation, about)
         part = history.only(operations_of(violation))
         operations, _ = parse_operations(part, self.model)
         alone = next(find_violations(operations, Timeline(operations)), None)
         is_self_contained = alone is not None and alone.kind == violation.kind
         if violation.kind == "thin-air-read":
             about["notes"] += ("this assumes that the store was empty at first; if it was not, pass --initial unknown",)
-        verdict = Refuted(to_anomaly(violation, history, part if is_self_contained else None), **about)
-        return allow_for_omissions(verdict, self.outside)
+        return Refuted(to_anomaly(violation, history, part if is_self_contained else None), **about)
+
+
+def _excuse(violation: Violation, about: dict[str, Any]) -> Undecided:
+    return Undecided(
+        f"{sentence(violation.statement)} Keys or writes that the history omits may explain this. To decide it, record "
+        "a history that starts from an empty store",
+        **about,
+    )
 
 
 def _first_revisions(model: VersionedKeyValue, operations: Sequence[StoreOperation], timeline: Timeline) -> list[int]:

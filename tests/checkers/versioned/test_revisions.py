@@ -172,6 +172,18 @@ def test_history_without_results_is_vacuous() -> None:
     assert verdict.is_vacuous
 
 
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("value that nobody wrote", "undecided"),
+        ("count of a limited range", "undecided"),
+        ("stale entry", "stale-read"),
+    ],
+)
+def test_unknown_start_excuses_only_what_it_may_explain(name: str, expected: str) -> None:
+    assert kind_of(RevisionChecker(outside="start").check(sequential(*CASES[name][1]))) == expected
+
+
 def test_step_limit_gives_a_next_step() -> None:
     verdict = RevisionChecker(steps_max=2).check(sequential(*WRITES))
     assert isinstance(verdict, Undecided)
