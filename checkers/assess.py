@@ -163,6 +163,18 @@ class _Assessor:
 
     def _decide(self) -> None:
         question = self.question
+        if self.inferred.checker is not None and self.inferred.name.startswith("versioned-"):
+            from .versioned.options import check_with_options  # noqa: PLC0415  # rarely needed
+
+            verdict = check_with_options(
+                self.inferred.checker,
+                self.history,
+                is_linearizability=question.ids == (LINEARIZABLE,) and question.condition is None,
+                steps_max=question.steps_max,
+                outside=question.outside,
+            )
+            self.assessment.own = replace(verdict, notes=(*verdict.notes, *self.inferred.notes))
+            return
         if question.condition is not None:
             self.assessment.own = self._linearizable(self.history)  # the lattice has no implications for a variant
             return

@@ -90,9 +90,10 @@ def load_subject(subject: str, store: Path, reading: Reading, question: Question
     Raises:
         UsageError: There is no such file or run.
     """
+    from ..histories.formats.third_party import etcd
     from ..reports.inputs import load_run
 
-    if subject == "-" or Path(subject).is_file():
+    if subject == "-" or Path(subject).is_file() or etcd.is_report(subject):
         return _read_and_check(subject, reading, question)
     folder = Path(subject)
     if not (folder / "history.jsonl").is_file():

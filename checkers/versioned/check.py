@@ -67,6 +67,8 @@ class RevisionChecker:
         if not history.header.has_real_time:
             reason = "not applicable: the times come from several clocks of unknown error; pass --clock-error"
             return Undecided(reason, **about)
+        if history.header.initial_by_key:
+            return Undecided("versioned-kv starts empty; record the initial values as puts", **about)
         initial = history.header.initial
         model = self.model if isinstance(initial, Missing) else self.model.with_initial(initial)
         operations, entries = parse_operations(history, model)

@@ -11,7 +11,7 @@ from typing import Any, Final
 import numpy as np
 
 from ...histories.coverage import CoverageEntry
-from ...histories.event import MISSING, Kind, Missing, Operation
+from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Map, identity, same
 from ...specs.consistency.lattice import Contradiction
@@ -56,7 +56,7 @@ class RegisterChecker:
         model = with_initial_state(self.model, history)
         numbering = model.numbering if isinstance(model, VersionedRegister) else "opaque"
         is_decidable = history.header.has_real_time and self.outside != "anything"
-        starts_absent = self.outside == "nothing" and getattr(model, "cells_start", MISSING) is None
+        starts_absent = self.outside == "nothing" and isinstance(model, VersionedRegister) and model.cells_start is None
         verdict: Verdict
         if is_decidable and (conflict := next(find_conflicts(history, numbering, starts_absent=starts_absent), None)):
             operations = sorted(conflict.operations, key=lambda each: each.began)
@@ -111,13 +111,17 @@ class RegisterChecker:
         that rise by any amount.
         """
         check = partial(Linearizable, steps_max=self.steps_max, outside=self.outside)
-        exact = self.model.with_known_start() if self.outside == "nothing" else self.model
+        exact = (
+            self.model.with_known_start()
+            if self.outside == "nothing" and not history.header.initial_by_key
+            else self.model
+        )
         if not self.explains or model is None or model.numbering != "counter":
-            return check(exact, explains=self.explains).check(history)
-        if not isinstance(verdict := check(exact, explains=False).check(history), Refuted):
+            return check(exact, explains=self.explains).decide(history)
+        if not isinstance(verdict := check(exact, explains=False).decide(history), Refuted):
             return verdict
-        lenient = check(self.model.with_numbering("increasing")).check(history)
-        return lenient if isinstance(lenient, Refuted) else check(exact).check(history)
+        lenient = check(self.model.with_numbering("increasing")).decide(history)
+        return lenient if isinstance(lenient, Refuted) else check(exact).decide(history)
 
 
 def _is_well_formed(operations: Sequence[Operation], model: VersionedRegister) -> bool:

@@ -14,6 +14,7 @@ from ..errors import LimitExceeded, MalformedHistory, UsageError
 from ..formats.line_based.fields import decode
 from ..formats.parsing.edn import EdnReader
 from ..formats.registry import is_history
+from ..formats.third_party import etcd
 from ..io.sources import DEFAULT_LIMITS, Limits, open_source
 from ..values import Map, to_json
 
@@ -112,6 +113,10 @@ def find_histories(directory: Path | str, limits: Limits = DEFAULT_LIMITS) -> li
 
 def _files(directory: Path) -> Iterator[Path]:
     for folder, subfolders, names in os.walk(directory):
+        if etcd.is_report(folder, subfolders):
+            subfolders.clear()
+            yield Path(folder)  # its files are one history
+            continue
         is_run = _RUN_HISTORY in names and not _RUN_MARKERS.isdisjoint(names)
         if stored := _RUN_HISTORY if is_run else stored_history(names):
             subfolders.clear()
@@ -131,7 +136,7 @@ def _repeated_histories(names: Collection[str]) -> list[str]:
 
 def _begins_like_a_history(path: Path, limits: Limits) -> bool:
     if not path.is_file():
-        return False
+        return path.is_dir()  # an etcd report
     try:
         with open_source(path, limits) as source:
             return not _OWN_FILE.match(source.head()) and is_history(source)

@@ -17,6 +17,7 @@ from ..formats.codec import ENCLOSING_OBJECT, OTHER_LOG_LINES, FailedCas, Partia
 from ..formats.parsing.dates import DateOrder
 from ..formats.registry import CODECS, detect_format, empty_file_error, find_format, is_history
 from ..formats.tables.frames import add_frame
+from ..formats.third_party import etcd
 from ..header import EMPTY_HEADER, Header, NilRead, Order, key_name
 from ..history import History
 from ..io.encodings import validate_encoding
@@ -80,6 +81,9 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
         if not isinstance(path, str | os.PathLike):
             add_frame(path, draft)
             return finish(draft, self._header(draft), None)
+        if Path(path).is_dir() and etcd.is_report(Path(path)):
+            etcd.read_report(Path(path), draft)
+            return finish(draft, self._header(draft), str(path))
         with open_source(
             Path(path) if not isinstance(path, str) else path, self.limits, is_history, self.encoding
         ) as source:

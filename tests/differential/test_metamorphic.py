@@ -69,7 +69,14 @@ def rename_values(operation, name, rename):
     def steps(transaction):
         return [[kind, key, rename(value)] for kind, key, value in transaction]
 
-    if action == "txn":
+    def fields(each):
+        if not isinstance(each, dict):
+            return each
+        return {field: rename(value) if field in {"value", "previous"} else value for field, value in each.items()}
+
+    if name == "versioned-register":
+        argument, result = fields(argument), fields(result)
+    elif action == "txn":
         argument, result = steps(argument), steps(result)
     elif action == "cas":
         argument = [*map(rename, argument)]
@@ -116,6 +123,8 @@ def add_column(operations, rng):
 @pytest.mark.parametrize("change", [rename_processes_and_keys, add_column])
 @pytest.mark.parametrize("name", MODELS)
 def test_irrelevant_changes_never_change_the_verdict(name, change, tmp_path):
+    if name == "versioned-kv" and change is rename_processes_and_keys:
+        pytest.skip("its keys are ordered, and also occur in arguments and results")
     for number, format_name in enumerate(formats_of(name)):
         for seed in (100 * number + number + each for each in SEEDS[::2]):
             operations = operations_of(name, seed)
