@@ -35,6 +35,7 @@ class Versioned(msgspec.Struct, frozen=True, gc=False):
         value: Its value, or MISSING if that is unknown.
         version: Its version, or None if it is absent or no result has shown the version yet.
         least: A lower bound on a numeric version.
+        clock: With the numbering `clock`, the highest number shown so far. Reads may take it past the version.
         excluded: The versions that an unknown version is known not to be.
         value_identity: Makes states differ whose values are equal only in Python, as 1 and true are.
     """
@@ -43,6 +44,7 @@ class Versioned(msgspec.Struct, frozen=True, gc=False):
     value: Value | Missing = None
     version: Value = None
     least: int = 0
+    clock: int = 0
     excluded: frozenset[Value] = frozenset()
     value_identity: Any = None
 
@@ -203,21 +205,21 @@ class VersionedRegister(BuiltinModel):
         if call.action == "get":
             return state
         if call.action == "delete":
-            return Versioned(least=state.least) if self.numbering == "clock" else _ABSENT
+            return Versioned(clock=max(state.least, state.clock)) if self.numbering == "clock" else _ABSENT
         new = _holding(argument_fields(call)["value"])
         if self.numbering == "opaque":
             is_changed = state.version is not None and not same(state.value, new.value)
             return replace(new, excluded=frozenset({state.version})) if is_changed else new
         if self.numbering == "counter" and (state.version is not None or not state.exists):
             return replace(new, version=state.least + 1, least=state.least + 1)
-        return replace(new, least=state.least + 1 if state.exists or state.least else 0)
+        return replace(new, least=max(state.least, state.clock) + 1 if state.exists or state.clock else 0)
 
     def _show(self, state: Versioned, call: Call, version: Value, *, is_put: bool) -> Versioned | None:
         """Return the state after a result has shown `version`, or None if that is impossible."""
         if self.numbering == "clock":
-            if type(version) is not int or version < state.least:
+            if type(version) is not int or version < max(state.least, state.clock):
                 return None
-            return replace(state, least=version, version=version if is_put else state.version)
+            return replace(state, least=version, version=version) if is_put else replace(state, clock=version)
         return self._with_version(state, call, version) if state.exists else state
 
     def _may_end_at(self, before: Versioned, version: Value) -> bool:
@@ -230,7 +232,7 @@ class VersionedRegister(BuiltinModel):
         value = self._value_at(call, version)
         if version in state.excluded or not (MISSING in (value, state.value) or same(value, state.value)):
             return None
-        if self.numbering in {"opaque", "clock"}:
+        if self.numbering == "opaque":
             return replace(state, version=version, excluded=frozenset())
         if type(version) is not int or version < state.least:
             return None
