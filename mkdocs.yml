@@ -47,7 +47,9 @@ nav:
       - tutorial.md
   - How-to guides:
       - files.md
+      - interpretation.md
       - jepsen.md
+      - versioned.md
       - models.md
       - following.md
       - client.md
@@ -66,6 +68,7 @@ nav:
       - extending.md
   - Background:
       - verdicts.md
+      - limits.md
       - consistency.md
       - determinism.md
       - guide.md

@@ -5,15 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 
-from ...histories.event import NOTHING, Operation
+from ...histories.event import Operation
 from ...histories.history import History
 from ...histories.values import to_json
 from ..operation_table import format_operation_table
 from ..verdict import Anomaly
 from .operations import StoreOperation
-
-SOURCE_FIELD: Final = "source"
-"""The extra field of an invocation that holds its file and line, if the history was read from several files."""
 
 QUOTE_CHARACTERS_MAX: Final = 160
 
@@ -68,8 +65,6 @@ def operations_of(violation: Violation) -> list[Operation]:
 
 def to_anomaly(violation: Violation, history: History, part: History | None) -> Anomaly:
     """Return the anomaly. `part` is the counterexample, if it is refuted by itself."""
-    operations, extras = operations_of(violation), history.columns.extras
-    sources = {each.invocation: extras.get(each.invocation, NOTHING).get(SOURCE_FIELD) for each in operations}
-    remarks = {index: f"in {source}" for index, source in sources.items() if isinstance(source, str)}
-    table = format_operation_table(operations, history, remarks)
+    operations = operations_of(violation)
+    table = format_operation_table(operations, history)
     return Anomaly(violation.kind, (sentence(violation.statement), *table), tuple(operations), part)

@@ -13,8 +13,8 @@ from upheld.histories.formats import registry as formats
 from upheld.histories.formats.tables import csv_table as table
 from upheld.histories.formats.tables import operation_sink as operations
 from upheld.histories.formats.tables import record_table as record_parts
-from upheld.histories.formats.third_party import porcupine
 from upheld.histories.formats.third_party import otlp as spans
+from upheld.histories.formats.third_party import porcupine
 from upheld.histories.io import chunks as unpacking
 from upheld.histories.io import sources
 from upheld.histories.loading import spilling as long_draft

@@ -198,7 +198,7 @@ def test_folder_is_one_history_and_its_explanation_names_the_files(tmp_path: Pat
     assert isinstance(check_linearizability(read_history(report(tmp_path / "good"))), Upheld)
     verdict = check_linearizability(read_history(report(tmp_path / "bad", EVENTS[::2])))
     assert isinstance(verdict, Refuted)
-    assert "client-2/operations.json:1" in str(verdict)
+    assert "client-2/operations.json, line 1" in str(verdict)
     assert "client-3/watch.json:1" in str(verdict)
 
 
