@@ -313,7 +313,7 @@ class _Assessor:
     def _with_initial_state(self, verdict: Verdict, consistency: str | None) -> Verdict:
         recheck = partial(self._recheck, consistency)
         if self.question.assumed_initial:
-            return note_given_start(verdict, self.history, recheck)
+            return verdict if consistency else note_given_start(verdict, self.history, recheck)
         if not isinstance(verdict, Refuted) or not is_start_assumed(self.history, self.question.outside):
             return verdict
         reported = account_for_start(verdict, self.history, self.inferred.model, recheck)

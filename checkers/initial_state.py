@@ -87,7 +87,8 @@ def account_for_start(verdict: Refuted, history: History, model: Model[Any] | No
         case Refuted() as other:
             first = verdict.anomaly.explanation[0].rstrip(".:")
             note = f"this violation holds for every initial value. Another depends on it, and --initial may explain it: {first}"
-            return _with_note(replace(other, notes=verdict.notes, coverage=verdict.coverage), note)
+            other = replace(other, notes=verdict.notes, coverage=verdict.coverage)
+            return other if _last_event(other) == _last_event(verdict) else _with_note(other, note)
         case Upheld():
             return _with_note(
                 verdict, f"{_reversal('with --initial unknown', 'upheld')}; to give the values, pass --initial-by-key"
@@ -114,6 +115,10 @@ def _depends_on_start(verdict: Refuted, recheck: Recheck) -> bool:
     return _allows(other, is_whole=False) or (
         isinstance(other, Undecided) and anomaly.kind in EXPLAINED_BY_INITIAL_STATE
     )
+
+
+def _last_event(verdict: Refuted) -> int:
+    return max((each.invocation for each in verdict.anomaly.operations), default=-1)
 
 
 def _counterexample_first(verdict: Refuted, history: History) -> Iterator[History]:

@@ -248,7 +248,7 @@ def _interpret_set(view: OperationView, model: ElementSet | None) -> KnownWorklo
     from .sets import interpret_set_results
 
     chosen = model or ElementSet()
-    if interpret_set_results(view, is_named=model is not None):
+    if interpret_set_results(view, model):
         chosen = chosen.reporting_changes()
     return KnownWorkload(
         "set", "" if model else "treated as a set: elements are added, and removed or looked up", chosen

@@ -8,6 +8,7 @@ import numpy as np
 
 from ...histories.event import MISSING, Kind
 from ...histories.values import identity
+from ...specs.objects.element_set import ElementSet
 from .decisions import checked, unchecked
 from .results import replace_by_flags, set_aside_results
 from .stored import initial_values
@@ -34,12 +35,13 @@ def counts_to_booleans(view: OperationView, action: str) -> None:
     replace_by_flags(view, selected & view.among(view.result, flags), flags)
 
 
-def interpret_set_results(view: OperationView, *, is_named: bool) -> bool:
+def interpret_set_results(view: OperationView, model: ElementSet | None) -> bool:
     """Interpret the results of a set that is checked for linearizability. Return whether updates report changes."""
     counts_to_booleans(view, "contains")
-    reporting = [action for action in ("add", "remove") if reports_changes(view, action)]
+    is_declared = model is not None and model.reports_changes
+    reporting = [action for action in ("add", "remove") if is_declared or reports_changes(view, action)]
     for action in ("add", "remove"):
-        if action in reporting or (reporting and not is_named and view.results(action) == {bool}):
+        if action in reporting or (reporting and model is None and view.results(action) == {bool}):
             counts_to_booleans(view, action)
             rows = view.has_action(action) & view.has_type(view.result, bool)
             view.apply(checked("result", "it says whether the set changed"), rows)

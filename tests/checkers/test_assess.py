@@ -77,7 +77,7 @@ def test_what_needs_no_search_is_asked_before_a_long_search_begins(monkeypatch):
         budgets.append(self.steps_max)
         return Undecided("the steps ran out")
 
-    monkeypatch.setattr(Linearizable, "check", give_up)
+    monkeypatch.setattr(Linearizable, "decide", give_up)
     found = assess(BACKWARDS)
     assert isinstance(found.verdict, Refuted)
     assert found.model_verdicts[0].implied_by
@@ -90,7 +90,7 @@ def test_a_time_limit_keeps_what_was_found_before_it(monkeypatch):
             pass
         return Undecided("the steps ran out")
 
-    monkeypatch.setattr(Linearizable, "check", search)
+    monkeypatch.setattr(Linearizable, "decide", search)
     right = parse("0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read 1")
     found = assess(right, timeout_s=0.3)
     assert isinstance(found.verdict, Undecided)

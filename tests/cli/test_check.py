@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gzip
 import json
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -59,7 +60,7 @@ def test_the_checker_for_a_workload_tells_its_story_too(upheld: Callable[..., An
     result = upheld("check", "ids.txt")
     assert result.status == 1
     assert "7 was issued twice" in result.out
-    assert "nemesis info kill" in result.out
+    assert re.search(r'kill.*"n1".*line 3', result.out)
 
 
 def test_a_refuted_history_comes_with_its_story(upheld: Callable[..., Any], golden: Callable[..., Any]) -> None:
@@ -191,7 +192,7 @@ class TestABudget:
             while True:
                 pass
 
-        monkeypatch.setattr("upheld.checkers.linearizability.Linearizable.check", search_for_ever)
+        monkeypatch.setattr("upheld.checkers.linearizability.Linearizable.decide", search_for_ever)
         result = upheld("check", hard, "--timeout", "0.1s", "--json")
         assert result.status == 3
         assert "the time limit of 0.1 s ran out" in json.loads(result.out)["histories"][0]["verdicts"][0]["reason"]
@@ -242,7 +243,7 @@ def test_the_reason_may_lie_far_before_what_it_breaks(upheld: Callable[..., Any]
     (verdict,) = json.loads(result.out)["histories"][0]["verdicts"]
     assert verdict["verdict"] == "refuted"
     assert verdict["anomaly"]["operations"] == [0, 2, 3, 2005]
-    assert any("Left out" in sentence for sentence in verdict["anomaly"]["story"])
+    assert verdict["anomaly"]["story"][-1].startswith("Showing 4 of 1,004 operations")
 
 
 def test_a_refuted_queue_is_told_whatever_came_out_of_it(upheld: Callable[..., Any]) -> None:

@@ -16,7 +16,7 @@ CELL = ROOT / "examples" / "cell.py"
 
 VERDICT = {
     "verdict", "checker", "model", "consistency", "method", "operations", "reason", "is_vacuous", "anomaly", "evidence", "notes",
-    "implied_by",
+    "coverage", "implied_by",
 }  # fmt: skip
 FRONTIER = {"refuted", "upheld", "bounds", "undecided", "notes"}
 ROW = {

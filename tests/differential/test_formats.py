@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from functools import cache
 from itertools import permutations
 from pathlib import Path
@@ -32,7 +33,22 @@ CORPUS = sorted((Path(str(upheld.__file__)).parent / "histories" / "corpus").glo
 def found(path: Path) -> Any:
     """All that is said about the history in this file, but for how it was understood."""
     told = assess(read_history(path)).to_json()
-    return {**told, "verdicts": [{**verdict, "notes": []} for verdict in told["verdicts"]]}
+    verdicts = [
+        {
+            **verdict,
+            "notes": [],
+            "anomaly": without_places(verdict["anomaly"]),
+            "coverage": verdict["coverage"]["operations"],
+        }
+        for verdict in told["verdicts"]
+    ]
+    return {**told, "verdicts": verdicts}
+
+
+def without_places(anomaly: Any) -> Any:
+    """The anomaly without the files and lines in its explanation, which differ by format."""
+    place = r"  +(\S+, )?(lines? [\d-]+(, events? [\d-]+)?|events? [\d-]+)"
+    return anomaly and {**anomaly, "story": [re.sub(place, "", line) for line in anomaly["story"]]}
 
 
 @pytest.mark.parametrize("codec", WRITERS, ids=lambda codec: codec.NAME)
@@ -59,4 +75,5 @@ def test_every_format_tells_values_apart_that_look_alike(tmp_path: Path, codec: 
         write_history(history, tmp_path / "there", format=codec.NAME)
         again = read_history(tmp_path / "there")
         assert again.clients == history.clients
-        assert assess(again).to_json()["verdicts"][0]["anomaly"] == assess(history).to_json()["verdicts"][0]["anomaly"]
+        read, original = (assess(each).to_json()["verdicts"][0]["anomaly"] for each in (again, history))
+        assert without_places(read) == without_places(original)

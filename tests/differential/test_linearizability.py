@@ -296,7 +296,7 @@ def holds(verdict: Refuted, history: History, world: World) -> None:
     assert event == first_impossible_event(history, model)
     assert not is_linearizable(part, model)
     last = next(each for each in anomaly.operations if each.completion == event)
-    if last.outcome is Kind.OK or "not explain it either" not in str(
+    if last.outcome is Kind.OK or "not explain the result either" not in str(
         anomaly
     ):  # what failed may have needed one of those
         assert is_linearizable(part.filter(lambda each: each.index < event), model)
@@ -304,7 +304,7 @@ def holds(verdict: Refuted, history: History, world: World) -> None:
         answers = list({repr(answer): answer for answer in (*world.lies, last.result)}.values())
         left_out = (each for each in history.operations if each.key == last.key and each not in anomaly.operations)
         silent = [each for each in left_out if each.is_pending]
-        rest = history if "not explain it either" not in str(anomaly) else history.without(silent)
+        rest = history if "not explain the result either" not in str(anomaly) else history.without(silent)
         if not is_linearizable(
             rest.filter(lambda each: each.index < event), model
         ):  # others read what nobody answered for

@@ -240,7 +240,7 @@ def test_values_compare_as_json_by_type(seen: str) -> None:
 def test_an_array_that_was_read_where_plain_values_were_written_is_questioned() -> None:
     found = check_linearizability(parse("0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read [1]"), Register())
     assert isinstance(found, Undecided)
-    assert "a plain value, such as 1; record reads in the same form as writes" in found.reason
+    assert "values such as 1 were written; record reads in the same form as writes" in found.reason
 
 
 def test_objects_are_the_same_whatever_the_order_of_their_keys() -> None:

@@ -11,6 +11,7 @@ import pytest
 from upheld import native
 from upheld.checkers.causality import decision, joined_order
 from upheld.checkers.causality.patterns import BadPatterns
+from upheld.checkers.limits import search_limits
 from upheld.checkers.reads_from.inference import reads_from
 from upheld.checkers.sequential import views
 from upheld.checkers.verdict import Refuted, Upheld, Verdict, verdict_name
@@ -75,9 +76,9 @@ def test_narrow_clocks_agree_with_exact_ones(engine: str, monkeypatch: pytest.Mo
 
 
 @pytest.mark.parametrize("errors", [pytest.param(0.0, id="causal"), pytest.param(0.002, id="reads of ancient values")])
-def test_clock_width_does_not_grow_with_the_number_of_processes(errors: float, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_clock_width_does_not_grow_with_the_number_of_processes(errors: float) -> None:
     history = replicated(0, 6_000, lag=5, timeouts=0.1, errors=errors)
-    monkeypatch.setattr("upheld.checkers.causality.order.ENTRIES_MAX", 6_000 * 30)
     assert len(history.clients) > 400
-    found = decision.decide(history, ["causal.convergence"]) | views.decide(history, ["causal.memory"])
+    with search_limits({"clock-entries": 6_000 * 30}):
+        found = decision.decide(history, ["causal.convergence"]) | views.decide(history, ["causal.memory"])
     assert {verdict_name(verdict) for verdict in found.values()} == {"refuted" if errors else "upheld"}

@@ -76,9 +76,9 @@ def test_the_columns_of_the_view_cannot_be_changed_without_a_decision():
 
 
 def test_an_entry_has_a_count_a_line_an_example_and_a_remedy():
-    (entry,) = assess(history("0 put 1 -> null; 0 put 2 -> 1; 0 put 3 -> 2; 0 get -> 3")).verdict.coverage.unchecked
+    (entry,) = assess(history("0 put 1 -> null; 0 put 2 -> 41; 0 put 3 -> 42; 0 get -> 3")).verdict.coverage.unchecked
     assert (entry.name, entry.count, entry.line) == ("put.result", 2, 3)
-    assert "as in put(2) -> 1" in entry.reason
+    assert "as in put(2) -> 41" in entry.reason
     assert "--model" in entry.remedy
 
 

@@ -153,7 +153,7 @@ def test_beyond_the_limit_nobody_knows() -> None:
     assert isinstance(guarantees(of).verdicts["read-your-writes",], Upheld)
     limited = guarantees(of, limit=1).verdicts["read-your-writes",]
     assert isinstance(limited, Undecided)
-    assert limited.reason == "more than 1 pairs of writes are unordered by session order"
+    assert limited.reason == "more than 1 pairs of writes are unordered by session order; raise --limit write-pairs=N"
 
 
 # --- anomalies
