@@ -64,7 +64,9 @@ def validate_initial_by_key(inferred: InferenceResult, ids: Collection[str]) -> 
     if not given or inferred.problem:
         return
     if inferred.model is None or any(name.startswith("eventual.") for name in ids):
-        raise UsageError("initial values by key apply only to a model; pass --model, or one value with --initial")
+        raise UsageError(
+            f"initial values by key do not apply to this check{inferred.name and f' of a {inferred.name}'}; they need a plain model such as --model kv or --model queue"
+        )
     keys = history.columns.key
     names = [key_name(history.columns.values[code]) for code in distinct_codes(keys[keys != ABSENT])]
     if given.keys().isdisjoint(names) and "txn" not in history.columns.actions:

@@ -146,7 +146,7 @@ class Reading:
 
 
 def _parse_initial_by_key(text: str | None) -> Mapping[str, Any]:
-    values = {} if text is None else json_value(text)
+    values = json_value(text or "{}")
     if not isinstance(values, Mapping):
         raise UsageError(
             f"""--initial-by-key: {text!r} is not a JSON object; use a value such as '{{"x": 1, "7": 2}}'"""

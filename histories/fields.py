@@ -26,7 +26,7 @@ from .history import History
 from .tally import Tally
 from .values import Map, Value
 
-__all__ = ["MESSAGES", "account_for_fields", "extra_fields"]
+__all__ = ["MESSAGES", "account_for_fields", "could_change_verdict", "extra_fields"]
 
 _REASONS: Final[Mapping[str, tuple[Treatment, str]]] = {
     "condition": ("unchecked", "may be a condition of the request"),
@@ -57,6 +57,11 @@ def extra_fields(extra: Map) -> Iterator[tuple[str, Value]]:
             yield from ((f"{name}.{inner}", each) for inner, each in value.items())
         else:
             yield name, value
+
+
+def could_change_verdict(name: str, value: Value) -> bool:
+    """Return whether a checker needs this occurrence of an extra field, or must report that it was not checked."""
+    return _REASONS[_effect(name, value)][0] == "unchecked" or plain_name(name) == "final"
 
 
 def account_for_fields(history: History) -> list[CoverageEntry]:

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
 import msgspec
 
+from .columnar.pages import Paged
 from .errors import MalformedHistory
 from .event import MISSING, Missing
+from .fields import could_change_verdict, extra_fields
 from .formats import trace as trace_codec
 from .formats.codec import FailedCas
 from .formats.parsing.dates import DateOrder
@@ -20,6 +22,9 @@ from .io.sources import DEFAULT_LIMITS, Limits, open_source
 from .loading.options import DEFAULT_OPTIONS, ReadingOptions
 from .trace import Trace
 from .values import Value
+
+OMITTED_FIELDS: Final = "the CSV file omits fields that could change a verdict"
+"""The beginning of the remark on a conversion that loses such fields."""
 
 
 def read_history(
@@ -117,7 +122,14 @@ def convert_history(
     writer = find_format(format, WRITERS)
     with options.pages(path) as history:
         write_pieces(writer.write(history), target)
-        return Conversion(len(history), history.remarks)
+        return Conversion(len(history), (*history.remarks, *(_omitted_from_csv(history) if format == "csv" else ())))
+
+
+def _omitted_from_csv(history: Paged) -> list[str]:
+    """Return a remark on the extra fields that could change a verdict, since a CSV file has no columns for them."""
+    extras = (extra for page in history.pages() for extra in page.columns.extras.values())
+    names = {name for extra in extras for name, value in extra_fields(extra) if could_change_verdict(name, value)}
+    return [f"{OMITTED_FIELDS}: {', '.join(sorted(names))}; write JSON Lines to keep them"] if names else []
 
 
 def write_history(history: History, path: Path | str, *, format: str = "jsonl") -> None:  # noqa: A002  # see read_history

@@ -390,22 +390,6 @@ def get_for_history(model: Model[Any]) -> Callable[[History], Model[Any]] | None
     return getattr(model, _defined_name(model, "for_history"), None)
 
 
-def with_initial_state(model: Model[Any], history: History) -> Model[Any]:
-    """Return the model set up for `history`: apply `with_initial` to the header's initial value, then `for_history`."""
-    initial, unconfigured = history.header.initial, model
-    if not isinstance(initial, Missing) and (with_initial := get_with_initial(model)) is not None:
-        model = with_initial(initial)
-    if (for_history := get_for_history(model)) is not None:
-        model = for_history(history)
-    if not history.header.initial_by_key:
-        return model
-    from .initial_by_key import InitialByKey  # noqa: PLC0415  # it imports this module
-
-    return (
-        model if isinstance(model, InitialByKey) else InitialByKey(model, history.header.initial_by_key, unconfigured)
-    )
-
-
 # --- ResultRules
 
 

@@ -15,7 +15,7 @@ from ...histories.columnar.pairing import Pairing
 from ...histories.event import MISSING, Event, Kind, Missing, Process
 from ...histories.history import History
 from ...histories.values import identity, to_json
-from ...specs.model import with_initial_state
+from ...specs.initial_state import with_initial_state
 from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.queue import Queue
 from ..verdict import Refuted, Upheld, Verdict, is_vacuous, undecided_on

@@ -24,15 +24,8 @@ from typing import Any, Final, Literal, NamedTuple, Self, TypeAlias
 from ... import native
 from ...histories.history import History
 from ...specs.consistency.lattice import Contradiction
-from ...specs.model import (
-    Model,
-    deque_shape,
-    get_state_after,
-    get_states_before,
-    get_touches,
-    is_shipped,
-    with_initial_state,
-)
+from ...specs.initial_state import with_initial_state
+from ...specs.model import Model, deque_shape, get_state_after, get_states_before, get_touches, is_shipped
 from ...specs.objects.bank import Bank
 from ...specs.objects.counter import Counter
 from ..reads_from.relation import Outside

@@ -12,7 +12,8 @@ from typing import Any
 from ...histories.event import MISSING, Missing, Operation
 from ...histories.history import History
 from ...histories.values import to_json
-from ...specs.model import model_name, with_initial_state
+from ...specs.initial_state import with_initial_state
+from ...specs.model import model_name
 from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.queue import Queue
 from ..minimal import ddmin, run_proposals

@@ -12,6 +12,7 @@ import numpy.typing as npt
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, same
+from ...specs.initial_state import with_initial_state
 from ...specs.model import (
     Call,
     Model,
@@ -21,7 +22,6 @@ from ...specs.model import (
     is_by_process,
     is_cell,
     shard_of,
-    with_initial_state,
 )
 from ..reads_from.relation import Outside
 from .assumptions import OutsideValues, find_outside_values, suggested_starts

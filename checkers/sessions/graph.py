@@ -21,6 +21,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 
 import numpy as np
 
+from ...histories.columnar.columns import distinct_numbers
 from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
 from .guarantees import Guarantees
 
@@ -166,7 +167,7 @@ def lanes(relation: ReadsFrom) -> tuple[Numbers, Numbers, int]:
 
     A session without a completed transaction has no lane, and gets the number of lanes as its index.
     """
-    names = np.unique(relation.session[relation.is_definite])
+    names = distinct_numbers(relation.session[relation.is_definite])
     is_reader = np.zeros(len(relation), dtype=np.bool_)
     is_reader[relation.reads[:, 0]] = True
     indeterminate_readers = np.flatnonzero(is_reader & ~relation.is_definite)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 import numpy.typing as npt
 
+from ...histories.columnar.columns import common_numbers, distinct_numbers
 from ...histories.history import History
 from ..reads_from.relation import INITIAL, Numbers, ReadsFrom
 from .execution import AbstractExecution
@@ -121,7 +122,7 @@ class _Table:
     def _dependencies(self, wanted: Guarantees) -> Limits:
         """Return, for each writing transaction, the prefixes that must be visible wherever it is visible."""
         dependencies = np.zeros((len(self.relation), 2 * self.lanes), dtype=np.int32)
-        writers = np.unique(self.relation.writes[:, 0])
+        writers = distinct_numbers(self.relation.writes[:, 0])
         for session in range(self.lanes):
             session_writers = self._in_session(writers, session)
             for is_wanted, members, column in (
@@ -137,7 +138,7 @@ class _Table:
                         dependencies[rows, column], self.relation.position[members[last]] + 1
                     )
         if wanted.strong_writes_follow_reads:  # a write also depends on its own transaction's reads
-            both = np.intersect1d(writers, self.readers)
+            both = common_numbers(writers, self.readers)
             dependencies[both] = np.maximum(dependencies[both], self.limits[self.row_of[both]])
             lane = self.lane[both]
             dependencies[both, lane] = np.maximum(dependencies[both, lane], self.relation.position[both] + 1)
@@ -178,7 +179,7 @@ class _Table:
 
     def check_order(self, wanted: Guarantees, order: Numbers, readers: Numbers) -> None:
         """Check that an arbitration order satisfies the guarantees and explains the reads of `readers`."""
-        writers = np.unique(self.relation.writes[:, 0])
+        writers = distinct_numbers(self.relation.writes[:, 0])
         _require(np.array_equal(np.sort(order), writers), "the order is not a permutation of the writes")
         rank = np.full(len(self.relation) + 1, -1)  # the last element is for INITIAL
         rank[order] = np.arange(len(order))
@@ -192,7 +193,7 @@ class _Table:
                     session_writers, self.readers_of[each], latest[self.row_of[self.readers_of[each]]], rank
                 )
         if wanted.writes_follow_reads:
-            both = np.intersect1d(writers, self.readers)
+            both = common_numbers(writers, self.readers)
             _require(bool(np.all(rank[both] > latest[self.row_of[both]])), "a write is ordered before what it follows")
         self._check_returned(rank, readers)
 

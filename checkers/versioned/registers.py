@@ -15,7 +15,7 @@ from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Map, identity, same
 from ...specs.consistency.lattice import Contradiction
-from ...specs.model import with_initial_state
+from ...specs.initial_state import with_initial_state
 from ...specs.objects.versioned.bindings import shown_version
 from ...specs.objects.versioned_register import (
     ARGUMENT_FIELDS,

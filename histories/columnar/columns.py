@@ -172,6 +172,17 @@ def distinct_codes(codes: Codes) -> list[int]:
     return [*np.flatnonzero(np.bincount(codes)).tolist()]
 
 
+def distinct_numbers(numbers: npt.NDArray[Any]) -> npt.NDArray[Any]:
+    """Return the distinct `numbers` in ascending order. `np.unique` and `np.intersect1d` would import `np.ma`."""
+    ordered = np.sort(numbers)
+    return np.concatenate((ordered[:1], ordered[1:][ordered[1:] != ordered[:-1]]))
+
+
+def common_numbers(first: npt.NDArray[Any], second: npt.NDArray[Any]) -> npt.NDArray[Any]:
+    """Return the distinct numbers that are in both arrays, in ascending order."""
+    return np.intersect1d(distinct_numbers(first), distinct_numbers(second), assume_unique=True)
+
+
 def renumber_codes(codes: Codes) -> tuple[npt.NDArray[np.int64], npt.NDArray[np.int64]]:
     """Return the distinct codes in order of first appearance, and each code's position among them. O(n + codes)."""
     minimum = int(codes.min(initial=0))

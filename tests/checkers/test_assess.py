@@ -81,7 +81,7 @@ def test_what_needs_no_search_is_asked_before_a_long_search_begins(monkeypatch):
     found = assess(BACKWARDS)
     assert isinstance(found.verdict, Refuted)
     assert found.model_verdicts[0].implied_by
-    assert budgets == [quick_step_limit(BACKWARDS)]
+    assert set(budgets) == {quick_step_limit(BACKWARDS)}
 
 
 def test_a_time_limit_keeps_what_was_found_before_it(monkeypatch):

@@ -117,7 +117,7 @@ def test_values_by_key_are_saved_with_the_history(format_name, tmp_path):
 
 @pytest.mark.parametrize(
     ("operations", "message"),
-    [(["read x: -> 3"], "the keys look like 'x'"), (["add other: 1", "read other: -> [1]"], "pass --model")],
+    [(["read x: -> 3"], "the keys look like 'x'"), (["add other: 1", "read other: -> [1]"], "need a plain model")],
 )
 def test_values_that_would_not_be_used_are_an_error(operations, message):
     with pytest.raises(UsageError, match=message):

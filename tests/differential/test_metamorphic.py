@@ -9,7 +9,7 @@ from definitions.orders import is_linearizable
 from definitions.recordings import NUMBERS, formats_of, history_of, operations_of, write
 
 from upheld import MalformedHistory, Refuted, Undecided, Upheld, check_linearizability, read_history
-from upheld.specs.model import with_initial_state
+from upheld.specs.initial_state import with_initial_state
 from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.registry import MODELS
 

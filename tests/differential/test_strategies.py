@@ -32,7 +32,8 @@ from upheld.specs.generation.execution import Objects
 from upheld.specs.generation.generator import generate
 from upheld.specs.generation.options import GenerationOptions
 from upheld.specs.generation.workloads import WORKLOADS
-from upheld.specs.model import Call, with_initial_state
+from upheld.specs.initial_state import with_initial_state
+from upheld.specs.model import Call
 from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.registry import MODELS
 from upheld.testing.execution import Execution, Use

@@ -16,7 +16,8 @@ from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import Event, Kind, Operation
 from upheld.histories.history import History
 from upheld.histories.notation import parse
-from upheld.specs.model import Call, shard_of, with_initial_state
+from upheld.specs.initial_state import with_initial_state
+from upheld.specs.model import Call, shard_of
 from upheld.specs.objects import MultiRegister, guess_model
 
 READ_X, READ_Y, WRITE_X, WRITE_Y = ("r", "x", None), ("r", "y", None), ("w", "x", 1), ("w", "y", 2)

@@ -8,6 +8,7 @@ from typing import Any, Final
 import msgspec
 import numpy as np
 
+from ...columnar.columns import common_numbers
 from ...columnar.external_sort import (
     Batch,
     Key,
@@ -133,7 +134,7 @@ def _has_end_start_tie(events: Batch) -> bool:
     Each batch can be tested on its own, because events with the same time are in the same batch.
     """
     is_begin, is_end = events["role"] == _BEGIN, events["role"] == _END
-    tied_times = np.intersect1d(events["time"][is_begin], events["time"][is_end])
+    tied_times = common_numbers(events["time"][is_begin], events["time"][is_end])
     if not len(tied_times):
         return False
     tied = take(events, np.isin(events["time"], tied_times) & (is_begin | is_end))

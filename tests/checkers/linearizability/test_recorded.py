@@ -12,7 +12,7 @@ from upheld.checkers.linearizability import Linearizable, find_witness_error
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 from upheld.histories.files import read_history
 from upheld.histories.loading.directories import find_histories
-from upheld.specs.model import with_initial_state
+from upheld.specs.initial_state import with_initial_state
 from upheld.specs.objects import guess_model
 
 Engine = Literal["native", "pure"]

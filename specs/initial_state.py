@@ -1,4 +1,4 @@
-"""A model adapter that gives each key its own initial value."""
+"""Setting a model up with the initial values of a history: one for all objects, and others by key."""
 
 from __future__ import annotations
 
@@ -9,8 +9,9 @@ from typing import Any, Final
 from ..histories.errors import UsageError
 from ..histories.event import Missing
 from ..histories.header import key_name
+from ..histories.history import History
 from ..histories.values import Value, identity
-from .model import Call, Model, get_with_initial, is_cell, model_name
+from .model import Call, Model, get_for_history, get_with_initial, is_cell, model_name
 
 _SHARED_MEMBERS: Final = frozenset(
     {
@@ -27,6 +28,20 @@ _SHARED_MEMBERS: Final = frozenset(
     }
 )
 """The optional members that do not depend on the initial state. The monitors and order repair need others."""
+
+
+def with_initial_state(model: Model[Any], history: History) -> Model[Any]:
+    """Return the model set up for `history`: apply `with_initial` to the header's initial value, then `for_history`."""
+    initial, unconfigured = history.header.initial, model
+    if not isinstance(initial, Missing) and (with_initial := get_with_initial(model)) is not None:
+        model = with_initial(initial)
+    if (for_history := get_for_history(model)) is not None:
+        model = for_history(history)
+    if not history.header.initial_by_key:
+        return model
+    return (
+        model if isinstance(model, InitialByKey) else InitialByKey(model, history.header.initial_by_key, unconfigured)
+    )
 
 
 class _Start(Enum):
