@@ -189,7 +189,7 @@ class _Assessor:
             self._quick_pass()
         already_decided = {LINEARIZABLE} & self.models.conclusions().keys()
         self.models.decide(name for name in question.ids if name not in already_decided)
-        if question.consistency is None and self.assessment.includes_frontier:
+        if question.consistency is None and self.assessment.includes_frontier and not self.assessment.is_in_doubt:
             self.models.decide_all()
         self.models.conclusions()  # raises if two checkers contradict each other
 

@@ -131,8 +131,12 @@ class Assessment:
     @property
     def includes_frontier(self) -> bool:
         """Whether the output includes the weakest violated and the strongest satisfied models."""
-        is_in_doubt = self.about.is_ambiguous or self.coverage.accepting(self.question.accept).unchecked
-        return self.question.frontier and self.own is None and not self.contradiction and not is_in_doubt
+        return self.question.frontier and self.own is None and not self.contradiction
+
+    @property
+    def is_in_doubt(self) -> bool:
+        """Whether part of the input is unchecked, so that nothing may be said about models that were not requested."""
+        return self.about.is_ambiguous or bool(self.coverage.accepting(self.question.accept).unchecked)
 
     def to_json(self) -> dict[str, Any]:
         """Return the assessment as a JSON object."""
@@ -145,6 +149,8 @@ class Assessment:
 
     def _frontier(self) -> dict[str, Any]:
         """Return the frontier as JSON, with those of its notes that the requested verdicts do not already have."""
+        if self.is_in_doubt:
+            return {"refuted": [], "upheld": [], "bounds": {}, "undecided": {}, "notes": []}
         frontier, verdicts = self.models.frontier(), self.models.found
         others = [verdicts[name] for name in (*frontier.refuted, *frontier.upheld) if name not in self.question.ids]
         notes = dict.fromkeys(note for verdict in others for note in verdict.notes)

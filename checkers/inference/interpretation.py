@@ -91,7 +91,8 @@ def infer(
     if workload.is_unrecognized:
         workload = workload._replace(problem=_suggest_omitting(history, actions or {}) or workload.problem)
     elif header_model is not None and workload.model is not None and not workload.problem:
-        workload = workload._replace(problem=_find_unknown_actions(view, workload.model))
+        # The weaker consistency models need no model, so they still apply.
+        return replace(_result(view, workload, is_guess=False), problem=_find_unknown_actions(view, workload.model))
     return _result(view, workload, is_guess=resolved is None)
 
 

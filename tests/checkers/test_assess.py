@@ -114,3 +114,10 @@ def test_checkers_that_contradict_each_other_leave_it_undecided_and_are_both_nam
         "linearizable is upheld; but causal.weak is refuted. Please report this, with the history"
         in found.verdict.reason
     )
+
+
+def test_weaker_models_decide_transactions_although_the_header_names_a_register():
+    history = parse(
+        '0 invoke txn [["w","x",1]]\n0 ok txn [["w","x",1]]\n0 invoke txn [["r","x",null]]\n0 ok txn [["r","x",2]]'
+    )
+    assert isinstance(assess(history.replace(header=Header(model="register")), frontier=True).verdict, Refuted)

@@ -59,7 +59,7 @@ def test_json_has_the_entries_and_claims_no_other_model(upheld):
     treatments = {entry["name"]: entry["treatment"] for entry in coverage["entries"]}
     assert (treatments["ttl"], treatments["latency"]) == ("unchecked", "ignored")
     assert coverage["operations"]["get"] == {"ok": 1, "fail": 0, "info": 0}
-    assert history["frontier"] is None
+    assert history["frontier"]["upheld"] == []
 
 
 def test_the_report_has_the_coverage_as_text(upheld):

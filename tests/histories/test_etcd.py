@@ -199,7 +199,7 @@ def test_folder_is_one_history_and_its_explanation_names_the_files(tmp_path: Pat
     verdict = check_linearizability(read_history(report(tmp_path / "bad", EVENTS[::2])))
     assert isinstance(verdict, Refuted)
     assert "client-2/operations.json, line 1" in str(verdict)
-    assert "client-3/watch.json:1" in str(verdict)
+    assert "client-3/watch.json, line 1" in str(verdict)
 
 
 def test_folder_works_in_every_command(tmp_path: Path, upheld: Callable[..., Any]) -> None:
