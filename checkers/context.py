@@ -113,6 +113,9 @@ def _examples_first(operations: Sequence[Operation]) -> list[Operation]:
 def _with_context(anomaly: Anomaly, context: Sequence[Operation], part: History) -> Anomaly:
     if not context:
         return replace(anomaly, history=part)
+    if len(context) > SHRINK_CONTEXT_MAX:  # it was not shrunk, so most of it is unrelated
+        remark = "These operations show this anomaly only together with others, which are too many to list."
+        return replace(anomaly, explanation=(*anomaly.explanation, remark), history=part)
     first_number = len(find_table_rows(anomaly.explanation)) + 1
     rows = format_operation_table(context[:LISTED_MAX], part, first_number=first_number)
     more = [f"  and {len(context) - LISTED_MAX:,} more"] if len(context) > LISTED_MAX else []

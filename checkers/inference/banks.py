@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ...histories.event import Kind
+from ...histories.event import Kind, Missing
 from ...histories.values import Map, Value, to_json
 from ...specs.objects.bank import Bank as BankModel
 from .decisions import interpreted
@@ -69,6 +69,13 @@ def bank_workload(view: OperationView) -> KnownWorkload:
             )
             return KnownWorkload("bank", note, checker=Bank(), stronger=stronger)
     return KnownWorkload("bank", note, checker=Bank())
+
+
+def named_bank_workload(view: OperationView, model: BankModel) -> KnownWorkload:
+    """Return the check of a bank that the user has named. Without its initial balances, every read would be wrong."""
+    has_balances = model.initial() or not isinstance(view.header.initial, Missing)
+    problem = """the model bank needs the initial balances; pass --initial '{"a":10,"b":5}', or omit --model to compare totals"""
+    return KnownWorkload("bank", model=model, problem="" if has_balances else problem)
 
 
 def _fields_beside_transfer(recorded: Value, _transfer: Value) -> Iterator[Field]:

@@ -201,10 +201,10 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
     if isinstance(model, Multiset) or (isinstance(model, BuiltinModel) and model.takes_raw_history):
         return named_workload(model)
     if isinstance(model, Bank) or (model is None and "transfer" in actions and actions <= Bank.actions):
-        from .banks import bank_workload, interpret_bank
+        from .banks import bank_workload, interpret_bank, named_bank_workload
 
         interpret_bank(view)
-        workload = None if model else bank_workload(view)
+        workload = named_bank_workload(view, model) if isinstance(model, Bank) else bank_workload(view)
     elif actions == {"generate"}:
         unwrap_ids(view)
     elif actions <= REQUEST_ACTIONS:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import ClassVar, Final
 
+from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Map, to_json
@@ -59,6 +60,8 @@ class Bank(Invariant):
     """The rules depend only on the values read, not on their order."""
 
     def scan(self, history: History) -> ScanResult:
+        if (anomaly := self._find_null_balance(history)) is not None:
+            return ScanResult(anomaly=anomaly)
         reads = [(each, _balances(each, history)) for each in completed(history, self.read)]
         declared = self._declared_accounts(history)
         accounts = set(declared) if declared is not None else self._observed_accounts(history, reads)
@@ -91,10 +94,27 @@ class Bank(Invariant):
             last_correct = operation
         evidence = {"reads": len(reads), "reads_of_all": full_reads, "total": expected}
         notes = ("the expected total is taken from the first read",) if first is not None else ()
-        return ScanResult(checked=full_reads - (first is not None), evidence=evidence, notes=notes)
+        totals = ((each, sum(balances.values())) for each, balances in reads if not accounts <= balances.keys())
+        partial = [each for each, total in totals if total != expected and not self.may_vary]
+        checked = full_reads - (first is not None)
+        reason = (
+            "" if checked or not partial else "fewer than two reads return all accounts, so no totals can be compared"
+        )
+        coverage = [_partial_reads(partial, history)] if partial else []
+        return ScanResult(checked=checked, undecided_reason=reason, evidence=evidence, notes=notes, coverage=coverage)
+
+    def _find_null_balance(self, history: History) -> Anomaly | None:
+        for read in completed(history, self.read):
+            balances = read.result if isinstance(read.result, Map) else Map()
+            if (account := next((name for name, each in balances.items() if each is None), None)) is not None:
+                headline = f"This read returned null as the balance of account {to_json(account)}:"
+                return self.violation("null-balance", headline, read)
+        return None
 
     def extent(self, history: History, anomaly: Anomaly) -> str:
         """Count the reads with a wrong total, or those with a negative balance."""
+        if anomaly.kind == "null-balance":
+            return ""
         reads = [(each, _balances(each, history)) for each in completed(history, self.read)]
         if anomaly.kind == "negative-balance":
             count = sum(min(balances.values(), default=0) < 0 for _, balances in reads)
@@ -162,6 +182,19 @@ class Bank(Invariant):
         if self.total is None and isinstance(initial, Map):
             return sum(balance for balance in initial.values() if type(balance) is int)
         return self.total
+
+
+def _partial_reads(reads: Sequence[Operation], history: History) -> CoverageEntry:
+    """Return the entry for the reads that lack accounts and have another total. They may be partial, or show a loss."""
+    return CoverageEntry(
+        kind="operation",
+        name="partial-reads",
+        treatment="unchecked",
+        reason="these reads lack some accounts, and their total differs from that of the others",
+        count=len(reads),
+        line=history.lines[reads[0].invocation] if history.lines else None,
+        remedy="to check them, pass the initial balances with --initial",
+    )
 
 
 def _balances(operation: Operation, history: History) -> dict[str, int]:

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Final
 
 from ...aliases import renamed_fields
+from ...histories.coverage import Coverage, CoverageEntry
 from ...histories.errors import MalformedHistory
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
@@ -46,6 +47,7 @@ class ScanResult:
         checked: The number of observations that could have violated the rule. If it is 0, the verdict is vacuous.
         evidence: Counts to include in the verdict.
         notes: Remarks for the user.
+        coverage: The operations that the scan set aside.
     """
 
     anomaly: Anomaly | None = None
@@ -53,6 +55,7 @@ class ScanResult:
     checked: int = 0
     evidence: Mapping[str, Any] = field(default_factory=dict)
     notes: tuple[str, ...] = ()
+    coverage: Sequence[CoverageEntry] = ()
 
 
 Look = ScanResult
@@ -111,6 +114,7 @@ class Invariant(ABC):
             "operations": len(history.pairing),
             "evidence": {"judged": result.checked, **result.evidence},
             "notes": (*history.remarks, *result.notes),
+            "coverage": Coverage(tuple(result.coverage)),
         }
         anomaly = result.anomaly
         if anomaly is not None:

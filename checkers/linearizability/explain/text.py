@@ -262,6 +262,8 @@ class _Text:
         for part in writers:
             if part.began_by(prefix.position):
                 return f", and {self.format_call(part.operation)} had failed"
+            if part.operation.outcome is Kind.FAIL:
+                return f", which only {self.format_call(part.operation)} tried to write, and that failed"
             return f" before {self.format_call(part.operation)} began"
         if self.was_taken(result):
             return AGAIN

@@ -75,7 +75,7 @@ def test_totals_may_vary_and_accounts_may_be_opened() -> None:
     assert outcome(Bank(may_grow=True).check(reads('{"a":10,"c":3}'))) == "undecided"
 
 
-@pytest.mark.parametrize("shown", ["[1,2]", '{"a":1.5,"b":1}', '{"a":null,"b":1}', "7"])
+@pytest.mark.parametrize("shown", ["[1,2]", '{"a":1.5,"b":1}', '{"a":"ten","b":1}', "7"])
 def test_what_shows_no_balances_is_no_bank(shown: str) -> None:
     with pytest.raises(MalformedHistory, match="balance"):
         Bank().check(reads(shown))

@@ -1,0 +1,36 @@
+"""Bank reads that lack accounts or balances are never passed over in silence."""
+
+import pytest
+
+from upheld import Refuted, Undecided, Upheld, check_linearizability, parse
+
+
+def history(*reads):
+    lines = ['0 invoke transfer {"from":"a","to":"b","amount":3}', "0 ok transfer"]
+    return parse("\n".join(lines + [f"0 invoke read\n0 ok read {each}" for each in reads]))
+
+
+FULL = '{"a":7,"b":3}'
+
+
+@pytest.mark.parametrize(
+    ("reads", "expected"),
+    [
+        pytest.param([FULL, FULL, '{"b":3}'], Undecided, id="an account vanishes"),
+        pytest.param([FULL, FULL, "{}"], Undecided, id="an empty read"),
+        pytest.param([FULL, '{"a":7,"b":3,"c":5}', '{"a":7,"b":3,"c":5}'], Undecided, id="a new account has money"),
+        pytest.param([FULL, '{"a":7,"b":3,"c":5}'], Undecided, id="one full read"),
+        pytest.param([FULL, FULL, '{"a":10}'], Upheld, id="an empty account is omitted"),
+        pytest.param([FULL, '{"a":null,"b":3}'], Refuted, id="a null balance"),
+    ],
+)
+def test_reads_that_lack_accounts(reads, expected):
+    verdict = check_linearizability(history(*reads))
+    assert isinstance(verdict, expected)
+    assert [entry.name for entry in verdict.coverage.unchecked] == ["partial-reads"] * (expected is Undecided)
+
+
+def test_the_bank_model_asks_for_the_initial_balances():
+    verdict = check_linearizability(history(FULL), "bank")
+    assert isinstance(verdict, Undecided)
+    assert "--initial" in verdict.reason
