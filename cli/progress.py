@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-from shutil import get_terminal_size
 from threading import Event, Thread
 from time import monotonic
 from types import TracebackType
@@ -53,6 +52,8 @@ class ProgressLine:
         terminal = sys.stderr.isatty()
         wait = INITIAL_DELAY_S
         while not self._stopped.wait(wait):
+            from shutil import get_terminal_size  # short commands never get here
+
             wait = PERIOD_S[terminal]
             line = f"{self.text} ... {monotonic() - self._started:.0f} s"
             sys.stderr.write(f"\r\x1b[K{line[: get_terminal_size().columns - 1]}" if terminal else f"{line}\n")

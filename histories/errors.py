@@ -12,7 +12,6 @@ An anomaly is a result, not an error. Any other exception is a bug in upheld.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from difflib import get_close_matches
 from typing import Final
 
 SUGGESTED_MAX: Final = 5
@@ -40,6 +39,8 @@ def no_such(kind: str, name: str, known: Iterable[str], *, of: str = "") -> Usag
         known: The valid names.
         of: The owner of the names, such as the system that a mutant belongs to.
     """
+    from difflib import get_close_matches  # noqa: PLC0415  # rarely needed
+
     names = list(known)
     similar = [each for each in names if name in each.split(".")] or get_close_matches(name, names)
     similar = similar[:SUGGESTED_MAX]

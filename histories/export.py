@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from html import escape
 from importlib import import_module
 from typing import Any, Final
 
@@ -48,6 +47,8 @@ def to_html(events: Iterable[Event]) -> str:
 
 
 def _cells(event: Event) -> str:
+    from html import escape  # noqa: PLC0415  # slow to import
+
     key = "" if event.key is None else to_json(event.key)
     value = "" if isinstance(event.value, Missing) else to_json(event.value)
     parts = (event.index, event.process, event.kind, event.action, key, value)

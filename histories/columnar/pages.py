@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import pickle
-import tempfile
 from collections.abc import Iterator
 from contextlib import ExitStack
 from functools import cached_property
@@ -117,6 +116,8 @@ class PageFile:
 
     @cached_property
     def _file(self) -> IO[bytes]:
+        import tempfile  # noqa: PLC0415  # slow to import
+
         return self._context.enter_context(tempfile.TemporaryFile())
 
     def put(self, page: Any) -> None:
@@ -125,6 +126,8 @@ class PageFile:
         Raises:
             UsageError: The temporary file cannot be written.
         """
+        import tempfile  # noqa: PLC0415  # slow to import
+
         try:
             self._offsets.append(self._file.seek(0, os.SEEK_END))
             pickle.dump(page, self._file, pickle.HIGHEST_PROTOCOL)

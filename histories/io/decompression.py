@@ -1,12 +1,13 @@
-"""Decompression (gzip, Zstandard, xz, bzip2) and extraction from zip files."""
+"""Decompression (gzip, Zstandard, xz, bzip2) and extraction from zip files.
+
+Each library is imported when a file needs it, so that reading an uncompressed file imports none.
+"""
+
+# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
-import bz2
-import gzip
 import io
-import lzma
-import zipfile
 import zlib
 from collections.abc import Callable
 from importlib import import_module
@@ -17,8 +18,8 @@ from .chunks import PIECE_BYTES, buffered, stream_of
 from .expansion import Decompressor, Errors, check_size, expand
 from .limits import Limits
 
-UNREADABLE: Final[Errors] = (OSError, EOFError, zlib.error, lzma.LZMAError, zipfile.BadZipFile, UnicodeError)
-"""The exceptions raised when reading corrupt data or from a failing disk."""
+UNREADABLE: Final[Errors] = (OSError, EOFError, zlib.error, UnicodeError)
+"""The exceptions raised when reading corrupt data or from a failing disk. Some libraries add their own."""
 
 IsWanted: TypeAlias = Callable[[io.BufferedReader, str], bool]
 """A predicate that selects the file to read from an archive, given its stream and name."""
@@ -44,16 +45,29 @@ def decompress(
     magic, errors = stream.peek(_MAGIC_BYTES), UNREADABLE
     open_: Decompressor
     if magic.startswith(b"\x1f\x8b"):
+        import gzip
+
         open_ = gzip.open
     elif magic.startswith(b"\x28\xb5\x2f\xfd"):
         library = zstd_library(path)
         open_, errors = library.ZstdFile, (*UNREADABLE, library.ZstdError)
     elif magic.startswith(b"\xfd7zXZ\0"):
-        open_ = lzma.open
+        import lzma
+
+        open_, errors = lzma.open, (*UNREADABLE, lzma.LZMAError)
     elif magic.startswith(b"BZh") and magic[4:10] == b"1AY&SY":
+        import bz2
+
         open_ = bz2.open
     elif magic.startswith((b"PK\3\4", b"PK\5\6")):
-        return _open_member(stream, path, limits, is_wanted), errors
+        import lzma
+        import zipfile
+
+        zip_errors = (lzma.LZMAError, zipfile.BadZipFile)
+        try:
+            return _open_member(stream, path, limits, is_wanted), (*UNREADABLE, *zip_errors)
+        except zip_errors as error:  # the caller knows only `UNREADABLE` so far
+            raise OSError(str(error)) from error
     else:
         return stream, errors
     return stream_of(expand(stream, open_, errors, path, limits)), errors
@@ -61,6 +75,8 @@ def decompress(
 
 def _open_member(stream: io.BufferedReader, path: str, limits: Limits, is_wanted: IsWanted) -> io.BufferedReader:
     """Open the zip file's only member, or else its only wanted member."""
+    import zipfile
+
     file = stream if stream.seekable() else _copy(stream, path, limits)
     archive_bytes, archive = file.seek(0, io.SEEK_END), zipfile.ZipFile(file)
     names = [info.filename for info in archive.infolist() if not info.is_dir() and not _is_hidden(info.filename)]
