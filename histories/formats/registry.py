@@ -9,7 +9,7 @@ from typing import Final, TypeVar
 from ..errors import MalformedHistory, no_such
 from ..event import Kind
 from ..io.sources import HEAD_BYTES, Source
-from . import embedded_events, short
+from . import short
 from .codec import Codec, PartialHistory, Writer
 from .jepsen import edn_events, jepsen_json, jepsen_log, kv_log
 from .json import json_array, jsonl
@@ -106,6 +106,8 @@ def _detect(source: Source, codecs: Sequence[Codec] = CODECS) -> Codec | None:
     """Detect the format of events that are bare, nested in an object, or embedded in log lines."""
     if detected := _first_match(codecs, source.head()):
         return detected
+    from . import embedded_events  # noqa: PLC0415  # only for logs
+
     head = source.head(LONG_HEAD_BYTES)
     lines = sample_log_lines(head)
     if _INVOKE in head and (detected := _detect_embedded(source, head, lines, codecs)):
@@ -118,6 +120,8 @@ def _detect(source: Source, codecs: Sequence[Codec] = CODECS) -> Codec | None:
 
 def _detect_embedded(source: Source, head: bytes, lines: Sequence[bytes], codecs: Sequence[Codec]) -> Codec | None:
     """Detect the format of events that are nested in an object, or embedded in the sampled `lines` of a log."""
+    from . import embedded_events  # noqa: PLC0415  # only for logs
+
     anchored, log = [codec for codec in codecs if codec not in _ANY_LINE], b"".join(lines)
     if (at := json_array.find_event_list(head) or edn_events.find_event_list(head)) and (
         detected := _first_match(anchored, head[at:])

@@ -16,7 +16,6 @@ from ..event import MISSING, Missing
 from ..formats.codec import ENCLOSING_OBJECT, OTHER_LOG_LINES, FailedCas, PartialHistory
 from ..formats.parsing.dates import DateOrder
 from ..formats.registry import CODECS, detect_format, empty_file_error, find_format, is_history
-from ..formats.tables.frames import add_frame
 from ..formats.third_party import etcd
 from ..header import EMPTY_HEADER, Header, NilRead, Order, key_name
 from ..history import History
@@ -24,7 +23,6 @@ from ..io.encodings import validate_encoding
 from ..io.sources import DEFAULT_LIMITS, Limits, Source, open_source
 from ..outcomes.words import parse_overrides
 from ..values import Map, Value, freeze
-from .spilling import SpillingHistory
 
 D = TypeVar("D", bound=PartialHistory)
 H = TypeVar("H")
@@ -64,6 +62,8 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     @contextmanager
     def pages(self, path: Path | str | Any) -> Iterator[Paged]:
         """Open a history for streaming to a writer. It may be larger than memory."""
+        from .spilling import SpillingHistory  # noqa: PLC0415  # only for conversion
+
         with PageFile() as file:
             yield self._read_into(
                 self._configure(SpillingHistory(file, self.limits)), path, SpillingHistory.finish_paged
@@ -79,6 +79,8 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
         if self.encoding is not None:
             validate_encoding(self.encoding)
         if not isinstance(path, str | os.PathLike):
+            from ..formats.tables.frames import add_frame  # noqa: PLC0415  # rarely needed
+
             add_frame(path, draft)
             return finish(draft, self._header(draft), None)
         if Path(path).is_dir() and etcd.is_report(Path(path)):

@@ -22,7 +22,6 @@ from ..json.json_array import LIST
 from ..json.jsonl import decode_object
 from ..json.objects import first_object
 from ..parsing.headings import Headings, name_of
-from .frames import add_frame
 from .record_table import RecordTable
 
 _NAME: Final = rb'"(?:[^"\\]|\\.)*"\s*:\s*'
@@ -60,6 +59,8 @@ def read_document(source: Source, draft: PartialHistory, is_row: IsRow) -> None:
     Raises:
         MalformedHistory: The object is not a table, or holds several.
     """
+    from .frames import add_frame  # noqa: PLC0415  # not needed for detection
+
     document = decode_object(b"".join(source.pieces()))
     if (frame := _frame(document)) is not None:
         add_frame(frame, draft)

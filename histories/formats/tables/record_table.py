@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...event import MISSING
 from ..codec import PartialHistory
 from ..parsing.headings import Headings
-from .column_table import Cells, ColumnTable, RowBatch
-from .rows import add_table
 from .text_rows import BATCH_ROWS, HELD_BACK_ROWS
+
+if TYPE_CHECKING:
+    from .column_table import Cells, RowBatch
 
 
 class RecordTable:
@@ -53,6 +54,9 @@ class RecordTable:
 
     def end(self) -> None:
         """Add all rows to the history."""
+        from .column_table import ColumnTable, RowBatch  # noqa: PLC0415  # not needed for detection
+        from .rows import add_table  # noqa: PLC0415  # not needed for detection
+
         headings = self.headings
 
         def parts() -> Iterator[RowBatch]:
