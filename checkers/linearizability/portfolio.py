@@ -30,10 +30,8 @@ from ...specs.objects.bank import Bank
 from ...specs.objects.counter import Counter
 from ..reads_from.relation import Outside
 from ..verdict import Anomaly, Checker, Refuted, Upheld, Verdict, is_vacuous
-from . import beam, bounds, counting, repair, restart
+from . import beam, bounds, counting, restart
 from .assumptions import Assumptions, AssumptionSearch
-from .certificates import confirm_counterexample
-from .explain.explanation import Whole, explanations
 from .facts import Facts
 from .formatting import LINES_MAX
 from .monitors import MonitorRun, run_monitor
@@ -233,6 +231,8 @@ def _search(backend: Backend, jobs: Sequence[tuple[Progress, int]]) -> None:
 def _repair(objects: Sequence[Progress], outside: Outside = "nothing") -> None:
     if (encoded := encode_facts(objects, outside)) is None:
         return
+    from . import repair  # noqa: PLC0415  # most histories never get here
+
     facts, jobs = encoded
     if not facts.evicts:
         repair.repair_objects(facts, jobs)
@@ -246,6 +246,8 @@ def _decide_cache(progress: Progress, facts: Facts, encoded: Subhistory) -> None
 
     The relaxed problem is cheap, its refutation holds for the real cache, and its order matches each hit to a put.
     """
+    from . import repair  # noqa: PLC0415  # most histories never get here
+
     relaxed_facts = facts.without_evictions()
     (relaxed,) = repair.repair_orders(progress.backend.core, relaxed_facts, [(encoded, progress.share(BUDGET_DIVISOR))])
     repair.confirm_proof(progress, relaxed, relaxed_facts, encoded)
@@ -310,6 +312,8 @@ def check_history(history: History, model: Model[Any], options: Options, notes: 
     else:
         verdict = _explain_monitor(run, notes) if run.violation is None else _explain_bounds(run, run.violation, notes)
     if isinstance(verdict, Refuted) and verdict.anomaly.history is not None:
+        from .certificates import confirm_counterexample  # noqa: PLC0415  # only for refutations
+
         confirm_counterexample(verdict.anomaly.history, model, verdict.method)
     # The Rust core replays the orders of its monitors, but only on its own versions of the built-in models.
     is_replayed = options.engine != "pure" and native.core is not None and is_shipped(model)
@@ -340,6 +344,8 @@ def _build_verdict(run: Run, monitor: MonitorRun | None, notes: tuple[str, ...])
         is_decided = all(each.decided for each in results)
         hint = "" if is_decided or run.backend.core is not None else beam.missing_core_hint(run.case.signatures)
         return builder.decided() if is_decided else builder.undecided(run.steps_max, hint)
+    from .explain.explanation import Whole, explanations  # noqa: PLC0415  # only for refutations
+
     whole = Whole(builder.whole, None if monitor is None or monitor.refuted is None else monitor.refuted_mask)
     for each in explanations(run.history, run.case, results, run.backend, assumed.starts, whole):
         if each.anomaly.history is not None and _is_refuted_alone(each.anomaly.history, run):

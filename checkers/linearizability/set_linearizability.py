@@ -20,7 +20,6 @@ from ..minimal import ddmin, run_proposals
 from ..verdict import Anomaly, Refuted, Upheld, Verdict, is_vacuous, undecided_on
 from .brute_force import search_classes
 from .check import Linearizable
-from .explain.shrink import STEPS_MAX
 from .formatting import format_operations
 from .prepare import prepare
 from .subhistory import step_limit
@@ -68,6 +67,8 @@ def _fewest_elements(history: History, model: Any, last: Operation) -> History:
     For an unbounded container, removing all operations on one element preserves a valid order. Other objects are not
     shrunk.
     """
+    from .explain.shrink import STEPS_MAX  # noqa: PLC0415  # only for refutations
+
     if not isinstance(model, Queue) or isinstance(model, BoundedQueue):
         return history
     groups, remaining = dict[Any, list[Operation]](), STEPS_MAX

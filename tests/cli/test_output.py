@@ -18,6 +18,21 @@ from upheld.cli.status import Status, most_severe
 
 STALE = "0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read null\n"
 HEAVY = ("networkx", "hypothesis", "pytest", "numpy", "rich", "jinja2", "dask", "multiprocessing")
+NOT_FOR_CHECK = (
+    "pydantic",
+    "html",
+    "zipfile",
+    "upheld.harness",
+    "upheld.claims",
+    "upheld.cli.verify",
+    "upheld.checkers.invariants",
+    "upheld.checkers.linearizability.monitors.containers",
+    "upheld.checkers.linearizability.repair",
+    "upheld.histories.formats.embedded_events",
+    "upheld.histories.formats.tables.rows",
+    "upheld.histories.loading.spilling",
+)
+"""Modules that checking a small register history does not need."""
 COMMANDS = ("verify", "run", "replay", "check", "show", "list", "runs", "convert")
 
 
@@ -29,15 +44,25 @@ def test_help_imports_nothing_heavy() -> None:
     assert result.stderr.strip() == "[]"
 
 
-def test_check_imports_nothing_heavy_but_numpy(tmp_path: Path) -> None:
-    (tmp_path / "stale.txt").write_text(STALE)
-    code = "import sys\nfrom upheld.cli import main\ntry: main()\nfinally: print(*sys.modules, file=sys.stderr)"
+@pytest.mark.parametrize(
+    ("text", "verdict", "unneeded"),
+    [
+        (STALE, "refuted", ()),
+        (STALE.replace("null", "7"), "upheld", ("upheld.checkers.linearizability.explain",)),
+    ],
+    ids=["refuted", "upheld"],
+)
+def test_check_imports_nothing_heavy_but_numpy(
+    text: str, verdict: str, unneeded: tuple[str, ...], tmp_path: Path
+) -> None:
+    (tmp_path / "history.txt").write_text(text)
+    code = "import sys\nknown = set(sys.modules)\nfrom upheld.cli import main\n"
+    code += "try: main()\nfinally: print(*sys.modules.keys() - known, file=sys.stderr)"
     plainly = {name: value for name, value in os.environ.items() if name not in {"FORCE_COLOR", "TTY_COMPATIBLE"}}
-    command = [sys.executable, "-c", code, "check", tmp_path / "stale.txt"]
+    command = [sys.executable, "-c", code, "check", tmp_path / "history.txt"]
     result = subprocess.run(command, capture_output=True, text=True, check=False, env=plainly)
-    assert "1 history: 1 refuted" in result.stdout
-    others = ("pydantic", "upheld.harness", "upheld.claims", "upheld.cli.verify", "upheld.checkers.invariants")
-    assert {*HEAVY, *others} & {*result.stderr.split()} == {"numpy"}
+    assert f"1 history: 1 {verdict}" in result.stdout
+    assert {*HEAVY, *NOT_FOR_CHECK, *unneeded} & {*result.stderr.split()} == {"numpy"}
 
 
 @pytest.mark.parametrize("name", COMMANDS)

@@ -14,7 +14,19 @@ Monitors are registered in `ALGORITHMS` and in `native/src/monitors/mod.rs`. `na
 against brute force.
 """
 
-from .algorithms import ALGORITHMS
+from typing import TYPE_CHECKING, Any
+
 from .run import MonitorRun, run_monitor
 
+if TYPE_CHECKING:
+    from .algorithms import ALGORITHMS
+
 __all__ = ["ALGORITHMS", "MonitorRun", "run_monitor"]
+
+
+def __getattr__(name: str) -> Any:
+    if name != "ALGORITHMS":
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    from .algorithms import ALGORITHMS  # noqa: PLC0415  # imports every monitor
+
+    return ALGORITHMS

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from functools import cached_property
+from functools import cache, cached_property
 from types import ModuleType
 from typing import Any, Final, NamedTuple
 
@@ -16,8 +16,7 @@ from ....histories.history import History
 from ....histories.values import Value
 from ....specs.model import Model, acts_as
 from ..result import NOT_RUN, SMALL_COUNTEREXAMPLE_MAX, StrategyResult
-from . import log_matching, python_backend, rust_backend
-from .algorithms import ALGORITHMS
+from . import python_backend, register, rust_backend
 from .encoding import EncodedHistory, encode_history
 from .origins import with_elements, with_origins
 from .values import NotEncodable
@@ -198,6 +197,16 @@ class MonitorRun:
         return self.history.pinned().at_rows(np.concatenate((pairing.invocation, ends)))
 
 
+@cache
+def _find_algorithm(kind: str) -> ModuleType | None:
+    """Return the monitor for a kind of object. Registers, the most common kind, do not import the other monitors."""
+    if kind == "register":
+        return register
+    from .algorithms import ALGORITHMS  # noqa: PLC0415  # slow to import
+
+    return ALGORITHMS.get(kind)
+
+
 def run_monitor(history: History, model: Model[Any], engine: str | None) -> MonitorRun | None:
     """Run the model's monitor on each object of the history. Return None if no monitor applies.
 
@@ -205,8 +214,7 @@ def run_monitor(history: History, model: Model[Any], engine: str | None) -> Moni
         Contradiction: The monitor found an order that the object rejects.
     """
     acts = acts_as(model)
-    while acts is not None and acts.kind in ALGORITHMS:
-        algorithm = ALGORITHMS[acts.kind]
+    while acts is not None and (algorithm := _find_algorithm(acts.kind)) is not None:
         try:
             columns = encode_history(history, model, acts, algorithm.OP_KINDS)
         except NotEncodable:
@@ -215,6 +223,8 @@ def run_monitor(history: History, model: Model[Any], engine: str | None) -> Moni
         is_native = native.core is not None and engine != "pure"
         outputs = rust_backend.decide(columns, acts.kind) if is_native else python_backend.decide(columns, algorithm)
         if acts.kind == "log":
+            from . import log_matching  # noqa: PLC0415  # only for logs
+
             outputs = python_backend.decide_remaining(columns, log_matching, outputs)
         return MonitorRun(history, columns, algorithm, outputs)
     return None
