@@ -9,12 +9,13 @@ from __future__ import annotations
 
 import io
 import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from importlib import import_module
-from typing import Any, BinaryIO, Final, TypeAlias
+from typing import IO, Any, BinaryIO, Final, TypeAlias
 
 from ..errors import UsageError
-from .chunks import PIECE_BYTES, buffered, stream_of
+from .chunks import PIECE_BYTES, stream_of
 from .expansion import Decompressor, Errors, check_size, expand
 from .limits import Limits
 
@@ -60,14 +61,8 @@ def decompress(
 
         open_ = bz2.open
     elif magic.startswith((b"PK\3\4", b"PK\5\6")):
-        import lzma
-        import zipfile
-
-        zip_errors = (lzma.LZMAError, zipfile.BadZipFile)
-        try:
-            return _open_member(stream, path, limits, is_wanted), (*UNREADABLE, *zip_errors)
-        except zip_errors as error:  # the caller knows only `UNREADABLE` so far
-            raise OSError(str(error)) from error
+        with _zip_errors_as_os_errors():
+            return _open_member(stream, path, limits, is_wanted), errors
     else:
         return stream, errors
     return stream_of(expand(stream, open_, errors, path, limits)), errors
@@ -84,16 +79,36 @@ def _open_member(stream: io.BufferedReader, path: str, limits: Limits, is_wanted
         raise UsageError(f"{path}: cannot read spreadsheets. Save the sheet with the events as CSV")
     try:
         candidates = (
-            names if len(names) == 1 else [name for name in names if is_wanted(buffered(archive.open(name)), name)]
+            names
+            if len(names) == 1
+            else [name for name in names if is_wanted(stream_of(_member_pieces(archive.open(name))), name)]
         )
         if len(candidates) == 1:
             member = archive.getinfo(candidates[0])  # `zipfile` returns no more than the declared size
             check_size(path, limits, min(member.compress_size, archive_bytes), member.file_size)
-            return buffered(archive.open(member))
+            return stream_of(_member_pieces(archive.open(member)))
     except RuntimeError as error:  # encrypted, or an unsupported compression method
         raise UsageError(f"{path}: cannot be extracted: {error}. Extract it manually") from error
     contents = f"{len(candidates)} histories: {', '.join(candidates)}" if candidates else "no history"
     raise UsageError(f"{path}: the zip file contains {contents}. Extract it, and pass a file or directory")
+
+
+def _member_pieces(member: IO[bytes]) -> Iterator[bytes]:
+    with _zip_errors_as_os_errors():
+        while piece := member.read(PIECE_BYTES):
+            yield piece
+
+
+@contextmanager
+def _zip_errors_as_os_errors() -> Iterator[None]:
+    """Convert the exceptions for a corrupt zip file, so that callers can catch them without importing `zipfile`."""
+    import lzma
+    import zipfile
+
+    try:
+        yield
+    except (lzma.LZMAError, zipfile.BadZipFile) as error:
+        raise OSError(str(error)) from error
 
 
 def _is_hidden(name: str) -> bool:
