@@ -145,6 +145,7 @@ class _Assessor:
                 self._decide()
                 self._account_for_initial_state()
                 self._confirm_counterexamples()
+                self._note_convergence()
                 self._find_weakest_violated()
         except TimeUp:
             self._mark_undecided(f"the time limit of {self.question.timeout_s:g} s ran out; raise it with --timeout")
@@ -210,6 +211,18 @@ class _Assessor:
                 self.models.found[conclusion.because] = make_self_contained(
                     self.recorded, refuted, check_part, by_any_kind=is_implied
                 )
+
+    def _note_convergence(self) -> None:
+        """If the default check refutes linearizability, say whether marked final reads show eventual consistency."""
+        question, assessment = self.question, self.assessment
+        if question.consistency is not None or assessment.own is not None or not self.history.columns.extras:
+            return
+        conclusion = self.models.conclusions().get(LINEARIZABLE)
+        if conclusion is not None and isinstance(refuted := self.models.found[conclusion.because], Refuted):
+            from .weakest import note_convergence  # noqa: PLC0415  # only for a refutation
+
+            notes = note_convergence(self.models, assessment.coverage, question.accept)
+            self.models.found[conclusion.because] = replace(refuted, notes=(*notes, *refuted.notes))
 
     def _find_weakest_violated(self) -> None:
         question, assessment = self.question, self.assessment

@@ -50,6 +50,7 @@ EXPLAINED_BY_INITIAL_STATE: Final = frozenset(
         "dequeued-before-enqueue",
         "dequeued-twice",
         "impossible-sum",
+        "phantom",
         "thin-air-read",
         "too-high",
         "too-low",

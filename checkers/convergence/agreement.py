@@ -22,8 +22,10 @@ from ..verdict import Anomaly, CheckResult
 from .anomalies import build_anomaly, explain_loss, format_extent, format_place, format_share
 from .base import CollectionChecker
 from .collection import CollectionHistory, CollectionRead, format_count, replica_of
+from .final_reads import NO_FINAL_READ
 from .last_reads import LastReads
 from .losses import Extent, RequiredUpdate, Requirements
+from .observed import first_sightings, observed_adds
 
 
 class Convergent(CollectionChecker):
@@ -42,7 +44,7 @@ class Convergent(CollectionChecker):
                 if not first.has_same_elements(other) and (disputed := _disputed(record, (first, other))):
                     return self._explain_difference(record, first, other, disputed[0])
         is_compared = record.quiescence.is_marked or any(len(reads) > 1 for reads in record.finals.values())
-        if reason := record.why_final_state_unknown() or ("" if record.finals else "no final read succeeded"):
+        if reason := record.why_final_state_unknown() or ("" if record.finals else NO_FINAL_READ):
             return reason
         return None if is_compared else "no collection has two final reads to compare"
 
@@ -92,8 +94,8 @@ class Lossless(CollectionChecker):
         if reason:
             return reason
         if not record.final_reads:
-            return "no final read succeeded"
-        required = _required_by_key(record)
+            return NO_FINAL_READ
+        required = self._required_by_key(record)
         extent = _measure_losses(record, required)
         if extent.losses:
             loss = min(extent.losses, key=lambda each: (not each.required.is_add, each.required.update.began))
@@ -110,11 +112,25 @@ class Lossless(CollectionChecker):
 
     def measure(self, record: CollectionHistory) -> dict[str, int]:
         """Return the numbers of lost updates and incomplete reads."""
-        return _measure_losses(record, _required_by_key(record)).evidence()
+        return _measure_losses(record, self._required_by_key(record)).evidence()
+
+    def _required_by_key(self, record: CollectionHistory) -> dict[Hashable, list[RequiredUpdate]]:
+        return group_by(required_updates(record), lambda each: identity(each.update.key))
 
 
-def _required_by_key(record: CollectionHistory) -> dict[Hashable, list[RequiredUpdate]]:
-    return group_by(required_updates(record), lambda each: identity(each.update.key))
+class KeepsObserved(Lossless):
+    """Checks that every final read contains each added element that a read returned and nothing may have removed."""
+
+    name = "keeps-observed"
+
+    def _required_by_key(self, record: CollectionHistory) -> dict[Hashable, list[RequiredUpdate]]:
+        adds = by_key(add for pair, each in record.additions.items() if pair not in record.removals for add in each)
+        late = by_key(record.quiescence.late_updates(record.read_operations, record.adds))
+        return {
+            key: [*observed_adds(adds.get(key, ()), first_sightings(reads), late.get(key, ()))]
+            for key, reads in group_by(record.reads, lambda read: read.key).items()
+            if key in record.finals
+        }
 
 
 def _measure_losses(record: CollectionHistory, required: dict[Hashable, list[RequiredUpdate]]) -> Extent:

@@ -69,7 +69,8 @@ def format_extent(extent: Extent, read_name: str) -> str:
     acknowledged = [each.update.argument for each in extent.lost if each.update.outcome is Kind.OK]
     lost += f" ({format_elements(acknowledged)})" if len(acknowledged) > 1 else ""
     if observed := sum(each.update.outcome is not Kind.OK for each in extent.lost):
-        lost += f", and {observed:,} indeterminate write{'s' * (observed > 1)} that a read had returned"
+        writes = f"{observed:,} indeterminate write{'s' * (observed > 1)} that a read returned"
+        lost = f"{lost}, and {writes}" if extent.lost_count else f"{writes} {'are' if observed > 1 else 'is'} lost"
     return f"{lost}; {format_share(len(extent.losses), extent.reads, read_name, 'is', 'are')} incomplete."
 
 
@@ -82,9 +83,9 @@ def explain_loss(
     has, lacks = f"contains {element}", f"lacks {element}"
     known = "acknowledged" if required.observed_by is None else "returned by a read"
     subject = f"{element} was {known}" if required.is_add else f"The removal of {element} was acknowledged"
-    headline = (
-        f"{subject} before the {read_name}{format_place(read)}, which {'lacks' if required.is_add else 'contains'} it:"
-    )
+    place, verb = f"the {read_name}{format_place(read)}", "lacks" if required.is_add else "contains"
+    is_before = required.observed_by is None or required.observed_by.precedes(read)
+    headline = f"{subject} before {place}, which {verb} it:" if is_before else f"{subject}, but {place} {verb} it:"
     witnesses = [each for each in (required.observed_by or other,) if each is not None]
     remarks = {each.invocation: has if required.is_add else lacks for each in witnesses}
     remarks[read.invocation] = lacks if required.is_add else has

@@ -22,11 +22,13 @@ class CollectionChecker:
         adds: The actions that add their argument.
         removes: The actions that remove their argument.
         read: The action that returns the whole collection.
+        ignores_duplicates: Whether an element that a read returns several times counts once.
     """
 
     adds: tuple[str, ...] = ("add",)
     removes: tuple[str, ...] = ("remove",)
     read: str = "read"
+    ignores_duplicates: bool = False
     name: ClassVar[str]
     preserved_operations: ClassVar[int] = 1
     """The number of leading operations of an anomaly that shrinking must preserve."""
@@ -56,7 +58,9 @@ class CollectionChecker:
         return conclude(undecided_reason=result or "", **metadata)
 
     def record(self, history: History) -> CollectionHistory:
-        return CollectionHistory(history, adds=self.adds, removes=self.removes, read=self.read)
+        return CollectionHistory(
+            history, adds=self.adds, removes=self.removes, read=self.read, ignores_duplicates=self.ignores_duplicates
+        )
 
     def find_violation(self, record: CollectionHistory) -> CheckResult:
         """Return an anomaly, the reason why the verdict is undecided, or None if the property holds."""

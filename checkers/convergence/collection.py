@@ -20,6 +20,11 @@ from ..grouping import element_of, group_by
 from .quiescence import Quiescence
 
 
+def is_broadcast(add_actions: Collection[str]) -> bool:
+    """Return whether the adds are broadcasts. Delivery is at least once, so Maelstrom accepts duplicates in a read."""
+    return set(add_actions) == {"broadcast"}
+
+
 def replica_of(operation: Operation) -> Hashable:
     """Return the replica of an operation: its node, or its session if no node is named."""
     return operation.node if operation.node is not None else (operation.session,)
@@ -62,15 +67,32 @@ class CollectionRead:
         has_no_duplicates = all(total == distinct for total, distinct in sizes)
         return self.shown == other.shown if has_no_duplicates else self.counts == other.counts
 
+    def without_duplicates(self) -> CollectionRead:
+        """Return the read with each element once."""
+        if len(self.shown) == len(self.elements):
+            return self
+        return CollectionRead(self.operation, tuple(dict(zip(self.identities, self.elements, strict=True)).values()))
+
     def value_of(self, element: Hashable) -> Value:
         """Return the original value of a hashable element key."""
         return next(value for value in self.elements if identity(value) == element)
 
 
 class CollectionHistory:
-    """The updates, reads and declared phases of a collection history."""
+    """The updates, reads and declared phases of a collection history.
 
-    def __init__(self, history: History, *, adds: Collection[str], removes: Collection[str], read: str) -> None:
+    With `ignores_duplicates`, a read is reduced to the first occurrence of each element.
+    """
+
+    def __init__(
+        self,
+        history: History,
+        *,
+        adds: Collection[str],
+        removes: Collection[str],
+        read: str,
+        ignores_duplicates: bool = False,
+    ) -> None:
         self.history, self.read = history, read
         self.quiescence = Quiescence(history)
         self.adds = [operation for operation in history.operations if operation.action in adds]
@@ -78,6 +100,8 @@ class CollectionHistory:
         self.updates = (*self.adds, *self.removes)
         self.read_operations = [operation for operation in history.operations if operation.action == read]
         self.reads = successful_reads(self.read_operations, history)
+        if ignores_duplicates:
+            self.reads = [each.without_duplicates() for each in self.reads]
         finals = {
             each.invocation
             for reads in self.quiescence.successful_finals(self.read_operations).values()

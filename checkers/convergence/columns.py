@@ -27,7 +27,7 @@ _NO_TIMES: Final = Latencies(inapplicable="some events have no timestamp, or no 
 
 @dataclass(frozen=True, eq=False)
 class ConvergenceResult:
-    """The result for a history whose final reads contain every acknowledged add, and whose reads contain only adds.
+    """The result for a history whose final reads contain every acknowledged or observed add, and whose reads only adds.
 
     Attributes:
         counts: The evidence for the verdict.
@@ -197,12 +197,14 @@ def _is_explained(operations: _Operations, reads: Numbers, shown: _ReadResults) 
 def _final_state(
     operations: _Operations, finals: Numbers, result: Numbers, shown: _ReadResults
 ) -> Mapping[Hashable, tuple[Value, ...]] | None:
-    """Return each collection's final result, or None unless the final reads agree and contain all acknowledged adds."""
+    """Return each collection's final result, or None unless the final reads agree and lack no known element."""
     keys, first, place = np.unique(operations.key[finals], return_index=True, return_inverse=True)
     acknowledged = np.flatnonzero(operations.is_ok[operations.is_add])
     is_shown = np.zeros(int(operations.is_add.sum()), dtype=np.bool_)
     is_shown[shown.elements_of(result[first])[0]] = True
     if len(keys) == len(finals) or np.any(result[first][place] != result) or not np.all(is_shown[acknowledged]):
+        return None
+    if not len(acknowledged) or not np.all(is_shown[shown.elements]):
         return None
     values = operations.columns.values
     names = tuple([values[key - 1] if key else None for key in keys.tolist()])

@@ -1,6 +1,7 @@
 """Eventual visibility of counters: the final reads agree, and count every acknowledged addition exactly once.
 
-An addition that is indeterminate, or concurrent with a read, may or may not be counted. Other reads are not checked.
+An addition that is indeterminate, or concurrent with a read, may or may not be counted.
+What the other reads require is checked in `counter_reads.py`.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from ..grouping import by_key
 from ..minimal import with_non_client_events
 from ..verdict import Anomaly, CheckResult
 from .anomalies import build_anomaly, format_place, format_share
+from .final_reads import NO_FINAL_READ
 from .quiescence import Quiescence
 from .registers import find_divergence
 
@@ -86,7 +88,7 @@ def find_counter_violation(history: History, reads: Sequence[Operation], updates
         return divergence
     if any(sums.allows(value) is None for _, value, sums in results):
         return "too many sums are possible: the final reads were only compared with the smallest and the largest"
-    return quiescence.why_final_state_unknown(reads, updates) or (None if finals else "no final read succeeded")
+    return quiescence.why_final_state_unknown(reads, updates) or (None if finals else NO_FINAL_READ)
 
 
 def _apply(sums: _Sums, updates: Sequence[Operation], read: Operation) -> _Sums:

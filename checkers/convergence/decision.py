@@ -6,38 +6,42 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ...histories.event import Missing, Operation
+from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity
 from ..reads_from.relation import READS, WRITES, Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude, finding_fields
-from .agreement import Convergent, Lossless, count_contested
+from .agreement import Convergent, KeepsObserved, Lossless, count_contested
 from .anomalies import extent_of
 from .base import CollectionChecker, counts
-from .collection import CollectionHistory
+from .collection import CollectionHistory, is_broadcast
 from .columns import check_converged
+from .counter_reads import CounterReads
 from .counters import COUNTER_UPDATES, find_counter_violation
-from .elements import DuplicateFree, PhantomFree
+from .elements import DuplicateFree, KeepsInitial, KeepsUnknownInitial, PhantomFree
 from .final_reads import with_final_actions
 from .latency import visibility_latencies
+from .observed import NOTHING_ADDED, NOTHING_UPDATED
 from .registers import RegisterRecord
-from .uncovered import cover_final_reads
+from .uncovered import account_for_duplicates, account_for_reads, cover_final_reads
 from .witness import FinalState
 
 ADDS: Final = ("add", "broadcast")
 REMOVES: Final = ("remove",)
 READ: Final = "read"
-FINAL_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (Lossless, Convergent)
+FINAL_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (Lossless, Convergent, KeepsObserved)
 _METHOD: Final = "final reads after quiescence, and every read checked against the adds"
-EVERY_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (DuplicateFree, PhantomFree)
+EVERY_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (DuplicateFree, PhantomFree, KeepsInitial)
+_UNKNOWN_START: Final = "not examined for values that were never written, because the initial state is unknown"
 
 
 def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing") -> dict[str, Verdict]:
     """Return the verdict for each model in `ids`: `eventual.visibility` or `eventual.strong`.
 
-    A collection has eventual visibility if, after quiescence, the final reads agree and reflect every acknowledged
-    update, and no read returns a phantom or duplicate element. A register has it if the final reads agree, and return a
-    written value if any write was acknowledged. A counter has it if they agree and count every acknowledged addition.
+    A collection has eventual visibility if, after quiescence, the final reads agree and reflect every update that was
+    acknowledged or observed, and no read has a phantom or duplicate element or lacks an initial one. A register has it
+    if the final reads agree, and return a written value if any write was acknowledged or observed. A counter has it if
+    they agree and count every such addition. No read of either may return a value that the updates cannot produce.
 
     A violation also refutes strong convergence. Upholding that requires knowing which updates each replica had when it
     was read. Only a collection without removes reveals this, because a read of it lists the updates.
@@ -79,25 +83,29 @@ def _visibility(history: History, outside: Outside) -> Verdict:
 
 
 def _check_collections(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
-    record = CollectionHistory(history, adds=ADDS, removes=REMOVES, read=READ)
+    ignores_duplicates = is_broadcast({each.action for each in history.operations if each.action != READ})
+    options: dict[str, Any] = {"adds": ADDS, "removes": REMOVES, "read": READ, "ignores_duplicates": ignores_duplicates}
+    record = CollectionHistory(history, **options)
     metadata |= {
         "method": _METHOD,
         "evidence": {**counts(record), **({"contested": count_contested(record)} if record.removes else {})},
         "notes": (*history.remarks, *_assumption_notes(record, outside)),
     }
     reason = ""
-    for checker in (
-        checker(adds=ADDS, removes=REMOVES, read=READ) for checker in (*FINAL_READ_CHECKERS, *EVERY_READ_CHECKERS)
-    ):
-        if outside == "start" and isinstance(checker, EVERY_READ_CHECKERS):
-            continue
+    every_read = (KeepsUnknownInitial,) if outside == "start" else EVERY_READ_CHECKERS
+    for checker in (checker(**options) for checker in (*FINAL_READ_CHECKERS, *every_read)):
         result = checker.find_violation(record)
         if isinstance(result, Anomaly):
             metadata["evidence"] |= checker.measure(record) | extent_of(result)
             coverage = cover_final_reads(history, record.read_operations, record.updates, result)
             return Refuted(checker.shrink(result, history), **metadata, coverage=coverage)
         reason = reason or result or ""
-    metadata["coverage"] = cover_final_reads(history, record.read_operations, record.updates, None)
+    entries = account_for_duplicates(record.read_operations, history) if ignores_duplicates else []
+    if outside == "start":
+        entries += account_for_reads("reads", [each.operation for each in record.reads], _UNKNOWN_START, history)
+    metadata["coverage"] = cover_final_reads(history, record.read_operations, record.updates, None).with_entries(
+        entries
+    )
     if reason or not record.adds:
         return Undecided(reason or "no operation adds to the collection", is_vacuous=not reason, **metadata)
     if (
@@ -105,10 +113,14 @@ def _check_collections(history: History, outside: Outside, metadata: dict[str, A
         and record.additions
     ):
         return Undecided("no add completed before the final reads began", is_vacuous=True, **metadata)
+    if not any(each.shown for each in record.reads) and not any(each.outcome is Kind.OK for each in record.updates):
+        return Undecided(NOTHING_ADDED, is_vacuous=True, **metadata)
     latencies = visibility_latencies(record)
     metadata["evidence"] |= latencies.evidence()
     shown = {key: reads[0].elements for key, reads in record.finals.items()}
-    return Upheld(**metadata, witness=replace(_witness(shown), unsettled=record.unsettled))
+    has_duplicates = any(entry.name == "duplicates" for entry in entries)
+    witness = replace(_witness(shown), unsettled=record.unsettled, ignores_duplicates=has_duplicates)
+    return Upheld(**metadata, witness=witness)
 
 
 def _check_registers(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
@@ -122,12 +134,18 @@ def _check_registers(history: History, outside: Outside, metadata: dict[str, Any
         metadata["notes"] = (*history.remarks, "a value that no operation wrote is assumed to be the initial value")
     result = registers.find()
     metadata["coverage"] = cover_final_reads(history, registers.reads, registers.writes, result)
-    if result is None and registers.writes:
+    if outside == "start":
+        earlier = [each for each in registers.successful_reads if not registers.quiescence.is_final(each)]
+        metadata["coverage"] = metadata["coverage"].with_entries(
+            account_for_reads("earlier-reads", earlier, _UNKNOWN_START, history)
+        )
+    if result is None and registers.has_effective_write:
         return Upheld(**metadata, witness=registers.final_values)
     if isinstance(result, Anomaly):
         metadata["evidence"] |= extent_of(result)
         return Refuted(result, **metadata)
-    return conclude(undecided_reason=result or "", vacuous="no operation writes", **metadata)
+    vacuous = NOTHING_UPDATED if registers.writes else "no operation writes"
+    return conclude(undecided_reason=result or "", vacuous=vacuous, **metadata)
 
 
 def _check_counters(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
@@ -135,16 +153,20 @@ def _check_counters(history: History, outside: Outside, metadata: dict[str, Any]
         return Undecided("not applicable: the final sum of a counter depends on its unknown initial value", **metadata)
     reads = [each for each in history.operations if each.action == READ]
     updates = [each for each in history.operations if each.action != READ]
-    result = find_counter_violation(history, reads, updates)
+    result, sums = find_counter_violation(history, reads, updates), CounterReads(history, reads, updates)
+    if not isinstance(result, Anomaly):
+        result = sums.find_violation() or result
     metadata |= {
         "method": "final reads after quiescence, checked against the additions",
         "evidence": {"adds": len(updates), "reads": len(reads)},
-        "coverage": cover_final_reads(history, reads, updates, result),
+        "coverage": cover_final_reads(history, reads, updates, result).with_entries(sums.entries()),
     }
     if isinstance(result, Anomaly):
         metadata["evidence"] |= extent_of(result)
         return Refuted(result, **metadata)
-    return conclude(undecided_reason=result or "", **metadata)
+    return conclude(
+        undecided_reason=result or "", vacuous="" if sums.has_effective_update else NOTHING_UPDATED, **metadata
+    )
 
 
 def _strong(visibility: Verdict) -> Verdict:

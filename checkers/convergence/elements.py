@@ -18,6 +18,7 @@ from ..verdict import Anomaly, CheckResult
 from .anomalies import build_anomaly, format_place, format_share
 from .base import CollectionChecker
 from .collection import CollectionHistory, CollectionRead, format_count, format_elements, replica_of
+from .observed import LOST_INITIAL, find_lost_initial, first_sightings
 
 Additions: TypeAlias = Mapping[tuple[Hashable, Hashable], Sequence[Operation]]
 """The adds that did not fail, by (collection, element)."""
@@ -95,6 +96,50 @@ def explain_phantoms(
         element=value,
         beside=failed,
     )
+
+
+class KeepsInitial(CollectionChecker):
+    """Checks that every read contains each initial element that nothing may have removed."""
+
+    name = "keeps-initial"
+
+    def find_violation(self, record: CollectionHistory) -> CheckResult:
+        is_null_informative = record.history.header.nil_read == "absent"
+        reads = [each for each in record.reads if each.operation.result is not None or is_null_informative]
+        return find_lost_initial(reads, record.history, removed=record.removals)
+
+
+class KeepsUnknownInitial(CollectionChecker):
+    """Checks that every final read contains each element that some read returned, and that no operation updated.
+
+    If the initial state is unknown, such an element is an initial one.
+    """
+
+    name = "keeps-unknown-initial"
+    preserved_operations = 2
+
+    def find_violation(self, record: CollectionHistory) -> CheckResult:
+        for key, reads in group_by(record.reads, lambda read: read.key).items():
+            sightings = first_sightings(reads)
+            initial = {
+                each for each in sightings if (key, each) not in record.additions and (key, each) not in record.removals
+            }
+            finals = record.finals.get(key, [])
+            if incomplete := [each for each in finals if not each.shown >= initial]:
+                lost = initial - incomplete[0].shown
+                seen = next(each for each in reads if not lost.isdisjoint(each.shown))
+                value = next(each for each in seen.elements if identity(each) in lost)
+                text, read = to_json(value), incomplete[0].operation
+                return build_anomaly(
+                    LOST_INITIAL,
+                    f"{text} was returned but never added, so it is initial; the final read{format_place(read)} lacks it:",
+                    (read, seen.operation),
+                    record.history,
+                    closing=[f"{format_share(len(incomplete), len(finals), 'final read', 'is', 'are')} incomplete."],
+                    remarks={read.invocation: f"lacks {text}", seen.operation.invocation: f"contains {text}"},
+                    element=value,
+                )
+        return None
 
 
 class DuplicateFree(CollectionChecker):

@@ -30,12 +30,14 @@ from ...histories.history import History
 from ...histories.values import Map, Value
 from .faults import Faults, position_of, words_of
 
-__all__ = ["HOW_TO_MARK", "FinalReads", "mark_settled_reads", "with_final_actions"]
+__all__ = ["HOW_TO_MARK", "NO_FINAL_READ", "FinalReads", "mark_settled_reads", "with_final_actions"]
 
 HOW_TO_MARK: Final = (
     'mark the reads made after the system converged with "final": true (:final? true in EDN), or pass --settle DURATION '
     "to count those that began this long after the last heal and the last write"
 )
+
+NO_FINAL_READ: Final = "no final read succeeded; repeat each final read until it does"
 
 _MARKER: Final = "final"
 _MARKER_FIELDS: Final = (["final"], ["is", "final"], ["final", "read"], ["is", "final", "read"])

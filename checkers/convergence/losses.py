@@ -26,12 +26,15 @@ class RequiredUpdate(NamedTuple):
         is_add: Whether it is an add.
         because: The updates of the same element that it covers, and any read that proves this.
         observed_by: The read that proves that it took effect, if it is required for that reason. Otherwise None.
+        is_settled: Whether it was observed and had ended before the first final read began. It then binds every final
+            read, even one that began before `observed_by`.
     """
 
     update: Operation
     is_add: bool = True
     because: tuple[Operation, ...] = ()
     observed_by: Operation | None = None
+    is_settled: bool = False
 
     @property
     def element(self) -> Hashable:
@@ -42,7 +45,7 @@ class RequiredUpdate(NamedTuple):
     @property
     def known_at(self) -> int:
         """The position in real-time order from which the update is known to have taken effect."""
-        ended = (self.observed_by or self.update).ended
+        ended = self.update.began if self.is_settled else (self.observed_by or self.update).ended
         assert ended is not None, "a required update is acknowledged or observed"
         return ended
 

@@ -1,7 +1,9 @@
 """Eventual visibility of registers: after quiescence, all replicas return the same written value.
 
 Every final read sees every acknowledged write, so all return the last write in one arbitration order. Any order is
-allowed. A final read may instead return a write that had not completed when the first final read began. O(n).
+allowed. A final read may instead return a write that had not completed when the first final read began. A write
+that any read returned has taken effect, like an acknowledged one. Any read must return the initial value, or the value
+of a write that was invoked before the read completed. O(n).
 """
 
 from __future__ import annotations
@@ -62,6 +64,28 @@ class RegisterRecord:
         return [each for each in self.history.operations if each.action in READS]
 
     @cached_property
+    def successful_reads(self) -> list[Operation]:
+        """The reads that succeeded and carry information."""
+        is_null_informative = self.history.header.nil_read == "absent"
+        return [
+            each for each in self.reads if each.outcome is Kind.OK and (each.result is not None or is_null_informative)
+        ]
+
+    @cached_property
+    def _first_writes(self) -> dict[tuple[Hashable, Hashable], Operation]:
+        return {element_of(write): write for write in reversed(self.writes)}
+
+    def _source(self, read: Operation) -> Operation | None:
+        """Return the first write of the value that `read` returned, unless it began after the read."""
+        write = self._first_writes.get((identity(read.key), identity(read.result)))
+        return None if write is None or read.precedes(write) else write
+
+    @property
+    def has_effective_write(self) -> bool:
+        """Whether some write was acknowledged, or returned by a read."""
+        return any(each.outcome is Kind.OK for each in self.writes) or any(map(self._source, self.successful_reads))
+
+    @cached_property
     def quiescence(self) -> Quiescence:
         return Quiescence(self.history)
 
@@ -95,6 +119,49 @@ class RegisterRecord:
         return replace(result, history=minimal_history(excerpt, fails))
 
     def _find_violation(self) -> CheckResult:
+        result = self._check_final_reads()
+        if isinstance(result, Anomaly):
+            return result
+        return (self._find_phantom() if self.is_initial_known else None) or self._find_observed_loss() or result
+
+    def _find_phantom(self) -> Anomaly | None:
+        """Return the anomaly of a read whose value is not initial, and had not been written when the read completed."""
+        reads = self.successful_reads
+        wrong = [each for each in reads if self._source(each) is None and not _is_initial(each, self.history)]
+        if not wrong:
+            return None
+        headline = (
+            f"A read{format_place(wrong[0])} returned {to_json(wrong[0].result)}, which had not been written by then:"
+        )
+        extent = f"{format_share(len(wrong), len(reads), 'read', 'returns', 'return')} such a value."
+        return build_anomaly("phantom", headline, wrong[:1], self.history, closing=[extent])
+
+    def _find_observed_loss(self) -> Anomaly | None:
+        """Return the anomaly of a final read that returned the initial value, although some read returned a write."""
+        if self.quiescence.why_not_quiescent(self.writes):
+            return None
+        late = {element_of(write) for write in self.quiescence.late_updates(self.reads, self.writes)}
+        unwritten = {key: reads[-1] for key, reads in self.finals.items() if self._source(reads[-1]) is None}
+        lost: dict[Hashable, tuple[Operation, Operation, Operation]] = {}
+        for seen in self.successful_reads:
+            final, write = unwritten.get(identity(seen.key)), self._source(seen)
+            if final is None or write is None or identity(seen.result) == identity(final.result):
+                continue
+            if seen.precedes(final) or element_of(write) not in late:
+                lost.setdefault(identity(seen.key), (write, final, seen))
+        if not lost:
+            return None
+        _, final, seen = operations = next(iter(lost.values()))
+        headline = (
+            f"The final read{format_place(final)} returned {to_json(final.result)}, the initial value, "
+            f"although another read returned {to_json(seen.result)}:"
+        )
+        extent = (
+            f"{format_share(len(lost), len(self.finals), 'register', 'has', 'have')} lost a write that a read returned."
+        )
+        return build_anomaly("missing-update", headline, operations, self.history, closing=[extent])
+
+    def _check_final_reads(self) -> CheckResult:
         quiescence = self.quiescence
         reason = quiescence.why_not_quiescent(self.writes)
         if reason:

@@ -9,7 +9,7 @@ from ...histories.coverage import Coverage, CoverageEntry, Treatment
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
-from ...histories.values import identity, to_json
+from ...histories.values import identities, identity, to_json
 from ..grouping import by_key
 from ..runs.timeline import Timeline
 from ..verdict import Anomaly, CheckResult
@@ -17,12 +17,18 @@ from .collection import replica_of
 from .faults import Faults, position_of
 from .final_reads import FinalReads
 
-__all__ = ["account_for_faults", "account_for_final_reads", "cover_final_reads"]
+__all__ = [
+    "account_for_duplicates",
+    "account_for_faults",
+    "account_for_final_reads",
+    "account_for_reads",
+    "cover_final_reads",
+]
 
 NAMES_MAX: Final = 3
 """The number of keys or replicas that an entry names."""
 
-_REFUTED_AT_ANY_TIME: Final = frozenset({"phantom", "duplicate"})
+_REFUTED_AT_ANY_TIME: Final = frozenset({"phantom", "duplicate", "lost-initial", "impossible-sum"})
 
 
 def cover_final_reads(
@@ -81,7 +87,31 @@ def account_for_final_reads(
             names = _list([each.node or f"process {each.process}" for each in silent])
             yield entry("node", "unread-nodes", silent, f"no final read succeeded at {names}", matters=needs_all)
 
-    return [*final_reads.entries(), *entries()]
+    nulls = (
+        [each for each in reads if each.outcome is Kind.OK and each.result is None]
+        if history.header.nil_read != "absent"
+        else []
+    )
+    null_entries = account_for_reads("null-reads", nulls, "not examined, because a null result says nothing", history)
+    return [*final_reads.entries(), *entries(), *null_entries]
+
+
+def account_for_reads(name: str, reads: Sequence[Operation], reason: str, history: History) -> list[CoverageEntry]:
+    """Return an entry for successful reads that were not examined in full, or none if there are no such reads."""
+    if not reads:
+        return []
+    line = history.where(reads[0].invocation)["line"]
+    return [CoverageEntry(kind="operation", name=name, treatment="ignored", reason=reason, count=len(reads), line=line)]
+
+
+def account_for_duplicates(reads: Sequence[Operation], history: History) -> list[CoverageEntry]:
+    """Return an entry for the reads that return an element more than once, for a check that allows this."""
+    repeating = [
+        each for each in reads if isinstance(each.result, tuple) and len({*identities(each.result)}) < len(each.result)
+    ]
+    return account_for_reads(
+        "duplicates", repeating, "an element that a read returns several times counts once", history
+    )
 
 
 def _unread_replicas(

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass
+from itertools import product
 from typing import Any
 
 from ...histories.event import Event, Kind
 from ...histories.history import History
-from ...histories.values import Value, identity
+from ...histories.values import Value, identities, identity
 from .final_reads import FinalReads, with_final_actions
 
 
@@ -27,6 +28,7 @@ class FinalState:
         removes: The actions that remove an element.
         read: The action that reads a collection.
         unsettled: The (collection, element) pairs that were updated during the final reads, which may differ in them.
+        ignores_duplicates: Whether an element that a read returns several times counts once.
     """
 
     shown: Mapping[Hashable, tuple[Value, ...]]
@@ -34,13 +36,14 @@ class FinalState:
     removes: tuple[str, ...]
     read: str
     unsettled: frozenset[tuple[Hashable, Hashable]] = frozenset()
+    ignores_duplicates: bool = False
 
     def recheck(self, history: History) -> None:
         """Validate the witness independently of the checker, in time linear in the history.
 
         Raises:
-            InvalidFinalState: A final read differs from it, it lacks an acknowledged add that was never removed, or it
-                has an element that was never added.
+            InvalidFinalState: A final read differs from it, it lacks an element that was never removed although it
+                was acknowledged, returned by a read or initial, or it has an element that was never added.
         """
         history = with_final_actions(history)
         finals, added, acknowledged, removed = 0, set(self._initial(history)), set[Any](), set[Any]()
@@ -54,9 +57,11 @@ class FinalState:
             elif invocation.action in self.removes and not failed:
                 removed.add(key_and_element)
         shown = {key: self._settled(key, elements) for key, elements in self.shown.items()}
-        final_reads = FinalReads(history)
+        final_reads, present = FinalReads(history), {(key, each) for key in shown for _, each in self._initial(history)}
         for read in history.operations:
             is_informative = read.result is not None or history.header.nil_read == "absent"
+            if read.action == self.read and isinstance(read.result, tuple) and identity(read.key) in shown:
+                present.update(product([identity(read.key)], identities(read.result)))
             if read.action == self.read and read.outcome is Kind.OK and is_informative and read in final_reads:
                 finals += 1
                 key, elements = identity(read.key), read.result if isinstance(read.result, tuple) else ()
@@ -67,6 +72,9 @@ class FinalState:
             all(shown[key][element] > 0 if key in shown else not final_reads.has_phase for key, element in required),
             "an acknowledged add is missing",
         )
+        initial = {element for _, element in self._initial(history)}
+        kept = (pair for pair in present - removed - self.unsettled if pair in added or pair[1] in initial)
+        _require(all(shown[key][element] > 0 for key, element in kept), "an observed or initial element is missing")
         _require(
             all(
                 (key, element) in added or (None, element) in added
@@ -77,7 +85,8 @@ class FinalState:
         )
 
     def _settled(self, key: Hashable, elements: tuple[Value, ...]) -> Counter[Hashable]:
-        return Counter(each for each in map(identity, elements) if (key, each) not in self.unsettled)
+        settled = [each for each in map(identity, elements) if (key, each) not in self.unsettled]
+        return Counter(set(settled) if self.ignores_duplicates else settled)
 
     @staticmethod
     def _initial(history: History) -> Iterator[tuple[Hashable, Hashable]]:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from ...histories.event import Kind
 from ...histories.history import History
+from ..convergence.counter_reads import CounterReads
+from ..convergence.observed import NOTHING_UPDATED
 from ..convergence.quiescence import Quiescence
 from ..verdict import Anomaly
 from .counter import Counter
@@ -17,7 +19,8 @@ from .invariant import ScanResult
 class FinalSums(Counter):
     """Checks that each read in the final phase returns the sum of all additions. Pending additions are optional.
 
-    Earlier reads may miss any addition. The attributes are those of `Counter`.
+    Earlier reads may miss any addition, but must return a sum of some, which the final reads must then count too. The
+    attributes are those of `Counter`.
     """
 
     name: ClassVar[str] = "final-sums"
@@ -33,9 +36,19 @@ class FinalSums(Counter):
         if undecided_reason := quiescence.why_not_quiescent(updates):
             return ScanResult(undecided_reason=undecided_reason)
         result = super().scan(history.without(read for read in reads if not quiescence.is_final(read)))
-        if result.anomaly is None and (undecided_reason := quiescence.why_final_state_unknown(reads, updates)):
+        if result.anomaly is not None:
+            return result
+        signs = dict.fromkeys(self.adds, 1) | dict.fromkeys(self.subtracts, -1)
+        all_reads = CounterReads(history, reads, updates, signs)
+        if (anomaly := all_reads.find_violation()) is not None:
+            *lines, extent = anomaly.explanation
+            anomaly = replace(anomaly, explanation=(*lines, self.rule, extent))
+            return ScanResult(anomaly=anomaly, checked=result.checked, evidence={"extent": extent})
+        if undecided_reason := quiescence.why_final_state_unknown(reads, updates):
             return ScanResult(undecided_reason=undecided_reason)
-        return result
+        return replace(
+            result, vacuous="" if all_reads.has_effective_update else NOTHING_UPDATED, coverage=all_reads.entries()
+        )
 
     def extent(self, history: History, anomaly: Anomaly) -> str:
         """Count the final reads that return an impossible sum."""

@@ -47,7 +47,8 @@ class ScanResult:
         checked: The number of observations that could have violated the rule. If it is 0, the verdict is vacuous.
         evidence: Counts to include in the verdict.
         notes: Remarks for the user.
-        coverage: The operations that the scan set aside.
+        vacuous: Why nothing was proven although there were observations, or an empty string.
+        coverage: How parts of the history were treated, if not simply checked.
     """
 
     anomaly: Anomaly | None = None
@@ -55,6 +56,7 @@ class ScanResult:
     checked: int = 0
     evidence: Mapping[str, Any] = field(default_factory=dict)
     notes: tuple[str, ...] = ()
+    vacuous: str = ""
     coverage: Sequence[CoverageEntry] = ()
 
 
@@ -121,7 +123,7 @@ class Invariant(ABC):
             with suppress(MalformedHistory):  # the scan stopped at the violation, before the malformed operation
                 details["evidence"] |= {"extent": extent} if (extent := self.extent(history, anomaly)) else {}
             anomaly = self._locate(history, self._shrink(history, anomaly))
-        vacuous = "" if result.checked else f"nothing was proven: the history has no {self.requires}"
+        vacuous = result.vacuous if result.checked else f"nothing was proven: the history has no {self.requires}"
         return conclude(anomaly, undecided_reason=result.undecided_reason, vacuous=vacuous, **details)
 
     @abstractmethod

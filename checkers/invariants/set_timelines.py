@@ -9,10 +9,11 @@ from typing import Any, NamedTuple
 from ...histories.event import Kind, Operation
 from ...histories.values import identity
 from ..convergence.collection import CollectionRead
+from ..convergence.observed import first_sightings
 from ..grouping import group_by
 from .invariant import completion_position
 
-__all__ = ["Timeline", "first_adds", "first_sightings", "summarize", "timelines"]
+__all__ = ["Timeline", "first_adds", "summarize", "timelines"]
 
 
 class Timeline(NamedTuple):
@@ -76,14 +77,6 @@ def timelines(adds: Sequence[Operation], all_reads: Sequence[CollectionRead]) ->
             for node, reads in by_node.items():
                 absent, present = _last_absent(reads, positions[node].get(element, []), known_since)
                 yield Timeline(add, known_since, absent, present, seen)
-
-
-def first_sightings(reads: Sequence[CollectionRead]) -> dict[Hashable, Operation]:
-    """Return for each element the first read to complete that returned it."""
-    first: dict[Hashable, Operation] = {}
-    for read in sorted(reads, key=lambda read: completion_position(read.operation)):
-        first |= dict.fromkeys(read.shown.difference(first), read.operation)
-    return first
 
 
 def _read_positions(reads: Sequence[CollectionRead]) -> dict[Hashable, list[int]]:

@@ -1,6 +1,7 @@
 """Invariants of grow-only sets: added elements persist, and reads return only elements that were added.
 
-Every final read (see `convergence/final_reads.py`) must contain every element that was acknowledged before it began.
+Every final read (see `convergence/final_reads.py`) must contain every element that was acknowledged before it began,
+or that some read returned. Every read must contain the initial elements.
 
 A set without final reads is judged by its *closing* reads: the last read of each replica, if it began after every add.
 Any of them might be the one that the test meant as its result, so the history is refuted only if all of them lack an
@@ -21,16 +22,25 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
 from ..convergence.anomalies import build_anomaly, explain_loss, extent_of, format_extent, format_place, format_share
-from ..convergence.collection import CollectionRead, elements_of, format_count, replica_of, successful_reads
+from ..convergence.collection import (
+    CollectionRead,
+    elements_of,
+    format_count,
+    is_broadcast,
+    replica_of,
+    successful_reads,
+)
 from ..convergence.elements import explain_phantoms, find_phantoms
-from ..convergence.final_reads import FinalReads, with_final_actions
+from ..convergence.final_reads import NO_FINAL_READ, FinalReads, with_final_actions
 from ..convergence.last_reads import LastReads
 from ..convergence.losses import Extent, Loss, RequiredUpdate, Requirements
-from ..convergence.uncovered import account_for_faults, account_for_final_reads
+from ..convergence.observed import NOTHING_ADDED, find_lost_initial, first_sightings, observed_adds
+from ..convergence.quiescence import Quiescence
+from ..convergence.uncovered import account_for_duplicates, account_for_faults, account_for_final_reads
 from ..grouping import by_key, element_of, group_by
 from ..verdict import Anomaly, Refuted, Verdict
-from .invariant import Invariant, ScanResult, completion_position, not_failed
-from .set_timelines import Timeline, first_adds, first_sightings, summarize, timelines
+from .invariant import Invariant, ScanResult, not_failed
+from .set_timelines import Timeline, first_adds, summarize, timelines
 
 LOST: Final = "lost-element"
 
@@ -42,26 +52,22 @@ class _Set:
     adds: Sequence[Operation]
     reads: Sequence[CollectionRead]
     ending: LastReads
-
-    @cached_property
-    def acknowledged(self) -> list[RequiredUpdate]:
-        return [RequiredUpdate(each) for each in self.adds if each.outcome is Kind.OK]
+    late: Sequence[Operation] | None
+    """The adds that had not ended when the first final read began, or None if there are no final reads."""
 
     @cached_property
     def sightings(self) -> dict[Hashable, Operation]:
         return first_sightings(self.reads)
 
-    def known_before(self, reads: Sequence[CollectionRead]) -> list[RequiredUpdate]:
-        """Return the acknowledged adds, and the others whose element was returned before any of `reads` began."""
-        began = min((each.operation.began for each in reads), default=-1)
-        observed = (
-            RequiredUpdate(add, observed_by=seen)
-            for element, add in first_adds(self.adds).items()
-            if (seen := self.sightings.get(element)) is not None
-            and completion_position(seen) < began
-            and (add.ended is None or add.ended > began)
-        )
-        return [*self.acknowledged, *observed]
+    @cached_property
+    def required(self) -> list[RequiredUpdate]:
+        """The adds that the final or closing reads must reflect: those that were acknowledged or observed."""
+        ending = self.ending.final or self.ending.last
+        began = min(each.operation.began for each in ending)
+        acknowledged = [RequiredUpdate(each) for each in self.adds if each.outcome is Kind.OK]
+        known = {each.element for each in acknowledged if each.known_at < began}
+        others = [each for each in self.adds if identity(each.argument) not in known]
+        return [*acknowledged, *observed_adds(others, self.sightings if others else {}, self.late)]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -89,11 +95,16 @@ class SetInvariant(Invariant):
         reads = [each for each in history.operations if each.action == self.read]
         adds = [each for each in history.operations if each.action in self.adds]
         entries = account_for_final_reads(history, reads, adds, needs_all=False)
+        entries += account_for_duplicates(reads, history) if self._allows_duplicates else []
         if isinstance(verdict, Refuted) and self._assumes_convergence(verdict.anomaly, reads, FinalReads(history)):
             entries += account_for_faults(history, verdict.anomaly, [verdict.anomaly.operations[1]])
         has_extent = isinstance(verdict, Refuted) and verdict.anomaly.explanation[-1] != self.rule
         extent = extent_of(verdict.anomaly) if isinstance(verdict, Refuted) and has_extent else {}
         return replace(verdict, evidence={**verdict.evidence, **extent}, coverage=Coverage(tuple(entries)))
+
+    @property
+    def _allows_duplicates(self) -> bool:
+        return True
 
     def _assumes_convergence(self, anomaly: Anomaly, reads: Sequence[Operation], final_reads: FinalReads) -> bool:
         """Return whether a fault that kept the replicas apart could explain the anomaly.
@@ -117,7 +128,7 @@ class SetInvariant(Invariant):
 
     def _sets(self, history: History) -> Iterator[_Set]:
         """Yield each set that was read."""
-        final_reads, is_null_informative = FinalReads(history), history.header.nil_read == "absent"
+        quiescence, is_null_informative = Quiescence(history), history.header.nil_read == "absent"
         relevant = (each for each in history.operations if each.action == self.read or each.action in self.adds)
         for operations in by_key(relevant).values():
             attempts = [each for each in operations if each.action == self.read]
@@ -126,23 +137,20 @@ class SetInvariant(Invariant):
             )
             adds = [each for each in operations if each.action != self.read and each.outcome is not Kind.FAIL]
             if reads:
-                yield _Set(adds, reads, LastReads(reads, operations, self.read, final_reads))
-
-    def _required(self, observed: _Set, reads: Sequence[CollectionRead]) -> list[RequiredUpdate]:  # noqa: ARG002
-        """Return the adds that these final or closing reads must reflect."""
-        return observed.acknowledged
+                ending = LastReads(reads, operations, self.read, quiescence.final_reads)
+                yield _Set(adds, reads, ending, quiescence.late_updates(attempts, adds) if ending.final else None)
 
     def _closing_reads(self, observed: _Set) -> Sequence[CollectionRead]:
         """Return the reads that stand in for final reads if they all lack an element, and otherwise none."""
         reads = observed.ending.closing or observed.ending.trailing
-        return reads if len(Requirements(observed.acknowledged).losses(reads)) == len(reads) else ()
+        return reads if len(Requirements(observed.required).losses(reads)) == len(reads) else ()
 
     def _find_loss(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
         """Return the violation if a final read, or every closing read of a set without final reads, lacks an element."""
         final_reads = FinalReads(history)
         may_stand_in = not final_reads.has_marks and final_reads.settling is None  # else the user has chosen the reads
         judged = [(each, each.ending.final or (self._closing_reads(each) if may_stand_in else ())) for each in sets]
-        collections = ((Requirements(self._required(each, reads)), reads) for each, reads in judged if reads)
+        collections = ((Requirements(each.required), reads) for each, reads in judged if reads)
         extent = Extent.measure(not_failed(history, self.adds), collections)
         if not extent.losses:
             return None
@@ -158,6 +166,12 @@ class SetInvariant(Invariant):
         violation = self._scan_unexpected([observed], history)
         return None if violation is None else violation.anomaly
 
+    def _scan_initial(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
+        """Return the violation if a read lacks an initial element."""
+        reads = [read for each in sets for read in each.reads]
+        anomaly = find_lost_initial(reads, history, closing=(self.rule,))
+        return None if anomaly is None else ScanResult(anomaly=anomaly, checked=len(reads))
+
     def _scan_unexpected(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
         """Return the violation if a read returned an element before any add of it that may have taken effect began."""
         reads, initial = [read for each in sets for read in each.reads], history.header.initial
@@ -172,14 +186,13 @@ class SetInvariant(Invariant):
     def _why_unconfirmed(self, sets: Sequence[_Set], history: History) -> str:
         """Return why an element may be lost although no read refutes, or "" if none may be."""
         if FinalReads(history).has_marks and not any(each.ending.final for each in sets):
-            return "no final read succeeded; repeat each final read until it does"
-        required = ((each.ending, self._required(each, each.ending.final or each.ending.trailing)) for each in sets)
-        return next(filter(None, (ending.why_unconfirmed(Requirements(adds)) for ending, adds in required)), "")
+            return NO_FINAL_READ
+        return next(filter(None, (each.ending.why_unconfirmed(Requirements(each.required)) for each in sets)), "")
 
 
 @dataclass(frozen=True, kw_only=True)
 class Set(SetInvariant):
-    """Checks that the reads at the end have all previously acknowledged elements, and no read has one that was never added.
+    """Checks that the reads at the end have all acknowledged or observed elements, and no read has one never added.
 
     These are the final reads, or else the closing reads, or else the reads after which no other began.
     O(n log n + e) for e elements in all results.
@@ -190,7 +203,11 @@ class Set(SetInvariant):
 
     def scan(self, history: History) -> ScanResult:
         sets = list(self._sets(history))
-        if violation := self._find_loss(sets, history) or self._scan_unexpected(sets, history):
+        if (
+            violation := self._find_loss(sets, history)
+            or self._scan_unexpected(sets, history)
+            or self._scan_initial(sets, history)
+        ):
             return violation
         evidence: Counter[str] = Counter(acknowledged=0, recovered=0, after=0)
         for observed in sets:
@@ -202,7 +219,10 @@ class Set(SetInvariant):
                 evidence["recovered"] += add.outcome is not Kind.OK and is_returned
                 evidence["after"] += add.outcome is Kind.OK and not is_returned
         return ScanResult(
-            checked=len(sets), undecided_reason=self._why_unconfirmed(sets, history), evidence=dict(evidence)
+            checked=len(sets),
+            undecided_reason=self._why_unconfirmed(sets, history),
+            vacuous=_why_vacuous(sets),
+            evidence=dict(evidence),
         )
 
 
@@ -214,8 +234,9 @@ class SetFull(SetInvariant):
 
     - a final read lacks a known element;
     - there are no final reads, and every closing read lacks a known element that some read returned;
-    - a replica returned an element, and lacks it in its last read; or
-    - an element is returned twice by one read, or without being added.
+    - a replica returned an element, and lacks it in its last read;
+    - a read lacks an initial element, or returns one that was not added; or
+    - a read returns an element twice, unless the adds are broadcasts.
 
     Any other read may be stale. If it is a replica's last, the verdict is undecided. The evidence counts the (element,
     node) pairs that are `stable`, `stale` (missing at first) and `unread` (without a later read). O(n log n + e + k p)
@@ -237,11 +258,13 @@ class SetFull(SetInvariant):
             if self.linearizable
             else self._find_loss(sets, history) or self._find_regression(sets, history)
         )
-        if violation := violation or self._find_duplicate(sets, history) or self._scan_unexpected(sets, history):
+        violation = violation or (None if self._allows_duplicates else self._find_duplicate(sets, history))
+        if violation := violation or self._scan_unexpected(sets, history) or self._scan_initial(sets, history):
             return violation
         return ScanResult(
             checked=sum(len(each.reads) for each in sets),
             undecided_reason="" if self.linearizable else self._why_unconfirmed(sets, history),
+            vacuous=_why_vacuous(sets),
             evidence=summarize([timeline for each in sets for timeline in timelines(each.adds, each.reads)]),
         )
 
@@ -256,12 +279,13 @@ class SetFull(SetInvariant):
     def _assumes_convergence(self, anomaly: Anomaly, reads: Sequence[Operation], final_reads: FinalReads) -> bool:
         return not self.linearizable and super()._assumes_convergence(anomaly, reads, final_reads)
 
-    def _required(self, observed: _Set, reads: Sequence[CollectionRead]) -> list[RequiredUpdate]:
-        return observed.known_before(reads)
+    @property
+    def _allows_duplicates(self) -> bool:
+        return is_broadcast(self.adds)
 
     def _closing_reads(self, observed: _Set) -> Sequence[CollectionRead]:
         reads = observed.ending.closing
-        seen = Requirements(each for each in observed.known_before(reads) if each.element in observed.sightings)
+        seen = Requirements(each for each in observed.required if each.element in observed.sightings)
         return reads if len(seen.losses(reads)) == len(reads) else ()
 
     def _find_regression(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
@@ -332,6 +356,12 @@ class SetFull(SetInvariant):
             remarks={timeline.absent.invocation: f"lacks {element}"},
             element=timeline.add.argument,
         )
+
+
+def _why_vacuous(sets: Sequence[_Set]) -> str:
+    """Return why no read could have shown a loss, or "" if one could."""
+    has_elements = any(read.shown for each in sets for read in each.reads)
+    return "" if has_elements or any(add.outcome is Kind.OK for each in sets for add in each.adds) else NOTHING_ADDED
 
 
 def _find_contrast(observed: _Set, loss: Loss) -> Operation | None:

@@ -10,8 +10,9 @@ from typing import ClassVar
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
+from ..convergence.final_reads import FinalReads
 from .invariant import ScanResult, completion_position, key_suffix
-from .sets import SetInvariant
+from .sets import Set, SetInvariant
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -19,7 +20,8 @@ class WriteOrder(SetInvariant):
     """Checks that a read that returns a write also returns every write acknowledged before that write began.
 
     Each value is written once, and a read returns all values. Strict serializability forbids this anomaly, which Jepsen
-    calls causal reverse; serializability allows it. O(n log n + e) for e values in all results.
+    calls causal reverse; serializability allows it. O(n log n + e) for e values in all results. Reads that are
+    marked final must also contain every write that was acknowledged or observed.
     """
 
     adds: tuple[str, ...] = ("write",)
@@ -29,8 +31,8 @@ class WriteOrder(SetInvariant):
     requires: ClassVar[str] = "read of a write that began after another was acknowledged"
 
     def scan(self, history: History) -> ScanResult:
-        checked = 0
-        for observed in self._sets(history):
+        checked, sets = 0, list(self._sets(history))
+        for observed in sets:
             first_writes: dict[Hashable, Operation] = {}
             for write in observed.adds:
                 first_writes.setdefault(identity(write.argument), write)
@@ -58,7 +60,11 @@ class WriteOrder(SetInvariant):
             unexpected = self._find_unexpected(observed, history)
             if unexpected is not None:
                 return ScanResult(anomaly=unexpected, checked=checked + 1)
-        return ScanResult(checked=checked)
+        if FinalReads(history).has_marks:  # final reads must also be complete
+            result = Set(adds=self.adds, read=self.read).scan(history)
+            if result.anomaly is not None:
+                return result
+        return self._scan_initial(sets, history) or ScanResult(checked=checked)
 
 
 def _first_acknowledged(writes: Sequence[Operation]) -> dict[Hashable, Operation]:

@@ -122,6 +122,8 @@ ANOMALIES: Final[Mapping[str, AnomalyKind]] = {
         AnomalyKind("divergent-finals", "two final reads differ", "replicas disagree at the end"),
         AnomalyKind("phantom", "r shows an element that no earlier invocation adds", "a read returns an element that was never added"),
         AnomalyKind("duplicate", "r shows an element more often than it was added", "an update takes effect twice"),
+        AnomalyKind("lost-initial", "r lacks an initial element that no invocation removes", "an initial element disappears"),
+        AnomalyKind("impossible-sum", "no subset of the additions invoked before r has its sum", "a counter has a value that its additions cannot produce"),
         AnomalyKind("divergent-states", "the same updates, and another state", "replicas that have the same updates differ"),
         # isolation (Adya, "Weak Consistency", 1999, chapter 3, and later work)
         AnomalyKind("G0", "ww cycle", "two transactions overwrite each other"),

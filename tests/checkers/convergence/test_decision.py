@@ -85,7 +85,7 @@ CASES = {
         "undecided",
     ),
     "nobody adds": (QUIET + read(1, "[]", "a") + read(2, "[]", "b"), "undecided"),
-    "a register that is only read": ("1 invoke read\n1 ok read 1\n", "undecided"),
+    "a register that is only read": ("1 invoke read\n1 ok read 1\n", "phantom"),
     "a register": ("0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read 1\n", "undecided"),
 }
 
@@ -125,6 +125,9 @@ def test_strong_convergence_is_refuted_with_visibility_and_upheld_only_if_reads_
 
 def test_kinds_are_those_of_the_lattice() -> None:
     found = {kind_of(visibility(text)) for text, _ in (*CASES.values(), *OVERLOOKED.values())}
+    found.add(kind_of(visibility("0 invoke add 1\n0 ok add\n1 invoke read\n1 ok read 5\n")))
+    without_initial = parse("0 invoke add 1\n0 ok add\n1 invoke read\n1 ok read [1]\n", header=Header(initial=(9,)))
+    found.add(kind_of(decide(without_initial, BOTH)["eventual.visibility"]))
     assert found - {"upheld", "undecided"} == set(MODELS["eventual.visibility"].refuted_by)
     assert set(MODELS["eventual.visibility"].refuted_by) < set(refuting("eventual.strong"))
 

@@ -161,7 +161,7 @@ CASES = {
     "an indeterminate add is absent": ((add(1), add(2, "info", 5), final(1, [1]), final(2, [1])), "upheld", "upheld"),
     "an indeterminate add is half present": (
         (add(1), add(2, "info", 5), final(1, [1]), final(2, [1, 2])),
-        "upheld",
+        "refuted",
         "refuted",
     ),
     "an indeterminate add was seen and is gone": (
@@ -217,7 +217,8 @@ def test_a_counter_may_end_with_any_subset_of_the_indeterminate_additions(seed: 
     before = [add(amount, outcome, process) for process, (amount, outcome) in enumerate(adds)]
     for value in range(min(sums) - 1, max(sums) + 2):
         verdict = decide(build(*before, final(8, value), final(9, value)), [VISIBILITY])[VISIBILITY]
-        assert isinstance(verdict, Upheld if value in sums else Refuted)
+        is_vacuous = value == 0 and all(outcome != "ok" for _, outcome in adds)
+        assert isinstance(verdict, Undecided if is_vacuous else Upheld if value in sums else Refuted)
 
 
 def test_final_sums_take_marked_reads() -> None:
@@ -355,7 +356,7 @@ def test_verdicts_follow_the_definition_in_every_order_of_the_final_reads(seed: 
             finals += zip(*reads, strict=True) if seed % 2 else reads  # concurrent or sequential
         history = build(*before, *map(list, finals))
         for verdict in (Set().check(history), SetFull().check(history)):
-            assert verdict_name(verdict) == ("refuted" if lost else "upheld")
+            assert verdict_name(verdict) == ("refuted" if lost or diverges else "upheld")
             assert verdict.evidence.get("lost", 0) == len(lost) or not lost
         verdict = decide(history, [VISIBILITY])[VISIBILITY]
         verdict = with_coverage(verdict, verdict.coverage)

@@ -47,7 +47,7 @@ CASES = {
     ),
     "what may not have been written": (
         "0 invoke write 1 node=a\n0 info write node=a\n" + QUIET + finals("null", "null"),
-        "upheld",
+        "undecided",
     ),
     "a replica is not read": (WRITTEN + QUIET + finals("1"), "undecided"),
     "only one replica": ("0 invoke write 1 node=a\n0 ok write node=a\n" + QUIET + finals("1"), "undecided"),
@@ -126,7 +126,7 @@ def test_verdicts_are_those_of_some_order_of_the_writes_that_took_effect(
     last = {str(value) for value, kind in writes if kind != "fail"} | (set() if acknowledged else {"null"})
     right = shown[0] == shown[1] and shown[0] in last
     verdict = judged(parse(text + QUIET + finals(*shown)))
-    if any(kind != "fail" for _, kind in writes):
+    if acknowledged or shown[0] != "null":
         assert verdict_name(verdict) == ("upheld" if right else "refuted")
     else:
         assert verdict_name(verdict) == ("undecided" if right else "refuted")

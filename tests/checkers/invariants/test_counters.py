@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from upheld.checkers.convergence.ranges import RANGES_MAX, Ranges
 from upheld.checkers.invariants import Counter
-from upheld.checkers.invariants.counter import RANGES_MAX, Ranges
 from upheld.checkers.verdict import Upheld
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.history import Header, History

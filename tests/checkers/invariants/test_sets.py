@@ -51,7 +51,9 @@ UNDER_WAY = "0 invoke add 1;"
         ("it was lost, and is there in the end", "+1; +2; n1 [2]; n1 [1,2]", "upheld"),
         ("it was added after the read", "n1 []; +1", "upheld"),
         ("under way", UNDER_WAY + "n1 []; 0 ok add", "upheld"),
-        ("pending, and not there", PENDING + "n1 []", "upheld"),
+        ("pending, and not there", "+2;" + PENDING + "n1 [2]", "upheld"),
+        ("nothing acknowledged or observed", PENDING + "n1 []", "undecided"),
+        ("pending, seen, and gone", PENDING + "n1 [1]; n1 []", "lost-element"),
         ("pending, and there", PENDING + "n1 [1]", "upheld"),
         ("failed, and there", "0 invoke add 1; 0 fail add; n1 [1]", "unexpected-element"),
         ("nobody added it", "+1; n1 [1,2]", "unexpected-element"),
@@ -83,7 +85,7 @@ def test_the_last_read_shows_what_was_acknowledged_and_nothing_else(text: str, e
         pytest.param("+1; n2 [1]; n1 []; +2", "undecided", "lost-element", id="the run ends after a stale read"),
         pytest.param("+1; n2 [1]; n1 []; +2; n1 [1,2]", "upheld", "stale-element", id="stale in the middle"),
         pytest.param(PENDING + "n1 []; n2 [1]", "upheld", "upheld", id="a pending one came after n1 was read"),
-        pytest.param(PENDING + "n1 []", "upheld", "upheld", id="a pending one never came"),
+        pytest.param(PENDING + "n1 []", "undecided", "undecided", id="the only one never came"),
         pytest.param("+1; n1 [1,1]", "duplicate-element", "duplicate-element", id="shown twice"),
         pytest.param("+1; n1 [1,7]", "unexpected-element", "unexpected-element", id="shown though nobody added it"),
         pytest.param("+1", "undecided", "undecided", id="nobody reads"),
@@ -209,14 +211,27 @@ def closing_reads(history: History) -> list[Any]:
 
 
 def lacks(history: History, read: Any) -> bool:
-    return any(add.precedes(read) and add.argument not in read.result for add in small.ok(history, "add"))
+    """Whether the read lacks an element that was acknowledged, or added and returned, before it began."""
+    acknowledged = {add.argument for add in small.ok(history, "add") if add.precedes(read)}
+    observed = {
+        add.argument
+        for add in small.possible(history, "add")
+        for seen in small.ok(history, "read")
+        if seen.precedes(read) and add.argument in seen.result and small.may_precede(add, seen)
+    }
+    return not (acknowledged | observed) <= set(read.result)
+
+
+def is_vacuous(history: History) -> bool:
+    reads = small.ok(history, "read")
+    return not reads or not (small.ok(history, "add") or any(read.result for read in reads))
 
 
 @given(small.histories(REQUESTS, answers, size=14))
 def test_a_set_is_its_definition(history: History) -> None:
     reads, last = small.ok(history, "read"), last_reads(history)
     ending = closing_reads(history) or [read for read in last if not any(map(read.precedes, reads))]
-    if not reads:
+    if is_vacuous(history):
         expected = "undecided"
     elif ending and all(lacks(history, read) for read in ending):
         expected = "lost-element"
@@ -224,7 +239,8 @@ def test_a_set_is_its_definition(history: History) -> None:
         expected = "unexpected-element"
     else:
         expected = "undecided" if any(lacks(history, read) for read in last) else "upheld"
-    assert small.judged(Set(), history) == expected
+    allowed = {expected, "unexpected-element"} if is_strange(history) else {expected}
+    assert small.judged(Set(), history) in allowed
 
 
 def fate(history: History, element: int, node: str) -> str:
@@ -258,7 +274,9 @@ def test_a_time_line_is_its_definition(history: History) -> None:
         assert verdict in {"lost-element", wrong or "undecided"} or not any(lacks(history, each) for each in reads)
         assert strict in {"lost-element", "never-read", "stale-element"}
     else:
-        assert verdict == (wrong or ("undecided" if "never-read" in fates or not reads else "upheld"))
-        assert strict in ({"never-read", "stale-element"} if late else {wrong or ("upheld" if reads else "undecided")})
+        assert verdict == (wrong or ("undecided" if "never-read" in fates or is_vacuous(history) else "upheld"))
+        assert strict in (
+            {"never-read", "stale-element"} if late else {wrong or ("undecided" if is_vacuous(history) else "upheld")}
+        )
     if verdict == "upheld":
         assert not any(lacks(history, read) for read in last_reads(history))

@@ -1,0 +1,229 @@
+"""What every read of an eventually consistent counter must return, and what it proves about the final reads.
+
+A read may miss any addition, so it returns the sum of some of those that were invoked before it completed. If the
+acknowledged ones cannot produce that sum, indeterminate ones have taken effect, and the final reads must count them.
+
+Cost: O(n log n) for the bounds on the sums. Finding which indeterminate additions took effect is a subset sum problem,
+and is limited to `SEARCH_STEPS_MAX` steps for each counter. Coverage entries name the reads that were only bounded.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import accumulate, product
+from math import prod
+from typing import Final, NamedTuple
+
+from ...histories.coverage import CoverageEntry
+from ...histories.event import Kind, Operation
+from ...histories.history import History
+from ...histories.values import identity
+from ..grouping import by_key, group_by
+from ..minimal import with_non_client_events
+from ..verdict import Anomaly
+from .anomalies import build_anomaly, format_place, format_share
+from .counters import COUNTER_UPDATES, LISTED_MAX
+from .quiescence import Quiescence
+from .ranges import Ranges
+from .uncovered import account_for_reads
+
+__all__ = ["CounterReads"]
+
+SEARCH_STEPS_MAX: Final = 100_000
+"""The limit on the choices of indeterminate additions, and on the operations that are replayed for those choices."""
+
+
+class _Loss(NamedTuple):
+    """A final read that does not count the additions that the `witnesses` had counted."""
+
+    final: Operation
+    witnesses: Sequence[Operation]
+
+
+class CounterReads:
+    """The check of all reads of the counters in a history.
+
+    Args:
+        history: The checked history.
+        reads: Its reads, whatever their outcome. A result is an integer, or null for the initial value.
+        updates: Its updates, whatever their outcome.
+        signs: The sign of each action that changes a counter.
+    """
+
+    def __init__(
+        self,
+        history: History,
+        reads: Sequence[Operation],
+        updates: Sequence[Operation],
+        signs: Mapping[str, int] = COUNTER_UPDATES,
+    ) -> None:
+        self._history, self._all_reads, self._all_updates, self._signs = history, reads, updates, signs
+        self._start = history.header.initial if type(history.header.initial) is int else 0
+        is_null_informative = history.header.nil_read == "absent"
+        successful = (
+            each for each in reads if each.outcome is Kind.OK and (each.result is not None or is_null_informative)
+        )
+        self._reads = by_key(sorted(successful, key=lambda each: each.ended or 0))
+        self._updates = by_key(each for each in updates if each.outcome is not Kind.FAIL)
+        self._bounded: dict[int, Operation] = {}
+
+    @property
+    def has_effective_update(self) -> bool:
+        """Whether some update was acknowledged, or changed the result of a read."""
+        return any(each.outcome is Kind.OK for each in self._all_updates) or any(
+            self._total(read) for reads in self._reads.values() for read in reads
+        )
+
+    def find_violation(self) -> Anomaly | None:
+        """Return the anomaly of an impossible read, or of a final read that lacks what another read had counted."""
+        return self._find_impossible() or self._find_lost()
+
+    def entries(self) -> list[CoverageEntry]:
+        """Return an entry for the reads that `find_violation` could not examine in full."""
+        reason = "compared only with the smallest and the largest sums, because too many are possible"
+        return account_for_reads("bounded-reads", [*self._bounded.values()], reason, self._history)
+
+    def _amount(self, update: Operation) -> int:
+        return self._signs[update.action] * (update.argument if isinstance(update.argument, int) else 1)
+
+    def _total(self, read: Operation) -> int:
+        """Return the sum of the additions that a read has counted."""
+        return read.result - self._start if isinstance(read.result, int) else 0
+
+    def _sums(self, reads: Sequence[Operation], updates: Sequence[Operation]) -> Iterator[tuple[Operation, Ranges]]:
+        """Yield each read with the sums that it may count. Reads are in completion order, updates in invocation order."""
+        sums, applied = Ranges(((0, 0),)), 0
+        for read in reads:
+            while applied < len(updates) and not read.precedes(updates[applied]):
+                sums = sums.union_shifted(self._amount(updates[applied]))
+                applied += 1
+            yield read, sums
+
+    def _find_impossible(self) -> Anomaly | None:
+        wrong = []
+        for key, reads in self._reads.items():
+            for read, sums in self._sums(reads, self._updates.get(key, ())):
+                if self._total(read) not in sums:
+                    wrong.append((read, sums.shift(self._start)))
+                elif not sums.is_exact:
+                    self._bounded[read.invocation] = read
+        if not wrong:
+            return None
+        read, sums = wrong[0]
+        headline = (
+            f"A read{format_place(read)} returned {self._total(read) + self._start:,}, which the additions invoked by "
+            f"then cannot produce; their sums range from {sums.minimum:,} to {sums.maximum:,}:"
+        )
+        share = format_share(len(wrong), sum(map(len, self._reads.values())), "read", "returns", "return")
+        updates = [each for each in self._updates.get(identity(read.key), ()) if not read.precedes(each)]
+        return self._explain("impossible-sum", headline, updates, [read], f"{share} an impossible sum.")
+
+    def _find_lost(self) -> Anomaly | None:
+        quiescence = Quiescence(self._history)
+        if quiescence.why_not_quiescent(self._all_updates):
+            return None
+        finals = quiescence.successful_finals(self._all_reads)
+        late = by_key(quiescence.late_updates(self._all_reads, self._all_updates))
+        found = (
+            self._check_counter(self._reads[key], reads, self._updates.get(key, []), late.get(key, []))
+            for key, reads in finals.items()
+        )
+        losses = [each for each in found if each is not None]
+        if not losses:
+            return None
+        final, witnesses = losses[0]
+        seen = f"the read that returned {witnesses[0].result}" if len(witnesses) == 1 else "other reads"
+        headline = (
+            f"The final read{format_place(final)} returned {self._total(final) + self._start:,}, "
+            f"so it lacks an addition that {seen} had counted:"
+        )
+        updates = sorted(self._updates[identity(final.key)], key=lambda each: each.is_pending)  # the last are listed
+        extent = (
+            f"{format_share(len(losses), len(finals), 'counter', 'has', 'have')} lost an addition that a read counted."
+        )
+        return self._explain("missing-update", headline, updates, [*witnesses, final], extent)
+
+    def _check_counter(
+        self,
+        reads: Sequence[Operation],
+        finals: Sequence[Operation],
+        updates: Sequence[Operation],
+        late: Sequence[Operation],
+    ) -> _Loss | None:
+        """Return the loss of one counter, if any. With `late` updates, a read binds only the final reads after it."""
+        skipped = {each.invocation for each in late}
+        certain = [each for each in updates if each.outcome is Kind.OK and each.invocation not in skipped]
+        optional = [each for each in updates if each.outcome is not Kind.OK or each.invocation in skipped]
+        telling = (
+            [pair for pair in self._sums(reads, certain) if self._total(pair[0]) not in pair[1]] if optional else []
+        )
+        if not telling:
+            return None
+        witnesses, base = [read for read, _ in telling], sum(map(self._amount, certain))
+        ends = [each.ended or 0 for each in witnesses]
+        counts = [bisect_left(ends, each.began) if late else len(ends) for each in finals]
+        for sign in (1, -1):
+            # Optional additions of this sign explain a read's excess. Those of the other sign may all offset them.
+            offset = sum(min(sign * self._amount(each), 0) for each in optional)
+            excesses = (
+                (sign * self._total(read) - max(sign * sums.minimum, sign * sums.maximum), at)
+                for at, (read, sums) in enumerate(telling)
+            )
+            largest = [*accumulate(excesses, max)]
+            for final, count in zip(finals, counts, strict=True):
+                if count and 0 < largest[count - 1][0] > sign * (self._total(final) - base) - offset:
+                    return _Loss(final, [witnesses[largest[count - 1][1]]])
+        cases = {(self._total(final), count): final for final, count in zip(finals, counts, strict=True) if count}
+        for (total, count), final in cases.items():
+            explains = self._search(certain, optional, total - base, SEARCH_STEPS_MAX // len(cases))
+            if explains is None:
+                self._bounded |= {each.invocation: each for each in witnesses[:count]}
+            elif not explains(witnesses[:count]):
+                return _Loss(
+                    final,
+                    next(
+                        ([each] for each in witnesses[:count][-LISTED_MAX:] if not explains([each])), witnesses[:count]
+                    ),
+                )
+        return None
+
+    def _search(
+        self, certain: Sequence[Operation], optional: Sequence[Operation], total: int, steps_max: int
+    ) -> Callable[[Sequence[Operation]], bool] | None:
+        """Return a test of whether some optional additions that sum to `total` explain reads, or None if that is too slow.
+
+        Among additions of the same amount, the earliest explain the most, so only their number is chosen.
+        """
+        groups = group_by(optional, self._amount)
+        groups.pop(0, None)
+        if prod(len(each) + 1 for each in groups.values()) > steps_max:
+            return None
+        choices = [
+            numbers
+            for numbers in product(*(range(len(each) + 1) for each in groups.values()))
+            if sum(amount * number for amount, number in zip(groups, numbers, strict=True)) == total
+        ]
+        if len(choices) > 1 and len(choices) * (len(certain) + len(optional)) > steps_max:
+            return None
+
+        def explains(reads: Sequence[Operation]) -> bool:
+            for numbers in choices:
+                chosen = (
+                    each for group, number in zip(groups.values(), numbers, strict=True) for each in group[:number]
+                )
+                updates = sorted((*certain, *chosen), key=lambda each: each.began)
+                if all(self._total(read) in sums for read, sums in self._sums(reads, updates)):
+                    return True
+            return False
+
+        return explains
+
+    def _explain(
+        self, kind: str, headline: str, updates: Sequence[Operation], reads: Sequence[Operation], extent: str
+    ) -> Anomaly:
+        listed, operations = (*updates[-LISTED_MAX:], *reads[-LISTED_MAX:]), (*updates, *reads)
+        omitted = [f"  and {len(operations) - len(listed):,} more operations"] if len(listed) < len(operations) else []
+        anomaly = build_anomaly(kind, headline, listed, self._history, closing=(*omitted, extent))
+        return replace(anomaly, operations=operations, history=with_non_client_events(self._history, operations))
