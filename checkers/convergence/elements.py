@@ -132,7 +132,7 @@ class KeepsUnknownInitial(CollectionChecker):
                 text, read = to_json(value), incomplete[0].operation
                 return build_anomaly(
                     LOST_INITIAL,
-                    f"{text} was returned but never added, so it is initial; the final read{format_place(read)} lacks it:",
+                    f"A read returned {text}, which was never added. If it is initial, the final read{format_place(read)} has lost it:",
                     (read, seen.operation),
                     record.history,
                     closing=[f"{format_share(len(incomplete), len(finals), 'final read', 'is', 'are')} incomplete."],
