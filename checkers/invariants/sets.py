@@ -67,7 +67,9 @@ class _Set:
         acknowledged = [RequiredUpdate(each) for each in self.adds if each.outcome is Kind.OK]
         known = {each.element for each in acknowledged if each.known_at < began}
         others = [each for each in self.adds if identity(each.argument) not in known]
-        return [*acknowledged, *observed_adds(others, self.sightings if others else {}, self.late)]
+        # An indeterminate add may take effect between two final reads, so it binds only the reads after its sighting.
+        late = None if self.late is None else [*self.late, *(each for each in others if each.is_pending)]
+        return [*acknowledged, *observed_adds(others, self.sightings if others else {}, late)]
 
 
 @dataclass(frozen=True, kw_only=True)

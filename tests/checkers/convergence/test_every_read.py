@@ -57,7 +57,6 @@ def subsets(items: Sequence[Any]) -> Iterator[tuple[Any, ...]]:
     [
         pytest.param("+2 ?1 r[1,2] f[2]", (), "refuted", id="observed and lost"),
         pytest.param("+2 ?1 r[1,2] | r[2] r[2]", (), "refuted", id="observed and lost in a driven run"),
-        pytest.param("+2 ?1 f[2] r[1,2]", (), "refuted", id="observed after the final read"),
         pytest.param("+2 ?1 r[1,2] r[2] f[1,2]", (), "upheld", id="observed and kept"),
         pytest.param("+2 f[2] ?1 r[1,2]", (), "upheld", id="added after the final read"),
         pytest.param("+2 ?1 f[2] +1 r[1,2]", (), "upheld", id="added again after the final read"),
@@ -203,3 +202,9 @@ def test_an_unwritten_value_that_may_be_initial_names_the_option(text: str, upda
     verdict = assess(build(text, update), consistency=VISIBILITY).verdict
     assert isinstance(verdict, Refuted)
     assert any("--initial" in note for note in verdict.notes)
+
+
+def test_an_indeterminate_add_may_take_effect_after_a_final_read_unless_quiescence_is_claimed():
+    history = build("+2 ?1 f[2] r[1,2]")
+    assert verdict_name(Set().check(history)) == "upheld"
+    assert verdict_name(visibility(history)) == "refuted"

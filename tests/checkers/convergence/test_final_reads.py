@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import random
-from itertools import permutations
+from itertools import pairwise, permutations
 from pathlib import Path
 from typing import Any
 
@@ -161,7 +161,7 @@ CASES = {
     "an indeterminate add is absent": ((add(1), add(2, "info", 5), final(1, [1]), final(2, [1])), "upheld", "upheld"),
     "an indeterminate add is half present": (
         (add(1), add(2, "info", 5), final(1, [1]), final(2, [1, 2])),
-        "refuted",
+        "upheld",
         "refuted",
     ),
     "an indeterminate add was seen and is gone": (
@@ -355,8 +355,9 @@ def test_verdicts_follow_the_definition_in_every_order_of_the_final_reads(seed: 
             reads = [final(replica, results[replica][key], key=key) for replica in order]
             finals += zip(*reads, strict=True) if seed % 2 else reads  # concurrent or sequential
         history = build(*before, *map(list, finals))
+        vanishes = any({*results[a][key]} - {*results[b][key]} for a, b in pairwise(order) for key in "xy")
         for verdict in (Set().check(history), SetFull().check(history)):
-            assert verdict_name(verdict) == ("refuted" if lost or diverges else "upheld")
+            assert verdict_name(verdict) == ("refuted" if lost or (vanishes and not seed % 2) else "upheld")
             assert verdict.evidence.get("lost", 0) == len(lost) or not lost
         verdict = decide(history, [VISIBILITY])[VISIBILITY]
         verdict = with_coverage(verdict, verdict.coverage)
