@@ -11,9 +11,10 @@ FieldRole: TypeAlias = Literal["condition", "expiry", "consistency", "version", 
 """The roles of fields that could change a verdict."""
 
 SignalRole: TypeAlias = Literal[
-    "status", "grpc", "span", "error", "success", "found", "missing", "unknown", "ambiguous"
+    "status", "grpc", "span", "error", "success", "found", "missing", "unknown", "ambiguous", "count"
 ]
-"""The roles of fields that report an outcome. The last five are flags; an `ambiguous` one is `success` or `found`."""
+"""The roles of fields that report an outcome. Those from `success` to `ambiguous` are flags; an `ambiguous` one is
+`success` or `found`. A `count` is the number of rows that an update affected."""
 
 MESSAGES: Final = ("request", "response")
 """The fields of `Event.extra` that hold the fields of a request and of a response."""
@@ -23,6 +24,10 @@ SPAN_STATUS: Final = "span.status"
 
 VALUE_AS_RESULT: Final = "value of a read without a result"
 """The name in the coverage of the decision to take a row's value as its result."""
+
+UNLOGGED_VALUE: Final = "unlogged_value"
+"""The extra field of a write or read whose value is not in the file. It is true, or `MAYBE` if there may be none."""
+MAYBE: Final = "maybe"
 
 _CACHE_SIZE_MAX: Final = 4096
 
@@ -44,6 +49,12 @@ _SIGNALS: Final[Mapping[SignalRole, frozenset[str]]] = {
     "found": vocabulary("found exists exist present isfound keyexists keyfound hasvalue"),
     "missing": vocabulary("notfound missing absent"),
     "unknown": vocabulary("unknown timeout timedout istimeout indeterminate maybe ambiguous uncertain pending"),
+    "count": vocabulary(
+        "rowcount rowsaffected affectedrows affected affectedcount numaffected numaffectedrows numrowsaffected "
+        "rowschanged changedrows rowsupdated updatedrows rowsmodified rowsmatched rowsdeleted deletedrows rowsinserted "
+        "updatecount updatedcount modifiedcount matchedcount upsertedcount insertedcount deletedcount nmodified "
+        "nmatched nupserted ninserted nremoved recordsaffected"
+    ),
 }
 _EXPIRY: Final = vocabulary("ttl lease expiry expire expires expiration expired")
 _CONSISTENCY: Final = vocabulary("consistency consistent stale staleness serializable linearizable isolation")
@@ -62,8 +73,13 @@ _SOFTWARE: Final = vocabulary(
 """Words that make `version` the version of a program, and not of a stored value."""
 _RESULTS: Final = vocabulary(
     "result response output answer reply returnvalue returnedvalue readvalue previous prev previousvalue prevvalue "
-    "prevkv swapped applied committed aborted rejected deleted existed conflict rowsaffected"
+    "prevkv swapped applied committed aborted rejected deleted existed conflict"
 )
+_SCOPES: Final = vocabulary(
+    "bucket table namespace ns collection database db schema keyspace tenant partition topic queue stream field column "
+    "family columnfamily container folder directory dir prefix partitionkey sortkey rangekey hashkey subkey"
+)
+_MEASURES: Final = vocabulary("size length len bytes port weight cost rate")
 _CONTAINERS: Final = vocabulary("options opts params parameters headers meta metadata")
 _METADATA: Final = vocabulary(
     "id uuid seq seqno seqnum sequence serial nonce time timestamp ts at latency duration elapsed took deadline server "
@@ -116,6 +132,25 @@ def field_role(name: str) -> FieldRole | None:
 def is_zero(value: object) -> bool:
     """Return whether a value is what Go writes for a field that was not set: null, false, 0, "" or a struct of these."""
     return all(map(is_zero, value.values())) if isinstance(value, Mapping) else not value
+
+
+@lru_cache(maxsize=_CACHE_SIZE_MAX)
+def is_scope(name: str) -> bool:
+    """Return whether a field with this name may tell objects with the same key apart, as a bucket or a table does."""
+    words = split_words(name)
+    if len(words) > 1 and words[-1] in {"name", "id", "index", "number"}:
+        words.pop()
+    if not words or words[0] in {"k8s", "service", "code", "network", "net", "log"}:
+        return False
+    is_unit = words[-1] == "ns" and len(words) > 1
+    return "".join(words) in _SCOPES or (words[-1] in _SCOPES and not is_unit and field_role(name) is None)
+
+
+def may_hold_data(name: str) -> bool:
+    """Return whether a column of unknown meaning could hold keys, values or results, going by its name."""
+    words = split_words(name)
+    is_resource = "." in name and words[:1] in (["service"], ["telemetry"], ["k8s"], ["os"], ["process"], ["host"])
+    return bool(words) and not is_metadata(name) and not is_resource and words[-1] not in _MEASURES
 
 
 def is_container(name: str) -> bool:

@@ -3,7 +3,8 @@
 A reader keeps such fields in `Event.extra` as recorded. Fields from inside a request go into `extra["request"]` of the
 invocation, and fields from inside a response into `extra["response"]` of the completion.
 
-A top-level field is ignored unless its name means a condition, a version, an expiry, a consistency level or a result.
+A top-level field is ignored unless its name means a condition, a version, an expiry, a consistency level, a result or a
+scope of the key.
 A field of a request or response is unchecked unless its name means metadata. A field that is never set is ignored.
 """
 
@@ -11,20 +12,20 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
-from typing import Final
+from typing import Any, Final
 
 import numpy as np
 from msgspec.structs import replace
 
-from .columnar.columns import CODES
+from .columnar.columns import ABSENT, CODES
 from .coverage import CoverageEntry, Treatment
 from .event import Kind
-from .field_names import MESSAGES, field_role, is_metadata, is_zero, plain_name, signal_role
+from .field_names import MESSAGES, UNLOGGED_VALUE, field_role, is_metadata, is_scope, is_zero, plain_name, signal_role
 from .history import History
 from .tally import Tally
-from .values import Map, Value
+from .values import Map, Value, identity
 
 __all__ = ["MESSAGES", "account_for_fields", "could_change_verdict", "extra_fields"]
 
@@ -38,13 +39,25 @@ _REASONS: Final[Mapping[str, tuple[Treatment, str]]] = {
     "response": ("unchecked", "is part of the response"),
     "observation": ("unchecked", "is part of the response"),
     "flag": ("unchecked", "may change the meaning of the response"),
+    "unlogged": ("unchecked", "the file does not have the value that was written or read"),
+    "scope": ("unchecked", "may be part of the key, since one key occurs with several of its values"),
+    "single scope": ("ignored", "has one value for each key"),
     "outcome": ("checked", "compared with the type of its event"),
     "unset": ("ignored", "never set to anything but its default"),
     "other": ("ignored", "not used by any check"),
 }
-_MAY_EXCUSE: Final = frozenset({"expiry", "consistency", "result", "request", "flag"})
+_MAY_EXCUSE: Final = frozenset({"expiry", "consistency", "result", "request", "flag", "unlogged", "scope"})
 """The kinds of fields that could explain an apparent violation. The others can only add constraints."""
+_MAP_ACTIONS: Final = "if --actions NAME=get|put|delete can describe every action, that has versions checked"
+_REMEDIES: Final = {
+    "condition": _MAP_ACTIONS,
+    "version": _MAP_ACTIONS,
+    "unlogged": "if a column holds it, pass --columns value=NAME",
+    "scope": "if it is, pass --columns key={name}+key",
+}
 _REFUSALS: Final = frozenset({"aborted", "rejected", "conflict", "committed"})
+_COMPLETION: Final = ABSENT - 1
+"""Stands for the key of a completion, which may omit it."""
 _STRONG_LEVELS: Final = frozenset({"linearizable", "strong", "strict", "strictserializable", "linearized"})
 _STRONG_FLAGS: Final = ("consistent", "consistentread", "linearizable", "quorum", "quorumread")
 """The names of consistency flags for which false is the weak setting."""
@@ -74,16 +87,23 @@ def account_for_fields(history: History) -> list[CoverageEntry]:
 
     tally, false_flags = Tally(), defaultdict[str, list[int]](list)
     rows = np.flatnonzero(columns.is_client() & np.isin(columns.index, [*columns.extras]))
-    is_read = [classify_action(action) == "read" for action in columns.actions]
-    events = zip(*(each[rows].tolist() for each in (columns.index, columns.kind, columns.action)), strict=True)
+    classes = [classify_action(action) for action in columns.actions]
+    fields = (columns.index, columns.kind, columns.action, columns.key)
+    events = zip(*(each[rows].tolist() for each in fields), strict=True)
+    scopes = defaultdict[str, list[tuple[int, int, Value]]](list)
     lines, invoke = history.lines, CODES[Kind.INVOKE]
-    for index, kind, action in events:
+    for index, kind, action, key in events:
         line = lines[index] if index < len(lines) else None
         for name, value in extra_fields(columns.extras[index]):
             effect = _effect(name, value)
+            if effect == "scope":
+                scopes[name].append((index, key if kind == invoke else _COMPLETION, value))
+                continue
+            if effect == "outcome" and classes[action] == "delete" and signal_role(name) == "count":
+                effect = "observation"
             is_requested = kind == invoke and effect == "version"
             if is_requested:  # a read may ask for an old version, and an update for the current one
-                effect = "consistency" if is_read[action] else "condition"
+                effect = "consistency" if classes[action] == "read" else "condition"
             tally.add(_entry(name, effect), line, event=index if effect in _MAY_EXCUSE else None)
             if value is False and _effect(name, value=True) in {"flag", "result"}:
                 false_flags[name].append(index)
@@ -93,13 +113,31 @@ def account_for_fields(history: History) -> list[CoverageEntry]:
         else entry
         for entry in tally.entries()
     ]
+    entries += [_scope_entry(name, occurrences, history) for name, occurrences in scopes.items()]
     return [*entries, *account_for_outcomes(columns, history.pairing, lines)]
+
+
+def _scope_entry(name: str, occurrences: Sequence[tuple[int, int, Value]], history: History) -> CoverageEntry:
+    """Return the entry for a field such as `bucket`, given the event, key code and value of each occurrence."""
+    values = defaultdict[int, set[Any]](set)
+    for _, key, value in occurrences:
+        if key != _COMPLETION and value not in (None, ""):
+            values[key].add(identity(value))
+    shared = {key for key, each in values.items() if len(each) > 1}
+    events = [index for index, key, _ in occurrences if key in shared]
+    first = (events or occurrences[0])[0]
+    entry = _entry(name, "scope" if shared else "single scope")
+    remedy = entry.remedy.removesuffix("+key") if shared == {ABSENT} else entry.remedy
+    line = history.lines[first] if first < len(history.lines) else None
+    return replace(entry, count=len(events or occurrences), line=line, remedy=remedy, ambiguous_events=tuple(events))
 
 
 @lru_cache(maxsize=4096)
 def _entry(name: str, effect: str) -> CoverageEntry:
     treatment, reason = _REASONS[effect]
-    return CoverageEntry(kind="field", name=name, treatment=treatment, reason=reason)
+    is_about_versions = re.search(r"(?i)ver|rev(?!ious)|etag|match|generation|cas", name) is not None
+    remedy = "" if effect in {"condition", "version"} and not is_about_versions else _REMEDIES.get(effect, "")
+    return CoverageEntry(kind="field", name=name, treatment=treatment, reason=reason, remedy=remedy.format(name=name))
 
 
 @lru_cache(maxsize=4096)
@@ -112,7 +150,9 @@ def _effect_of_name(name: str) -> str:
         if role == "result":  # a request for the previous value
             return "condition"
         return role or ("other" if is_metadata(inner) else message)
-    return "outcome" if signal_role(name) else field_role(name) or "other"
+    if name == UNLOGGED_VALUE:
+        return "unlogged"
+    return "outcome" if signal_role(name) else field_role(name) or ("scope" if is_scope(name) else "other")
 
 
 def _effect(name: str, value: Value) -> str:
@@ -121,7 +161,7 @@ def _effect(name: str, value: Value) -> str:
     if effect == "other" and type(value) is Map and not name.startswith(MESSAGES):  # such as options or headers
         inner = (_effect(*each) for each in value.items())
         return next((each for each in inner if each in {"condition", "expiry", "consistency"}), effect)
-    if effect in {"other", "outcome"}:
+    if effect in {"other", "outcome", "scope"}:
         return effect
     if _is_default(name, value, effect):
         return "unset"

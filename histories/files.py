@@ -38,6 +38,7 @@ def read_history(
     nil_read: NilRead = "absent",
     columns: Mapping[str, str] | None = None,
     outcomes: Mapping[str, str] | None = None,
+    actions: Mapping[str, str] | None = None,
     order: Order | None = None,
     clock_error_ns: int | None = None,
     encoding: str | None = None,
@@ -58,6 +59,8 @@ def read_history(
         columns: A table's column names by role, such as `{"process": "worker"}`.
         outcomes: The meanings of status and error words, such as `{"ErrBusy": "fail"}`: `ok`, `fail` (no effect), `info`
             (indeterminate) or `absent` (a read found nothing, and an update had no effect).
+        actions: The standard names of actions, as given to the check, such as `{"Peek": "get"}`. They determine how a
+            table's values and statuses are read. The history keeps the recorded names.
         order: Whether `lines` or `time` determines real-time order. It overrides the file's header. By default events
             are ordered by index if each has a distinct one, and otherwise by line.
         clock_error_ns: The maximum skew between the clocks that recorded the times.
@@ -78,6 +81,7 @@ def read_history(
         nil_read=nil_read,
         columns=columns or {},
         outcomes=outcomes or {},
+        actions=actions or {},
         order=order,
         clock_error_ns=clock_error_ns,
         encoding=encoding,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Collection
 from typing import Final
 
 import msgspec
@@ -53,9 +54,13 @@ class Tally:
         if event is not None:
             known.events.append(event)
 
-    def discard(self, kind: str) -> None:
-        """Remove the entries of one kind, whose decisions the user has overridden."""
-        self._counts = {key: count for key, count in self._counts.items() if count.entry.kind != kind}
+    def discard(self, kind: str, names: Collection[str] | None = None) -> None:
+        """Remove the entries of one kind, or only those of them with the given names."""
+        self._counts = {
+            key: count
+            for key, count in self._counts.items()
+            if count.entry.kind != kind or (names is not None and count.entry.name not in names)
+        }
 
     def entries(self) -> list[CoverageEntry]:
         """Return the entries with their counts and first lines."""

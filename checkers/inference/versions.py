@@ -17,6 +17,7 @@ import numpy as np
 
 from ...histories.columnar.columns import ABSENT, CODES, Codes, distinct_codes
 from ...histories.event import Kind
+from ...histories.field_names import UNLOGGED_VALUE
 from ...histories.fields import MESSAGES
 from ...histories.history import History
 from ...histories.values import Map, Value
@@ -28,6 +29,7 @@ from .result import InferenceResult
 _FIELD_SIGN: Final = re.compile(r"(?i)ver|rev|etag|match|generation|index|cas|zxid")
 _WRITE_SIGN: Final = re.compile(r"(?i)put|set|write|txn|store|update|insert|del|remove")
 _SWAP_SIGN: Final = re.compile(r"(?i)(?<![a-z_-])(?:swap|exchange)|get[-_]?(?:and)?[-_]?(?:set|put)")
+_CONDITION_SIGN: Final = re.compile(r"(?i)if[-_]?(?:absent|not[-_]?exists)|(?:set|put)[-_]?nx")
 _OWN_FORMS: Final = (
     (VersionedKeyValue, "revision", {"revision", "succeeded", "results", "previous", "deleted", "error"}),
     (VersionedRegister, "version", {"version", "succeeded", "previous", "deleted"}),
@@ -79,8 +81,8 @@ def _write_results(history: History) -> tuple[Codes, Codes]:
 
 
 def _may_return_previous(history: History, results: Codes, arguments: Codes) -> bool:
-    """Return whether an action is a swap, or writes return what others sent, and not all the same acknowledgement."""
-    if any(map(_SWAP_SIGN.search, history.columns.actions)):
+    """Return whether an action is a swap or a put-if-absent, or writes return what others sent and not one word."""
+    if any(_SWAP_SIGN.search(each) or _CONDITION_SIGN.search(each) for each in history.columns.actions):
         return True
     is_sent = np.isin(results, arguments)
     is_acknowledgement = len(results) > SAMPLED_RESULTS_MAX and bool((results == results[0]).all())
@@ -98,12 +100,14 @@ def _model_of_results(results: Sequence[Value], history: History) -> Model[Any] 
 
 
 def _has_version_field(history: History) -> bool:
-    """Return whether an extra field, or one inside a request or response, is named like a version or a condition."""
+    """Return whether an extra field, or one inside a request or response, is named like a version or marks a lacking value."""
     extras, indices = history.columns.extras, history.columns.index
     own = extras.values() if len(extras) <= len(indices) else [*filter(None, map(extras.get, indices.tolist()))]
     names = set(chain.from_iterable(own))
     for message in names.intersection(MESSAGES):
         names.update(chain.from_iterable(each for extra in own if isinstance(each := extra.get(message), Map)))
+    if UNLOGGED_VALUE in names:
+        return True
     if not any(map(_FIELD_SIGN.search, names)):
         return False
     from ..versioned.vocabulary import is_version_field

@@ -9,6 +9,7 @@ from typing import Any, Final, NamedTuple
 import msgspec
 
 from ...histories.event import Kind, Missing, Operation
+from ...histories.field_names import UNLOGGED_VALUE
 from ...histories.fields import extra_fields
 from ...histories.history import History
 from ...histories.values import Map, Value, identity, same
@@ -29,7 +30,7 @@ class Record(NamedTuple):
 
     def field(self, name: str) -> Value:
         """Return a field of the invocation, or else of the completion, or None if it is missing or empty."""
-        value = self.sent.get(name, self.received.get(name))
+        value = self.sent.get(name, None if plain_name(name) in words.TOKENS else self.received.get(name))
         return None if value == "" else value
 
 
@@ -45,6 +46,7 @@ class Layout(msgspec.Struct, frozen=True, kw_only=True):
         zero_is_version: Whether a present key can have version 0. Otherwise a returned 0 is an unused field.
         returns_previous: Whether a put returns the previous value.
         delete_returns_previous: Whether a delete does.
+        lacks_values: Whether the values of the writes are not logged.
         absent: The value that stands for an absent key, besides null.
     """
 
@@ -56,21 +58,36 @@ class Layout(msgspec.Struct, frozen=True, kw_only=True):
     zero_is_version: bool = False
     returns_previous: bool = False
     delete_returns_previous: bool = False
+    lacks_values: bool = False
     absent: Value = None
 
 
 def records_of(history: History) -> list[Record] | None:
     """Return the operations as records, or None if one is not a read, write or delete of a single key."""
-    if not all(plain_name(action) in words.ACTIONS for action in actions_of(history)):
-        return None
+    actions = {name: words.standard_action(name) for name in actions_of(history)}
+    if None in actions.values() and any(each.result == "STORED" for each in history.operations):  # memcached
+        actions |= {name: "put-if-absent" for name in actions if plain_name(name) == "add"}
+    has_cas = "cas" in actions.values()
     extras, records = history.columns.extras, []
     for each in history.operations:
-        action = words.ACTIONS[plain_name(each.action)]
+        if (action := actions.get(each.action, words.standard_action(each.action))) is None:
+            return None
         if action in {"get", "delete"} and each.key is None and each.argument is not None:
             return None
         sent, received = (extras.get(-1 if index is None else index) for index in (each.invocation, each.completion))
-        records.append(Record(each, action, dict(extra_fields(sent or Map())), dict(extra_fields(received or Map()))))
+        request, response = dict(extra_fields(sent or Map())), dict(extra_fields(received or Map()))
+        if action == "cas":
+            _move_tokens(response, request)
+        elif action == "get" or has_cas:
+            _move_tokens(request, response)
+        records.append(Record(each, action, request, response))
     return records
+
+
+def _move_tokens(source: dict[str, Value], target: dict[str, Value]) -> None:
+    """Move a table's one column for tokens to the request or the response, which the reader could not know."""
+    for name in [name for name in source if "." not in name and plain_name(name) in words.TOKENS]:
+        target.setdefault(name, source.pop(name))
 
 
 def version_of(value: Value, *, is_opaque: bool = False) -> Value:
@@ -85,7 +102,7 @@ def version_of(value: Value, *, is_opaque: bool = False) -> Value:
 
 
 def find_layout(history: History, records: Sequence[Record]) -> Layout | None:
-    """Return the layout, or None if the history has neither versions nor previous values, or if they are unclear."""
+    """Return the layout, or None if plain `kv` can express the history, or if its versions are unclear."""
     written = {identity(each.operation.argument) for each in records if each.action not in {"get", "delete"}}
     initial = history.header.initial
     is_zero = any(same(initial, zero) and identity(zero) not in written for zero in _GO_ZEROS)
@@ -94,6 +111,7 @@ def find_layout(history: History, records: Sequence[Record]) -> Layout | None:
         return None
     layout = Layout(
         absent=absent,
+        lacks_values=any(UNLOGGED_VALUE in each.sent for each in records),
         returns_previous=_returns_previous(records, absent),
         delete_returns_previous=_deletes_return_previous(records, written),
     )
@@ -101,9 +119,12 @@ def find_layout(history: History, records: Sequence[Record]) -> Layout | None:
     if any(_has_unclear_version(each, layout) for each in records):
         return None
     has_previous = (
-        layout.returns_previous or layout.delete_returns_previous or any(each.action == "swap" for each in records)
+        layout.returns_previous
+        or layout.delete_returns_previous
+        or any(each.action in {"swap", "put-if-absent"} for each in records)
     )
-    return layout if layout.version or layout.match or layout.mismatch or has_previous else None
+    has_unlogged = any(each.field(UNLOGGED_VALUE) for each in records)
+    return layout if layout.version or layout.match or layout.mismatch or has_previous or has_unlogged else None
 
 
 def _has_unclear_version(record: Record, layout: Layout) -> bool:
@@ -194,6 +215,8 @@ def _find_versions(history: History, records: Sequence[Record], layout: Layout) 
 def _is_condition(name: str, records: Sequence[Record]) -> bool:
     """Return whether a version that writes send is their condition, and not the version that they store."""
     writes = [each for each in records if each.action != "get" and each.sent.get(name)]
+    if plain_name(name) in words.TOKENS:
+        return bool(writes)
     answer = name.replace("request.", "response.")
     repeats = sum(each.operation.outcome is Kind.OK and each.sent[name] == each.received.get(answer) for each in writes)
     return 2 * repeats <= len(writes) and (name.startswith("request.") or len({each.sent[name] for each in writes}) > 1)

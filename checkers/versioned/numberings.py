@@ -15,6 +15,7 @@ import msgspec
 
 from ...histories.coverage import CoverageEntry
 from ...histories.event import MISSING, Missing
+from ...histories.field_names import UNLOGGED_VALUE
 from ...histories.history import History
 from ...specs.model import Model
 from ...specs.objects.versioned_kv import VersionedKeyValue
@@ -85,6 +86,9 @@ def interpret(
         )
         for action in _returning_previous(layout)
     ]
+    if any(each.field(UNLOGGED_VALUE) for each in records):
+        reason = "where the file has no value, only the presence of the key and its version are checked"
+        entries.append(CoverageEntry(kind="field", name=UNLOGGED_VALUE, treatment="interpreted", reason=reason))
     checker = RecordedChecker(layout, tuple(_meanings(records, layout, model)))
     return checker, VersionedRegister.name, tuple(entries)
 
@@ -186,6 +190,8 @@ class RecordedChecker:
             is_one_of_many = isinstance(verdict, Refuted) and len(self.meanings) > 1
             others = "; no other plausible meaning explains the history" if is_one_of_many else ""
             notes.append(f"{field} is treated as {meaning.description}{others}")
+        if self.layout.lacks_values:
+            notes.append(f"the file has no values, so only the presence of keys{field and ' and ' + field} is checked")
         refuted = [each.description for each, other in stricter if isinstance(other, Refuted)]
         if refuted:
             is_revision = words.plain_name(field) in words.REVISIONS

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Sequence
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, Final, NamedTuple, TypeAlias
 
 import msgspec
 import numpy as np
@@ -12,12 +12,16 @@ import numpy as np
 from ...histories.columnar.columns import ABSENT, CODES, Table
 from ...histories.coverage import CoverageEntry
 from ...histories.event import MISSING, Kind, Missing
+from ...histories.field_names import MAYBE, UNLOGGED_VALUE
 from ...histories.history import History
 from ...histories.values import Map, Value, freeze, same
 from . import vocabulary as words
 from .layout import Layout, Record, version_of
 
 Fields: TypeAlias = dict[str, Any]
+
+NOT_LOGGED: Final = "(not logged)"
+"""The value of every put whose value is not in the file. Two of them may have written the same."""
 
 
 class Translated(NamedTuple):
@@ -48,6 +52,16 @@ class Translator:
         }
         self._counts_deletes = deleted >= {0, 1}
         self._has_null_values = any(each.action == "put" and each.operation.argument is None for each in records)
+        self._reads_versions = any(each.action == "get" and each.received.get(layout.version) for each in records)
+        answers = [each.operation.result for each in records if each.action == "put-if-absent"]
+        self._absent_puts_acknowledge = any(map(_is_acknowledgement, answers)) and all(
+            _is_acknowledgement(each) or each in (None, MISSING, "NOT_STORED") for each in answers
+        )
+        self._absent_puts_count = all(
+            each.operation.result in (0, 1)
+            for each in records
+            if each.action == "put-if-absent" and each.operation.outcome is Kind.OK
+        )
 
     def translate(self) -> list[Translated]:
         """Return all operations."""
@@ -74,21 +88,29 @@ class Translator:
         if record.action == "cas" and not argument and isinstance(pair := operation.argument, tuple) and len(pair) == 2:
             argument |= {"if_value": self._value(pair[0]), "value": pair[1]}
         elif action == "put":
-            argument["value"] = operation.argument
+            argument["value"] = NOT_LOGGED if record.field(UNLOGGED_VALUE) else operation.argument
         if operation.outcome is not Kind.OK:
             result = self._refusal(record, argument)
             return Translated(action, argument, operation.outcome if result is None else Kind.OK, result)
-        result = self._result(record)
+        result = self._result(record, is_conditional=bool(argument.keys() - {"value"}))
         version = (
             None if sent_in_version else version_of(record.received.get(layout.version), is_opaque=layout.is_opaque)
         )
         is_recorded = version is not None and (version != 0 or layout.zero_is_version)
-        if action == "get" and result["value"] is None and is_recorded and self._has_null_values:
-            del result["value"]
-            result["exists"] = True
+        if action == "get" and result["value"] is None:
+            result = self._empty_read(record, has_version=is_recorded)
         if is_recorded and result.get("succeeded", True) and not (version == 0 and result.get("value", 0) is None):
             result["version"] = version
         return Translated(action, argument, Kind.OK, result)
+
+    def _empty_read(self, record: Record, *, has_version: bool) -> Fields:
+        """Return what a read without a value shows: that the key is absent, that it is present, or nothing."""
+        mark = record.field(UNLOGGED_VALUE)
+        if mark == MAYBE and (not self._reads_versions or words.plain_name(self._layout.version) in words.REVISIONS):
+            self.unclear[record.operation.action] += 1
+            return {"succeeded": True}
+        is_null = has_version and self._has_null_values and not self._layout.lacks_values
+        return {"exists": True} if mark is True or (mark and has_version) or is_null else {"value": None}
 
     def _conditions(self, record: Record, match: str) -> Fields:
         layout, conditions = self._layout, Fields()
@@ -126,11 +148,17 @@ class Translator:
         self.refusals.update([error] * (result is not None))
         return result
 
-    def _result(self, record: Record) -> Fields:
+    def _result(self, record: Record, *, is_conditional: bool) -> Fields:
         operation, action = record.operation, record.action
         value = None if isinstance(operation.result, Missing) else self._value(operation.result)
         if action == "get":
             return {"value": value}
+        if is_conditional and value in ("EXISTS", "NOT_STORED", "NOT_FOUND"):  # memcached
+            return {"succeeded": False} | ({} if value == "NOT_STORED" else {"exists": value == "EXISTS"})
+        if action == "delete" and value in ("DELETED", "NOT_FOUND"):
+            return {"deleted": int(value == "DELETED")}
+        if action == "put-if-absent" and (self._absent_puts_count or self._absent_puts_acknowledge):
+            value = bool(value)
         is_flag = isinstance(value, bool)
         if action == "swap" or (action == "put" and self._layout.returns_previous):
             return {"previous": value}
@@ -139,16 +167,21 @@ class Translator:
         if action == "delete" and self._layout.delete_returns_previous:
             return {"previous": value}
         if action == "delete" and value in {0, 1}:
+            if is_conditional and not value and self._counts_deletes:
+                return {"succeeded": False}
             return {"deleted": int(bool(value))} if self._counts_deletes else {}
         if is_flag and (action != "put" or self._layout.match or self._layout.mismatch):
             return {} if value else {"succeeded": False}
-        is_word = isinstance(value, str) and value.lower() in words.ACKNOWLEDGEMENTS
-        if not (value is None or value is True or is_word or same(value, operation.argument)):
+        if not (value is None or value is True or _is_acknowledgement(value) or same(value, operation.argument)):
             self.unclear[operation.action] += 1
         return {}
 
     def _value(self, value: Value) -> Value:
         return None if same(value, self._layout.absent) else value
+
+
+def _is_acknowledgement(result: Value | Missing) -> bool:
+    return isinstance(result, str) and result.lower() in words.ACKNOWLEDGEMENTS
 
 
 def register_form(each: Translated) -> tuple[Value, Value]:

@@ -13,17 +13,23 @@ from typing import Final
 ACTIONS: Final[Mapping[str, str]] = {
     name: action
     for action, names in {
-        "get": "get read load fetch lookup getobject getitem",
-        "put": "put set write store update upsert save create insert putobject putitem",
+        "get": "get gets read r load fetch lookup query retrieve select find findone download hget head stat",
+        "put": "put set write store update upsert save create insert w hset upload insertone updateone",
         "swap": "swap exchange getset getandset getandput",
-        "put-if-absent": "putifabsent",
+        "put-if-absent": "putifabsent setifabsent setnx hsetnx putnx createifabsent insertifabsent putifnotexists "
+        "setifnotexists",
         "cas": "cas compareandset compareandswap conditionalput",
-        "delete": "delete del remove deleteobject deleteitem",
+        "delete": "delete del remove unset erase unlink hdel deleteone",
     }.items()
     for name in names.split()
 }
 
-TAGS: Final = ("etag", "newetag", "versionid", "casid", "casunique")
+_NOUN: Final = re.compile(r"(?:object|item|key|value|entry|register|row|record|document|doc|blob)$")
+
+TOKENS: Final = ("cas", "castoken", "casid", "casunique")
+"""Fields that hold both the tag that a read returns and the tag that a write requires, as in memcached."""
+
+TAGS: Final = ("etag", "newetag", "versionid", *TOKENS)
 """Fields whose values are opaque, even if they are numbers."""
 
 KEY_VERSIONS: Final = ("modrevision", "modifiedindex", "modifyindex", "version", "newversion", "ver", "generation")
@@ -45,8 +51,12 @@ LAB_ERRORS: Final = frozenset({"ErrVersion", "ErrNoKey", "ErrMaybe"})
 
 MISMATCH_ERROR: Final = re.compile(
     r"(?i)\b412\b|precondition|errversion|bad.?version|(?:version|revision|etag).?(?:mismatch|conflict)|conditionalcheck"
+    r"|^exists$|^not.?stored$|\w:0$"
 )
-"""An error that shows that a condition did not hold. 409 does not: S3 returns it for a race with another write."""
+"""An error, or a count of no rows, that shows that a condition did not hold.
+
+409 does not: S3 returns it for a race with another write.
+"""
 
 NOT_MODIFIED_ERROR: Final = re.compile(r"(?i)\b304\b|not.?modified")
 ABSENCE_ERROR: Final = re.compile(r"(?i)\b404\b|errnokey|not.?found|no.?such.?key")
@@ -57,6 +67,12 @@ ACKNOWLEDGEMENTS: Final = frozenset({"", "ok", "success", "done", "stored", "cre
 def plain_name(name: str) -> str:
     """Return a name without its qualifier and separators, in lowercase: `request.If-Match` becomes `ifmatch`."""
     return re.sub(r"[^a-z]", "", re.split(r"[.:/]", name)[-1].lower())
+
+
+def standard_action(name: str) -> str | None:
+    """Return the action that a recorded name such as `select` or `s3.PutObject` stands for, or None."""
+    plain = plain_name(name)
+    return ACTIONS.get(plain) or ACTIONS.get(_NOUN.sub("", plain))
 
 
 def is_version_field(name: str) -> bool:

@@ -18,6 +18,7 @@ from ..columnar.pages import PageBuffer, Paged, PageList
 from ..coverage import CoverageEntry
 from ..errors import LimitExceeded, MalformedHistory
 from ..event import MISSING, NOTHING, Event, Kind, Missing, Process, fields_of, may_be_client
+from ..field_names import plain_name
 from ..header import EMPTY_HEADER, Header
 from ..io.sources import Limits, Source
 from ..outcomes.words import Meaning, is_mismatch, parse_overrides
@@ -104,6 +105,7 @@ class PartialHistory:
         pairs: Whether client values are `[key value]` pairs; None to infer it from the events.
         anonymous: Whether the events have no process field.
         columns: The user's column names, by role.
+        actions: The user's standard names of actions, which determine how their rows are read.
         dates: Whether the day or the month comes first in dates such as 1/3/2026, if the user specified it.
         uses_index: Whether events are sorted by their `index` field, if they have one, instead of by line.
         time_origin: The origin that is subtracted from all timestamps.
@@ -118,6 +120,7 @@ class PartialHistory:
         columns: Mapping[str, str] = MappingProxyType({}),
     ) -> None:
         self.limits, self.lenient, self.failed_cas, self.columns = limits, lenient, failed_cas, columns
+        self.actions: Mapping[str, str] = {}
         self.dates: DateOrder | None = None
         self.header: Header = EMPTY_HEADER
         self.notes: list[str] = []
@@ -134,6 +137,13 @@ class PartialHistory:
 
     def __len__(self) -> int:
         return len(self._lines)
+
+    def standard_action(self, action: str) -> str:
+        """Return the name that the user gave to an action, or else its own."""
+        plain = plain_name(action)
+        mapped = (target for name, target in self.actions.items() if plain_name(name) == plain)
+        target = self.actions.get(action) or next(mapped, action)
+        return action if target == "ignore" else target
 
     def set_outcomes(self, outcomes: Mapping[str, str]) -> None:
         """Set the meanings that the user gave to outcome words.

@@ -39,6 +39,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     nil_read: NilRead = "absent"
     columns: Mapping[str, str] = {}
     outcomes: Mapping[str, str] = {}
+    actions: Mapping[str, str] = {}
     order: Order | None = None
     clock_error_ns: int | None = None
     encoding: str | None = None
@@ -71,7 +72,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
 
     def _configure(self, draft: D) -> D:
         draft.lenient, draft.failed_cas, draft.columns = self.lenient, self.failed_cas, self.columns
-        draft.uses_index, draft.dates = self.order != "lines", self.dates
+        draft.uses_index, draft.dates, draft.actions = self.order != "lines", self.dates, self.actions
         draft.set_outcomes(self.outcomes)
         return draft
 

@@ -17,14 +17,32 @@ READ_ACTIONS: Final = vocabulary("read get r load fetch lookup query retrieve")
 OBSERVERS: Final = frozenset({"read", "take"})
 """The classes of actions that return null if they find nothing."""
 
-_READS: Final = READ_ACTIONS | vocabulary("select find hget download")
+_READS: Final = READ_ACTIONS | vocabulary("select find hget download gets head stat")
 _TAKES: Final = vocabulary("dequeue deq pop poll take peek lpop rpop consume receive recv")
-_WRITES: Final = vocabulary(
-    "write w put set store save update insert upsert post patch upload create append hset add sub inc incr increment "
-    "dec decr decrement enqueue enq push broadcast"
-)
+_STORES: Final = vocabulary("write w put set store save update insert upsert post patch upload create hset")
+_WRITES: Final = _STORES | vocabulary("append add sub inc incr increment dec decr decrement enqueue enq push broadcast")
 _DELETES: Final = vocabulary("delete del remove unset erase clear")
 _NOT_PLAIN: Final = vocabulary("and or if nx lock unlock")
+
+
+def shows_only_presence(action: str) -> bool:
+    """Return whether the action is a read that returns no value, such as HTTP's HEAD."""
+    return _words_of(action)[0] in {"head", "stat"}
+
+
+@lru_cache(maxsize=4096)
+def stores_value(action: str) -> bool:
+    """Return whether the action is a write that replaces the value of a key."""
+    return classify_action(action) == "write" and _words_of(action)[0] in _STORES
+
+
+def needs_value(action: str) -> bool:
+    """Return whether the action is an update that usually has an argument."""
+    return classify_action(action) in {"write", "swap"} and not _words_of(action)[0].startswith(("inc", "dec"))
+
+
+def _words_of(action: str) -> list[str]:
+    return split_words(re.split(r"[.:/]", action.strip().partition(" ")[0].strip(".:/"))[-1]) or [""]
 
 
 @lru_cache(maxsize=4096)
@@ -32,7 +50,7 @@ def classify_action(action: str) -> ActionClass:
     """Return the class of an action such as `get`, `kv.GetItem` or `PUT /objects/7`."""
     if re.search(r"cas\b|compare|cmpxchg|test.?and.?set|replace", action, re.IGNORECASE):
         return "swap"
-    verb, *rest = split_words(re.split(r"[.:/]", action.strip().partition(" ")[0].strip(".:/"))[-1]) or [""]
+    verb, *rest = _words_of(action)
     if _NOT_PLAIN.intersection(rest):
         return "other"
     if verb in _READS:

@@ -99,6 +99,8 @@ SUCCESS: Final = Decision(Kind.OK)
 def decide(signals: Sequence[Signal], action: ActionClass, overrides: Mapping[str, Meaning]) -> Decision:
     """Return the outcome that the signals of a completed operation report. `overrides` are the user's meanings."""
     readings = [reading for signal in signals if (reading := _read(signal, action, overrides))]
+    if count_in(signals):  # an update that matched a row may have modified none, because the value was the same
+        readings = [each for each in readings if each.signal.role != "count"]
     if any(each.signal.role != "span" for each in readings):  # attributes are more specific than the status of a span
         readings = [each for each in readings if each.signal.role != "span" or each.meaning != "ok"]
     if any(each.meaning == "ok" for each in readings):  # a success may have a reason too, such as "cache hit"
@@ -137,6 +139,19 @@ def presence_in(signals: Sequence[Signal]) -> tuple[str, bool] | None:
     return None
 
 
+def count_in(signals: Sequence[Signal]) -> int | None:
+    """Return the highest number of affected rows that a field reports, or None if there is none."""
+    words = (word_of(value).removesuffix(".0") for role, _, value in signals if role == "count")
+    return max((int(word) for word in words if word.isdecimal() and len(word) < 20), default=None)
+
+
+def reports_presence(signals: Sequence[Signal]) -> bool:
+    """Return whether the fields of a successful read say that it found something, and not only that it succeeded."""
+    words = (word_of(value) for role, _, value in signals if role == "status")
+    is_found = any(code_in(word) in {"200", "203"} or word.lower() in {"found", "hit"} for word in words)
+    return is_found or (presence_in(signals) or ("", False))[1]
+
+
 def is_outcome_word(result: Value, overrides: Mapping[str, Meaning]) -> bool:
     """Return whether a value in a result column is a word such as `timeout`, which stands in place of a result."""
     if not isinstance(result, str):
@@ -155,7 +170,13 @@ def _read(signal: Signal, action: ActionClass, overrides: Mapping[str, Meaning])
     word = "" if value is None else word_of(value)
     truth = _TRUTH.get(word.lower())
     name, meaning = name_of(word), None
-    if role in _FLAGS and truth is not None:
+    if role == "count":
+        if action in {*OBSERVERS, "delete"} or count_in([signal]) != 0:
+            return None  # the count of a delete is its result
+        name, meaning = f"{field}:0", "conflict"
+    elif role == "status" and word == "EXISTS" and action in {"swap", "write"}:  # memcached
+        meaning = "conflict"
+    elif role in _FLAGS and truth is not None:
         name, meaning = f"{field}:{str(truth).lower()}", _FLAGS[role][truth]
         if meaning == "absent" and action not in OBSERVERS:
             return None  # for other actions this is a result, and not an outcome
@@ -187,7 +208,7 @@ def _precedence(reading: _Reading) -> tuple[bool, float]:
     order: tuple[Meaning | None, ...] = ("info", "conflict", "absent", "fail", None, "error", "ok")
     if reading.is_given and reading.meaning == "ok":  # it overrules a general error, but not a specific one
         return True, order.index("error") - 0.5
-    if reading.signal.role == "found" and not reading.is_given:  # it is also false if the request failed
+    if reading.signal.role in {"found", "count"} and not reading.is_given:  # it is also zero if the request failed
         return True, order.index("error") + 0.5
     return not reading.is_given, order.index(reading.meaning)
 
@@ -220,4 +241,4 @@ def _error(chosen: _Reading, readings: Sequence[_Reading]) -> Value:
         chosen = next((each for each in readings if each.signal.role == "error"), chosen)
     if chosen.signal.role != "error" and chosen.name.lower() in {"fail", "info", "false"}:
         return None
-    return chosen.name if chosen.signal.role in _FLAGS and ":" in chosen.name else chosen.signal.value
+    return chosen.name if chosen.signal.role in {*_FLAGS, "count"} and ":" in chosen.name else chosen.signal.value

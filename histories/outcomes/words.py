@@ -73,8 +73,9 @@ def word_of(value: Value) -> str:
     if isinstance(value, tuple) and value:
         return word_of(value[0])
     if isinstance(value, Map):
-        fields = {name.lower(): each for name, each in value.items()}
-        words = [word_of(fields[name]) for name in ("code", "type", "error", "message", "msg") if fields.get(name)]
+        fields = {name.lower().replace("_", ""): each for name, each in value.items()}
+        names = ("code", "statuscode", "type", "error", "message", "msg")
+        words = [word_of(fields[name]) for name in names if fields.get(name)]
         return next((word for word in words if meaning_of(word)), words[-1] if words else to_json(value))
     return value.strip() if isinstance(value, str) else to_json(value)
 

@@ -40,6 +40,26 @@ def read_objects(source: Source, draft: PartialHistory) -> Iterator[tuple[int, d
         yield from _ObjectStream(source, draft)
 
 
+def read_objects_with_text(source: Source, draft: PartialHistory) -> Iterator[tuple[int, dict[str, Any], str]]:
+    """Like `read_objects`, but also yield the text of each object. It is empty if the file has one object per line."""
+    if _is_object(_first_line(source)):
+        yield from ((line, fields, "") for line, fields in read_objects(source, draft))
+    else:
+        stream = _ObjectStream(source, draft)
+        yield from ((line, fields, stream.last_text()) for line, fields in stream)
+
+
+def lines_of_elements(text: str, field: str, first_line: int) -> Iterator[int]:
+    """Yield the line of each element of the arrays called `field` in `text`, which is valid JSON."""
+    opening, line, counted, at = re.compile(rf'(?<!\\)"{field}"\s*:\s*\['), first_line, 0, 0
+    while match := opening.search(text, at):
+        at = match.end()
+        while (gap := _BETWEEN.match(text, at)) and text[gap.end()] != "]":
+            line, counted = line + text.count("\n", counted, gap.end()), gap.end()
+            yield line
+            at = _JSON.raw_decode(text, counted)[1]
+
+
 def _first_line(source: Source) -> bytes:
     """Return the whole first line if it may be an object, or else its start."""
     size, head = HEAD_BYTES, source.head()
@@ -76,6 +96,11 @@ class _ObjectStream:
     def __init__(self, source: Source, draft: PartialHistory) -> None:
         self._source, self._draft, self._pieces = source, draft, source.pieces()
         self._text, self._at, self._line = "", 0, source.number + 1
+        self._last_start = 0
+
+    def last_text(self) -> str:
+        """Return the text of the object that was just yielded."""
+        return self._text[self._last_start : self._at]
 
     def __iter__(self) -> Iterator[tuple[int, dict[str, Any]]]:
         self._skip()
@@ -131,6 +156,7 @@ class _ObjectStream:
                 ) from error
             except ValueError as error:
                 raise MalformedHistory("a number has far too many digits", line=self._line) from error
+            self._last_start = self._at
             self._advance_to(end)
             return value
 

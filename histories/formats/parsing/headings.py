@@ -6,11 +6,12 @@ Matching ignores case and word separators (`startTime`, `Start Time`, `start_tim
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final
 
 from ...errors import MalformedHistory, UsageError
-from ...field_names import MESSAGES, SignalRole, field_role, is_container, signal_role
+from ...field_names import MESSAGES, SignalRole, field_role, is_container, is_scope, may_hold_data, signal_role
 from ...field_names import plain_name as _normalize
 from ...field_names import split_words as _words
 
@@ -47,6 +48,12 @@ _NAMES_BY_ROLE: Final[Mapping[str, tuple[str, ...]]] = {
     "node": ("node", "server", "replica", "host", "endpoint", "server address"),
 }  # fmt: skip
 """The common column names for each role, most specific first. `type` is the event type, or else the action."""
+
+_FALLBACK_NAMES: Final[Mapping[str, tuple[str, ...]]] = {
+    "value": ("request body", "body", "content", "contents", "data", "document", "blob", "text"),
+    "result": ("response body", "response data", "response value"),
+}
+"""Names that give a column a role only if no column has a common name for it."""
 
 _EVENT_ROLES: Final = (
     "process",
@@ -101,6 +108,8 @@ class Headings:
         names: All column names, as written in the table.
         indices: The column index for each role.
         units: For each time role, the unit given in the column's name.
+        key_parts: The roles in `indices` of the columns that together are the key, as in `key=bucket+key`.
+        candidates: The name of each ignored column that may hold what no column was found for, by its role in `indices`.
         signals: The kind of report and the name of each column that reports the outcome, by its role in `indices`.
         extras: The name of each other column that is kept since it may matter, by its role in `indices`.
         ignored: The names of the remaining columns.
@@ -116,7 +125,11 @@ class Headings:
             _normalize(name.rpartition(".")[2]) if "." in name else "" for name in names
         )
         self.units: dict[str, str] = {}
-        self.indices = {role: self._index_of(name) for role, name in by_role(requested).items()}
+        chosen = by_role(requested)
+        parts = self._places_of_key(chosen.pop("key")) if "key" in chosen else []
+        self.key_parts = [*(f"key {number}" for number in range(1, len(parts))), "key"]
+        self.indices = {role: self._index_of(name) for role, name in chosen.items()}
+        self.indices.update(zip(self.key_parts, parts, strict=False))
         given = dict(self.indices)
         has_type, *has_times = (
             role in given or self._find(role, given.values()) is not None
@@ -124,11 +137,14 @@ class Headings:
         )
         self.has_operation_rows = sum(has_times) > 1 or (any(has_times) and not has_type)
         roles = _OPERATION_ROLES if self.has_operation_rows else _EVENT_ROLES
-        self.indices = {role: place for role, place in given.items() if role in roles}
+        self.indices = {role: place for role, place in given.items() if role in {*roles, *self.key_parts}}
         for role in roles:
             if role == "status" and not self.has_operation_rows:
                 continue  # events have a type, so a column such as `state` is probably about something else
             if role not in self.indices and (index := self._find(role, self.indices.values())) is not None:
+                self.indices[role] = index
+        for role, fallbacks in _FALLBACK_NAMES.items():
+            if role not in self.indices and (index := self._find(role, self.indices.values(), fallbacks)) is not None:
                 self.indices[role] = index
         for role in TIME_ROLES & self.indices.keys():
             if unit := _unit(self._words[self.indices[role]]):
@@ -136,7 +152,15 @@ class Headings:
         self.signals: dict[str, tuple[SignalRole, str]] = {}
         self.extras: dict[str, str] = {}
         self.ignored: list[str] = []
+        self.candidates: dict[str, str] = {}
         self._assign_other_columns()
+
+    def _places_of_key(self, name: str) -> list[int]:
+        """Return the columns that the user named as the key. In `bucket+key`, `key` is the one that would be found."""
+        if "+" not in name or name in map(str.strip, self.names):
+            return [self._index_of(name)]
+        found = self._find("key", ())
+        return [found if part == "key" and found is not None else self._index_of(part) for part in name.split("+")]
 
     def _assign_other_columns(self) -> None:
         """Find the columns that report outcomes, and sort those without a standard role into extra and ignored ones."""
@@ -163,7 +187,9 @@ class Headings:
                 self.extras[role] = name
             elif name != SIGNALS:
                 self.ignored.append(name)
-                continue
+                if not (may_hold_data(name) and self.has_operation_rows and _normalize(name) not in _ROW_LABELS):
+                    continue
+                self.candidates[role] = name
             self.indices[role] = place
 
     @property
@@ -188,6 +214,12 @@ class Headings:
     def missing_column_error(self) -> MalformedHistory:
         """Return the error for the missing column, with suggested names."""
         missing = self.missing or "action"
+        if missing == "start" and "duration" in self.indices and (place := self._find("time", ())) is not None:
+            name = shlex.quote(self.names[place].strip())
+            return MalformedHistory(
+                f"the column {name} may hold the start or the end of each operation",
+                hint=f"Pass --columns start={name} or --columns end={name}",
+            )
         common = ", ".join(_NAMES_BY_ROLE[missing][:4])
         return MalformedHistory(
             f"no column found for {_ROLE_DESCRIPTIONS[missing]}",
@@ -195,13 +227,13 @@ class Headings:
             f"the columns are {', '.join(name.strip() for name in self.names if name.strip())}",
         )
 
-    def _find(self, role: str, taken: Collection[int]) -> int | None:
-        """Return the first column not in `taken` that has a common name for the role."""
+    def _find(self, role: str, taken: Collection[int], names: Sequence[str] = ()) -> int | None:
+        """Return the first column not in `taken` that has a common name for the role, or one of `names`."""
         lookups = [self._by_name, self._by_last_component]
         if role in TIME_ROLES:
             lookups.insert(1, self._by_name_without_unit)
         for lookup in lookups:
-            for common in _NAMES_BY_ROLE[role]:
+            for common in names or _NAMES_BY_ROLE[role]:
                 place = lookup.get(common.replace(" ", ""))
                 if place is not None and place not in taken:
                     return place
@@ -211,6 +243,8 @@ class Headings:
         matches = [place for place, each in enumerate(self.names) if each.strip() == name]
         if not matches and _normalize(name) in self._by_name:
             matches = [self._by_name[_normalize(name)]]
+        if not matches and name.startswith("attributes."):  # the attributes of a span are columns of their own
+            matches = [place for place, each in enumerate(self.names) if f"attributes.{each}" == name]
         if not matches and name.isdecimal() and 0 < int(name) <= len(self.names):
             matches = [int(name) - 1]
         if not matches:
@@ -222,7 +256,8 @@ class Headings:
 def _may_matter(name: str) -> bool:
     """Return whether a column without a standard role is kept."""
     is_in_message = name.partition(".")[0] in MESSAGES
-    return is_in_message or field_role(name) is not None or is_container(name) or _normalize(name) in _KEPT
+    is_kept = is_container(name) or is_scope(name) or _normalize(name) in _KEPT
+    return is_in_message or field_role(name) is not None or is_kept
 
 
 def by_role(requested: Mapping[str, str]) -> dict[str, str]:

@@ -10,6 +10,7 @@ import msgspec
 
 from ..parsing.dates import DateOrder
 from ..parsing.headings import TIME_ROLES, Headings
+from .survey import Survey
 from .time_columns import TimeColumns
 
 Cells: TypeAlias = list[Any]
@@ -56,6 +57,11 @@ class ColumnTable:
         """The timestamp parsers of the time columns."""
         roles = ("start", "end") if self.headings.has_operation_rows else ("time",)
         return TimeColumns(self.headings, roles, self._columns, self._dates)
+
+    @cached_property
+    def survey(self) -> Survey:
+        """The facts about whole columns."""
+        return Survey(self.headings, lambda: (rows.columns for rows in self._parts()))
 
     def _columns(self) -> Iterator[Mapping[str, Cells]]:
         return (rows.columns for rows in self.batches())

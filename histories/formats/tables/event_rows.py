@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from ...errors import MalformedHistory
 from ...event import MISSING, Kind
-from ...field_names import signal_role
+from ...field_names import UNLOGGED_VALUE, signal_role
 from ...outcomes.actions import classify_action
 from ...outcomes.decision import SUCCESS, Signal
 from ...outcomes.words import key_of, meaning_of
@@ -23,6 +23,7 @@ from .column_table import Cells, ColumnTable, RowBatch
 from .extra_columns import extra_cells, extra_column
 from .outcome_columns import OutcomeColumns
 from .row_reader import RowReader, error_or_none, unless_missing
+from .unlogged_values import lacks_value_columns, mark_events
 
 _EXPLICIT: Final = {str(kind): kind for kind in Kind}
 
@@ -36,7 +37,11 @@ def add_events(rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> Non
     extras = defaultdict[int, dict[str, Value]](dict)
     for row, name, cell in extra_cells(reader):
         extras[row][name] = cell
-    for row in _resolve_types(reader, draft, kind, action, error, extras):
+    absent = _resolve_types(reader, draft, kind, action, error, extras)
+    marks = dict(mark_events(reader, draft, kind, action) if lacks_value_columns(table) else ())
+    for row in marks.keys() - absent:
+        extras[row][UNLOGGED_VALUE] = marks[row]
+    for row in absent:
         reader.set_aside(row, "result", result[row], "the read found nothing")
         value[row], result[row] = None, MISSING
     empty_results = {"read"} if table.is_text else {"read", "take"}  # only text tells null from no value
@@ -57,7 +62,7 @@ def add_events(rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> Non
         "time": columns.times("time")[0],
         "error": error,
         **({"extra": extra_column(extras, columns.size)} if extras else {}),
-        **reader.common(action),
+        **reader.common(),
     }
     valid = [row for row in range(columns.size) if row not in columns.invalid_rows]
     if len(valid) < columns.size:

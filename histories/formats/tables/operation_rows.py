@@ -10,7 +10,7 @@ from typing import Any, Final
 from ...coverage import CoverageEntry
 from ...errors import MalformedHistory
 from ...event import MISSING, Kind
-from ...field_names import VALUE_AS_RESULT
+from ...field_names import UNLOGGED_VALUE, VALUE_AS_RESULT
 from ...outcomes.actions import classify_action
 from ...outcomes.decision import is_outcome_word
 from ...outcomes.words import Meaning
@@ -21,6 +21,7 @@ from .extra_columns import extra_cells, extra_column, is_in_request
 from .operation_sink import OperationSink
 from .outcome_columns import OutcomeColumns
 from .row_reader import RowReader
+from .unlogged_values import UnloggedValues
 
 _SAME_CLOCK_HINT: Final = "Both times must use the same clock and unit"
 _VALUE_AS_RESULT: Final = CoverageEntry(
@@ -97,7 +98,8 @@ class _OperationBatch:
     def __init__(self, rows: RowBatch, table: ColumnTable, draft: PartialHistory, before: int) -> None:
         self._rows, self._draft, self._first_row = rows, draft, before
         self._reader = RowReader(rows, table, draft)
-        self._columns = self._reader.columns
+        self._columns, self._survey = self._reader.columns, table.survey
+        self._unlogged = UnloggedValues(table, draft)
         self.salvaged: list[int] = []
 
     @property
@@ -137,7 +139,7 @@ class _OperationBatch:
             "end": end,
             "error": error,
             **self._extras(end),
-            **reader.common(action),
+            **reader.common(),
         }
         self.salvaged = [row for row in self.salvaged if row not in columns.invalid_rows]
         return fields
@@ -164,7 +166,9 @@ class _OperationBatch:
                     argument[row] = MISSING
             elif row in words:
                 result[row] = MISSING
+        fields.place_counts(action, result, outcome)
         fields.place_presence(action, result, outcome)
+        self._unlogged.find(reader, fields, action, decisions)
         self._place_results(action, argument, result, outcome)
         return outcome, error
 
@@ -205,16 +209,21 @@ class _OperationBatch:
 
     def _extras(self, end: Cells) -> dict[str, Any]:
         """Return the extra fields of the invocations and of the completions, if the table can have any."""
-        if not self._reader.headings.extras and "expected" not in self._rows.columns:
+        constant = self._survey.constant_scopes
+        has_extras = self._reader.headings.extras.keys() - constant or "expected" in self._rows.columns
+        if not has_extras and not self._unlogged.actions:
             return {}
         requests, responses = defaultdict[int, dict[str, Value]](dict), defaultdict[int, dict[str, Value]](dict)
-        for row, name, value in extra_cells(self._reader):
+        for row, name, value in extra_cells(self._reader, without=constant):
             if is_in_request(name):
                 requests[row][name] = value
             elif end[row] is not None:
                 responses[row][name] = value
             else:
                 self._reader.set_aside_cell(row, name, value, "the operation has no end")
+        for extras, marks in ((requests, self._unlogged.writes), (responses, self._unlogged.reads)):
+            for row, mark in marks.items():
+                extras[row][UNLOGGED_VALUE] = mark
         size = self._columns.size
         return {"request": extra_column(requests, size), "response": extra_column(responses, size)}
 

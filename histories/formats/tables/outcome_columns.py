@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, Final
@@ -9,7 +10,7 @@ from typing import Any, Final
 from ...coverage import CoverageEntry
 from ...event import MISSING, Kind, Missing
 from ...outcomes.actions import OBSERVERS, ActionClass, classify_action
-from ...outcomes.decision import SUCCESS, Decision, Signal, decide, is_outcome_word, presence_in
+from ...outcomes.decision import SUCCESS, Decision, Signal, count_in, decide, is_outcome_word, presence_in
 from ...values import Value, identities
 from ..codec import PartialHistory
 from ..parsing.headings import SIGNALS
@@ -42,6 +43,7 @@ class OutcomeColumns:
         """Return the decision for each of `rows` about which a field says something. `more` has a further field."""
         if not self._columns and not self._decoded:
             rows = [row for row in rows if row in more] if more else ()
+        self._drop_unused_counts(action)
         columns = [cells for _, _, cells in self._columns]
         keys = [*zip(action, *map(identities, map(tuple, columns)), *filter(None, [self._decoded]), strict=True)]
         decisions, known, counts = dict[int, Decision](), dict[Any, tuple[int, Decision]](), Counter[Any]()
@@ -57,6 +59,23 @@ class OutcomeColumns:
             if decision.entry is not None:
                 self._draft.tally.add(decision.entry, self._lines[row], count=counts[key])
         return decisions
+
+    def _drop_unused_counts(self, action: Cells) -> None:
+        """Empty the numbers of matched or modified rows for an insert or upsert, which may take effect without any."""
+        for role, name, cells in self._columns:
+            if role == "count" and re.search(r"(?i)match|modif|delet|remov", name):
+                for row, each in enumerate(action):
+                    is_other = "delet" in name.lower() and classify_action(each or "") != "delete"
+                    if cells[row] == 0 and (is_other or re.search(r"(?i)insert|upsert|create", each or "")):
+                        cells[row] = MISSING
+
+    def place_counts(self, action: Cells, result: Cells, outcome: Sequence[Kind]) -> None:
+        """Make the number of affected rows the result of a delete, if that has no other."""
+        has_counts = self._decoded or any(role == "count" for role, _, _ in self._columns)
+        for row, name in enumerate(action if has_counts else ()):
+            is_open = outcome[row] is Kind.OK and classify_action(name or "") == "delete"
+            if is_open and result[row] in (MISSING, "") and (count := count_in(self.signals(row))) is not None:
+                result[row] = count
 
     def unfinished(self, row: int) -> Decision:
         """Return the decision for an operation without an end time."""

@@ -21,16 +21,23 @@ class RowReader:
         rows: The raw rows.
         columns: The parser of their columns.
         headings: The roles of the columns.
+        recorded_actions: The actions as the table spells them, once `action` has been called.
         unplaced: The row, column name and value of each expected value of an action that is no compare-and-set.
     """
 
     def __init__(self, rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> None:
         self.rows, self.columns = rows, ColumnParser(rows, table, draft)
         self.headings, self._is_text, self._draft = table.headings, table.is_text, draft
+        self.recorded_actions: Cells = []
         self.unplaced: list[tuple[int, str, Value]] = []
 
     def action(self) -> Cells:
-        return self.columns.read("action", self._word)
+        """Return each row's action, under the user's standard name if there is one. `common` gives the recorded one."""
+        self.recorded_actions = recorded = self.columns.read("action", self._word)
+        if not self._draft.actions:
+            return recorded
+        names = {name: name and self._draft.standard_action(name) for name in dict.fromkeys(recorded)}
+        return [names[name] for name in recorded]
 
     def arguments(self, action: Cells) -> Cells:
         """Return each row's argument. For a compare-and-set with two value columns, it is the pair (expected, new)."""
@@ -62,14 +69,22 @@ class RowReader:
     def processes(self) -> Cells:
         return self.columns.read("process", _process)
 
-    def common(self, action: Cells) -> dict[str, Cells]:
+    def common(self) -> dict[str, Cells]:
         """Return the action, key, session and node columns."""
         return {
-            "action": action,
-            "key": [unless_missing(key) for key in self.columns.values("key")],
+            "action": self.recorded_actions,
+            "key": self._keys(),
             "session": self.columns.read("session", _process, None),
             "node": self.columns.read("node", self._word, None),
         }
+
+    def _keys(self) -> Cells:
+        """Return the keys. One of several columns is a tuple; a completion may leave its last column empty."""
+        parts = [[unless_missing(cell) for cell in self.columns.values(role)] for role in self.headings.key_parts]
+        if len(parts) == 1:
+            return parts[0]
+        decisive = slice(None) if self.headings.has_operation_rows else slice(-1, None)
+        return [None if all(part is None for part in key[decisive]) else key for key in zip(*parts, strict=True)]
 
     def _word(self, cell: Any) -> str:
         return parse_word(str(cell)) if self._is_text else str(cell).strip()

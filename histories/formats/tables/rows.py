@@ -22,4 +22,4 @@ def add_table(table: ColumnTable, draft: PartialHistory) -> None:
     else:
         for rows in table.batches():
             add_events(rows, table, draft)
-    account_for_columns(table.headings, draft)
+    account_for_columns(table, draft)
