@@ -52,6 +52,7 @@ _MAP_ACTIONS: Final = "if --actions NAME=get|put|delete can describe every actio
 _REMEDIES: Final = {
     "condition": _MAP_ACTIONS,
     "version": _MAP_ACTIONS,
+    "response": "if it is the result of its action, pass --columns result={name}",
     "unlogged": "if a column holds it, pass --columns value=NAME",
     "scope": "if it is, pass --columns key={name}+key",
 }

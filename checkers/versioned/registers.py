@@ -111,16 +111,16 @@ class RegisterChecker:
         that rise by any amount.
         """
         check = partial(Linearizable, steps_max=self.steps_max, outside=self.outside)
-        exact = (
-            self.model.with_known_start()
-            if self.outside == "nothing" and not history.header.initial_by_key
-            else self.model
-        )
+        exact, increasing = self.model, self.model.with_numbering("increasing")
+        if self.outside != "nothing":
+            exact, increasing = exact.with_unknown_start(), increasing.with_unknown_start()
+        elif not history.header.initial_by_key:
+            exact = exact.with_known_start()
         if not self.explains or model is None or model.numbering != "counter":
             return check(exact, explains=self.explains).decide(history)
         if not isinstance(verdict := check(exact, explains=False).decide(history), Refuted):
             return verdict
-        lenient = check(self.model.with_numbering("increasing")).decide(history)
+        lenient = check(increasing).decide(history)
         return lenient if isinstance(lenient, Refuted) else check(exact).decide(history)
 
 

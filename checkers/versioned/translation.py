@@ -167,7 +167,8 @@ class Translator:
         if action == "delete" and self._layout.delete_returns_previous:
             return {"previous": value}
         if action == "delete" and value in {0, 1}:
-            if is_conditional and not value and self._counts_deletes:
+            may_be_unused = self._layout.match.startswith("request.") and not self._counts_deletes  # Go's zero value
+            if is_conditional and not value and not may_be_unused:
                 return {"succeeded": False}
             return {"deleted": int(bool(value))} if self._counts_deletes else {}
         if is_flag and (action != "put" or self._layout.match or self._layout.mismatch):

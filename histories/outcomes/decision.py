@@ -169,7 +169,8 @@ def _read(signal: Signal, action: ActionClass, overrides: Mapping[str, Meaning])
     role, field, value = signal
     word = "" if value is None else word_of(value)
     truth = _TRUTH.get(word.lower())
-    name, meaning = name_of(word), None
+    name = name_of(word)
+    meaning: Meaning | None
     if role == "count":
         if action in {*OBSERVERS, "delete"} or count_in([signal]) != 0:
             return None  # the count of a delete is its result

@@ -90,7 +90,7 @@ class VersionedRegister(BuiltinModel):
         self.cells_start = None if isinstance(initial, Missing) else initial
         self.steps_tell = self.adds_up = self.numbering == "counter"
         self.bindings: Bindings | None = None
-        self._starts_absent = False
+        self._starts_absent = self._starts_unknown = False
 
     def with_initial(self, value: Value) -> VersionedRegister:
         """Return a store whose keys start with `value`, or `self` if it already has an initial value."""
@@ -103,6 +103,7 @@ class VersionedRegister(BuiltinModel):
         bindings = find_bindings(history, versions_of_reads=self._chosen != "clock")
         model = VersionedRegister(self._initial, numbering=self._chosen or ("opaque" if bindings.has_tags else None))
         model.bindings, model._starts_absent = bindings, self._starts_absent and self.cells_start is None
+        model._starts_unknown = self._starts_unknown
         if bindings.has_revealing_writes:  # an acknowledgement other than null counts as a result that could be wrong
             model.acknowledgements = {"delete": NOTHING, "put": NOTHING}
         return model
@@ -115,6 +116,12 @@ class VersionedRegister(BuiltinModel):
         """Return the model for a check that never starts from `may_begin`. A counter then has no unknown versions."""
         model = VersionedRegister(self._initial, numbering=self._chosen)
         model._starts_absent = self.cells_start is None
+        return model
+
+    def with_unknown_start(self) -> VersionedRegister:
+        """Return the model for a check that may start from `may_begin`. A read may then reveal the value."""
+        model = VersionedRegister(self._initial, numbering=self._chosen)
+        model._starts_unknown = True
         return model
 
     def initial(self) -> Versioned:
@@ -250,6 +257,8 @@ class VersionedRegister(BuiltinModel):
         """Return whether the operation is a read or a failed write, and cannot reveal an unknown version."""
         fields, arguments = result_fields(call.action, result), argument_fields(call)
         if call.action != "get" and fields.get("succeeded") is not False:
+            return False
+        if self._starts_unknown and (fields.get("value") is not None or fields.get("previous") is not None):
             return False
         if self.numbering == "counter" and self._starts_absent:
             return True

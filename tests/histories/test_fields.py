@@ -93,9 +93,8 @@ def test_only_a_field_that_may_excuse_a_violation_prevents_a_refutation() -> Non
 
 def test_an_ignored_column_is_pointed_out_if_it_may_hold_what_is_missing() -> None:
     rows = [{"client": 0, "op": "get", "key": "x", "value": None, "got": 1, "start": 0, "end": 1}]
-    assert History.from_table(rows).notes == (
-        "ignored columns: got; if one holds the result, pass --columns result=NAME",
-    )
+    entry = entries(History.from_table(rows))["got"]
+    assert (entry.treatment, entry.remedy) == ("unchecked", "if it does, pass --columns result=got")
     assert History.from_table(table({"colour": "red"})).notes == ()
 
 

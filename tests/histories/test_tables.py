@@ -322,7 +322,7 @@ def test_times_are_understood_and_the_coverage_says_how(
 ) -> None:
     history = read(tmp_path, f'client,op,value,{names}\nA,put,1,"{start}","{end}"\n')
     assert history[1].time - history[0].time == 100_000_000
-    assert {entry.reason for entry in history.coverage} == {f"times are read as {note}"}
+    assert {entry.reason for entry in history.coverage if entry.treatment != "checked"} == {f"times are read as {note}"}
 
 
 def test_what_comes_first_in_a_date_may_be_said(tmp_path: Path) -> None:
@@ -349,7 +349,7 @@ def test_a_duration_tells_what_is_missing_and_units_may_differ(
 
 def test_whether_a_time_was_the_begin_or_the_end_is_asked_for(tmp_path: Path) -> None:
     text = "timestamp,client,op,value,latency_ms\n1,A,put,1,5\n"
-    with pytest.raises(MalformedHistory, match=r"no column found for the start time.* --columns start=NAME"):
+    with pytest.raises(MalformedHistory, match="--columns start=timestamp or --columns end=timestamp"):
         read(tmp_path, text)
     assert len(read(tmp_path, text, columns={"start": "timestamp"})) == 2
     with pytest.raises(

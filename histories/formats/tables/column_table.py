@@ -61,7 +61,8 @@ class ColumnTable:
     @cached_property
     def survey(self) -> Survey:
         """The facts about whole columns."""
-        return Survey(self.headings, lambda: (rows.columns for rows in self._parts()))
+        parts = self._parts  # a reference to `self` would be a cycle, and keep the rows in memory
+        return Survey(self.headings, lambda: (rows.columns for rows in parts()))
 
     def _columns(self) -> Iterator[Mapping[str, Cells]]:
         return (rows.columns for rows in self.batches())

@@ -38,6 +38,8 @@ def add_events(rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> Non
     for row, name, cell in extra_cells(reader):
         extras[row][name] = cell
     absent = _resolve_types(reader, draft, kind, action, error, extras)
+    if any(role == "count" for role, _ in reader.headings.signals.values()):
+        OutcomeColumns(reader, draft).place_counts(action, result, kind)
     marks = dict(mark_events(reader, draft, kind, action) if lacks_value_columns(table) else ())
     for row in marks.keys() - absent:
         extras[row][UNLOGGED_VALUE] = marks[row]
