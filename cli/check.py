@@ -124,7 +124,7 @@ class _Session:
 
         try:
             with report_model_errors(self.question.model):
-                assessment = assess(self.reading.read(path), self.question)
+                assessment = assess(self.reading.read(path, self.question.actions), self.question)
             report = {**assessment.to_json(), "jepsen": self._jepsen(path)}
         except UpheldError as error:
             self.report_error(path, error)

@@ -114,7 +114,7 @@ class Reading:
         """The possible origin of values that no operation in the history wrote."""
         return "start" if self.initial == UNKNOWN else "nothing"
 
-    def options(self) -> ReadingOptions:
+    def options(self, actions: Mapping[str, str] | None = None) -> ReadingOptions:
         """Convert to the library's `ReadingOptions`, or raise `UsageError` if an option is invalid."""
         from ..histories.event import MISSING
         from ..histories.loading.options import ReadingOptions
@@ -128,6 +128,7 @@ class Reading:
             nil_read=cast("Any", self.nil_read),
             columns=parse_columns(self.columns),
             outcomes=parse_pairs(self.outcomes, "--outcomes", "WORD=OUTCOME", "ErrBusy=fail,418=info"),
+            actions=actions or {},
             encoding=self.encoding,
             dates=cast("Any", self.dates),
             order=cast("Any", self.order),
@@ -135,14 +136,14 @@ class Reading:
             limits=input_limits(self.limit),
         )
 
-    def read(self, path: str) -> History:
-        """Read the history at `path`, or from standard input if it is `-`.
+    def read(self, path: str, actions: Mapping[str, str] | None = None) -> History:
+        """Read the history at `path`, or from standard input if it is `-`. `actions` is the value of `--actions`.
 
         Raises:
             UsageError: The file cannot be read.
             MalformedHistory: The content is not a valid history.
         """
-        return self.options().read(path)
+        return self.options(actions).read(path)
 
 
 def _parse_initial_by_key(text: str | None) -> Mapping[str, Any]:

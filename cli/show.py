@@ -117,7 +117,7 @@ def _read_and_check(path: str, reading: Reading, question: Question) -> ReportIn
     from ..checkers.assess import assess
     from ..reports.inputs import ReportInput
 
-    history = reading.read(path)
+    history = reading.read(path, question.actions)
     return ReportInput(path=path, history=history, verdicts=assess(history, question).to_json()["verdicts"])
 
 

@@ -45,6 +45,8 @@ def _resolve(name: str, target: str, model: Model[Any] | None) -> Any:
         return target
     if plain == IGNORE:
         return MISSING
+    if model is None and plain in {"put-if-absent", "setnx"}:  # see `versions`
+        return plain
     if own := [action for action in sorted(actions) if kebab_case(action) == plain]:
         return own[0]
     if (model is None or isinstance(model, Counter)) and parse_counter_action(plain) is not None:
