@@ -143,8 +143,9 @@ class _Session:
 
         if len(paths) != 1:
             raise UsageError("--follow takes one file; run a separate command for each file")
+        options = self.reading.options(self.question.actions)
         with self.output.progress(f"following {paths[0]}") as line, report_model_errors(self.question.model):
-            verdict, self.interrupted = follow_file(paths[0], self.reading.options(), self.question, line)
+            verdict, self.interrupted = follow_file(paths[0], options, self.question, line)
         verdicts = [{**describe(verdict), "implied_by": ""}]
         report = {"verdicts": verdicts, "frontier": None, "also_violated": None, "jepsen": None}
         self.results.append({"path": paths[0], **report})
