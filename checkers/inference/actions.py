@@ -11,7 +11,7 @@ from ...specs.model import Model, is_shipped, model_name
 from ...specs.objects.counter import Counter
 from .counters import parse_counter_action
 from .decisions import Decision
-from .names import kebab_case, known_actions, names_in, standard_names
+from .names import actions_of, kebab_case, known_actions, names_in, standard_names
 from .transactions import LOG_STEPS
 from .view import OperationView
 
@@ -39,7 +39,7 @@ def apply_user_actions(view: OperationView, actions: Mapping[str, str], model: M
 
 def _resolve(name: str, target: str, model: Model[Any] | None) -> Any:
     """Return the action that `target` stands for, or MISSING for `ignore`."""
-    actions = known_actions() | LOG_STEPS if model is None else model.actions
+    actions = known_actions() | LOG_STEPS if model is None else actions_of(model)
     plain = kebab_case(target)
     if target in actions:
         return target

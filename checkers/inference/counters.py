@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from collections.abc import Mapping, Sequence
 from typing import Final, Literal
 
 from ...histories.columnar.columns import ABSENT
@@ -12,7 +13,7 @@ from ...specs.objects.configurable_counter import ConfigurableCounter, CounterAc
 from ...specs.objects.counter import Counter
 from .decisions import Decision, Unclear, checked, interpreted
 from .fields import account_for_fields
-from .grammar import KEY, VALUE, field, payload
+from .grammar import KEY, VALUE, field, is_success_status, payload
 from .names import plain_name
 from .requests import KEY_FROM_ARGUMENT, envelope_fields
 from .results import set_aside_results
@@ -32,6 +33,8 @@ DECREMENT_NAMES: Final = frozenset(
 _AMBIGUOUS_NAMES: Final = frozenset({"add", "read", "get", "load", "fetch"})
 """Action names that sets and registers also use."""
 
+_UNANSWERED_READ: Final = "record a read that got no answer as a fail"
+
 _NAME_FIELDS: Final = (*KEY, "counter", "name", "id", "account")
 _AMOUNT_FIELDS: Final = (*VALUE, "by", "n", "count")
 
@@ -49,6 +52,8 @@ def infer_counter(view: OperationView, declared: Counter | None = None) -> Known
     meanings = _parse_actions(view, is_declared=declared is not None)
     if meanings is None or not _extract_keys(view, meanings):
         return None
+    reads = [action for action, meaning in meanings.items() if not meaning.sign]
+    interpret_sums(view, reads)
     with_sums = [action for action, meaning in meanings.items() if _returns_sums(view, action, meaning)]
     may_shrink = any(meaning.sign < 0 for meaning in meanings.values()) or any(
         isinstance(amount, int) and amount <= 0 for amount in view.distinct_arguments(*meanings)
@@ -73,7 +78,6 @@ def infer_counter(view: OperationView, declared: Counter | None = None) -> Known
     if with_sums and may_shrink:
         note = "treated as a counter whose updates return the sum before the change"
         return workload._replace(alternative=Alternative(counter(is_opposite=True), note=note))
-    reads = [action for action, meaning in meanings.items() if not meaning.sign]
     if (
         declared is not None
         or len(reads) > 1
@@ -87,6 +91,24 @@ def infer_counter(view: OperationView, declared: Counter | None = None) -> Known
         tuple(action for action, meaning in meanings.items() if meaning.sign == sign) for sign in (1, -1)
     )
     return workload._replace(checker=CounterChecker(adds=increments, subtracts=decrements, read=(*reads, "read")[0]))
+
+
+def interpret_sums(view: OperationView, reads: Sequence[str]) -> None:
+    """Turn results such as `"2"` into numbers, and a read of null, which found no counter yet, into 0."""
+    texts = view.distinct(view.result[view.has_type(view.result, str)])
+    if numbers := {code: int(str(each)) for code, each in texts.items() if _is_numeral(each)}:
+        rows = view.among(view.result, numbers) & (view.result != view.key) & (view.result != view.raw_argument)
+        rows |= view.among(view.result, numbers) & view.has_action(*reads)
+        decision = interpreted("result", "the text is treated as a number")
+        view.apply(decision, rows, result=view.translate(view.result, numbers))
+    if type(None) in view.results(*reads):
+        rows = view.has_action(*reads) & view.has_type(view.result, type(None))
+        decision = interpreted("result", "null is treated as 0, the sum of an absent counter", _UNANSWERED_READ)
+        view.apply(decision, rows, result=view.column_of(rows, [0]))
+
+
+def _is_numeral(value: Value) -> bool:
+    return isinstance(value, str) and re.fullmatch(r"0|-?[1-9][0-9]{0,18}", value) is not None
 
 
 def _record_meaning(view: OperationView, action: str, meaning: CounterAction, *, returns_sums: bool) -> None:
@@ -109,6 +131,8 @@ def _parse_actions(view: OperationView, *, is_declared: bool) -> Mapping[str, Co
         return None
     result_types = view.results(*reads)
     is_ambiguous = plain_names <= _AMBIGUOUS_NAMES and int not in result_types and not is_declared
+    if str in result_types and all(_is_numeral(each) for each in view.distinct_results(*reads) if type(each) is str):
+        result_types -= {str}
     return meanings if result_types <= NOTHING | {int} and not is_ambiguous else None
 
 
@@ -192,7 +216,13 @@ def _returns_sums(view: OperationView, action: str, meaning: CounterAction) -> b
         return False
     selected = view.has_action(action) & view.has_value(view.result) & (view.raw_result != view.raw_argument)
     recorded = [*view.distinct(view.result[selected]).values()]
-    if recorded and all(type(value) is int for value in recorded) and (recorded != [1] or selected.sum() > 1):
+    is_status = len(recorded) == 1 and is_success_status(recorded[0]) and selected.sum() > 1
+    if (
+        recorded
+        and not is_status
+        and all(type(value) is int for value in recorded)
+        and (recorded != [1] or selected.sum() > 1)
+    ):
         if recorded == [1]:
             raise Unclear(
                 f"{view.example(selected)} occurs more than once. If 1 is the sum, pass --actions "

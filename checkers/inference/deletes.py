@@ -2,22 +2,23 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Final
 
 import numpy as np
 
 from ...histories.columnar.columns import ABSENT
 from ...histories.event import MISSING, Kind
-from ...histories.values import same
+from ...histories.values import identity
 from ...specs.model import Model
-from ...specs.objects.kv import KeyValue
-from ...specs.objects.reporting_kv import ReportingKeyValue
+from ...specs.objects.reporting_kv import Replies
 from .decisions import checked, ignored, unchecked
-from .grammar import is_empty, split_key
+from .grammar import is_empty, is_success_status, split_key
 from .results import set_aside_results
-from .stored import initial_values
+from .stored import StoredValues, initial_values
 from .view import Mask, OperationView
-from .workloads import Alternative, KnownWorkload
+
+WRONG_COUNTS_SHARE_MAX: Final = 0.1
+"""The largest share of numbers other than 0 and 1 with which the results of deletes are still counts."""
 
 
 def drop_delete_values(view: OperationView, model: Model[Any] | None) -> None:
@@ -86,31 +87,54 @@ class _Run:
         return value == self._value and (self._others_ended is None or self._established < since)
 
 
-def interpret_delete_results(view: OperationView, model: Model[Any] | None) -> KnownWorkload | None:
-    """Set aside the results of deletes, or return a store that checks them if they say whether the key existed."""
-    results = _reported_results(view)
-    is_store = view.actions <= KeyValue.actions and (model is None or type(model) is KeyValue)
-    if results is None or not is_store or not view.has_value(view.argument[view.has_action("put")]).all():
+def interpret_delete_results(view: OperationView, *, is_store: bool) -> Replies:
+    """Return what deletes reply if their results say whether the key existed, and otherwise set the results aside."""
+    results = reported_results(view) if is_store else None
+    if results is None:
         set_aside_results(view, "delete", may_be_false=True)
-        return None
-    view.apply(checked("result", "it says whether the key existed"), view.has_action("delete") & view.is_ok)
-    initial = model.absent_reads if isinstance(model, KeyValue) and model.absent_reads is not None else MISSING
-    note = "" if model else "treated as a key-value store whose deletes return whether the key existed"
-    workload = KnownWorkload(KeyValue.name, note, model=ReportingKeyValue(initial, results=results))
-    if len(view.distinct_results("delete")) > 1 and (model is not None or not isinstance(results[0], bool)):
-        return workload
-    reason = "if it says whether the key existed, the history is refuted, but it may only report success"
-    remedy = "record a delete that did not take effect as a fail" + ("" if model else ", or pass --model kv")
-    lenient = ReportingKeyValue(initial, results=results, is_exact=False)
-    return workload._replace(alternative=Alternative(lenient, "delete", unchecked("result", reason, remedy)))
+        return Replies()
+    rows = view.has_action("delete") & view.is_ok
+    others = rows & ~_has_result(view, rows, results) & (not _is_redis_delete(view))
+    view.apply(checked("result", "it says whether the key existed"), rows & ~others)
+    reason = "the other deletes return 0 or 1, and no other count is possible for one key"
+    decision = unchecked("result", reason, "if it deletes several keys, record a delete for each")
+    view.apply(decision, others, result=view.column_of(others, [None]))
+    return Replies(delete=results, is_partial=bool(others.any()))
 
 
-def _reported_results(view: OperationView) -> tuple[int, int] | None:
-    """Return the results for an absent and a present key, or None if the deletes do not all return one of them."""
-    rows, results = view.has_action("delete") & view.is_ok, view.distinct_results("delete")
+def reported_results(view: OperationView) -> tuple[int, int] | None:
+    """Return the results for an absent and a present key, or None if the deletes return something else.
+
+    A few other numbers among the counts are taken for wrong counts, unless they could be the removed values.
+    """
+    rows = view.has_action("delete") & view.is_ok
     if (view.result[rows] == view.raw_argument[rows]).all() or (view.result[rows] == view.key[rows]).all():
         return None
-    if view.results("delete") == {bool} and False in results:
+    if view.results("delete") == {bool} and False in view.distinct_results("delete"):
         return False, True
-    is_count = view.results("delete") == {int} and {*results} <= {0, 1} and any(same(each, 1) for each in results)
-    return (0, 1) if is_count else None
+    if view.results("delete") != {int}:
+        return None
+    others, has_one = rows & ~_has_result(view, rows, (0, 1)), _has_result(view, rows, (1,)).any()
+    if not others.any():
+        return (0, 1) if has_one else None
+    if _is_redis_delete(view):
+        return 0, 1
+    written = {*map(identity, StoredValues(view, None).all)}
+    are_values = all(identity(each) in written for each in view.distinct(view.result[others]).values())
+    is_rare = others.sum() <= max(1, rows.sum() * WRONG_COUNTS_SHARE_MAX)
+    return (0, 1) if has_one and is_rare and not (are_values and 1 in written) else None
+
+
+def _has_result(view: OperationView, rows: Mask, results: tuple[int, ...]) -> Mask:
+    codes = (code for code, each in view.distinct(view.result[rows]).items() if each in results)
+    return rows & view.among(view.result, codes)
+
+
+def _is_redis_delete(view: OperationView) -> bool:
+    """Return whether each delete is a Redis command on one key, whose result is defined as the number of removed keys."""
+    rows = view.has_action("delete")
+    is_single = not view.has_type(view.key[rows], tuple).any() and not any(
+        isinstance(key, str) and (" " in key or "," in key) for key in view.distinct(view.key[rows]).values()
+    )
+    is_status = any(map(is_success_status, view.distinct_results("delete")))
+    return is_single and not is_status and bool(view.had_action("DEL", "UNLINK", "HDEL")[rows].all())

@@ -18,12 +18,12 @@ READ_ACTIONS: Final = frozenset(
 )
 """The actions that return stored values."""
 
-KEY_ONLY_ACTIONS: Final = READ_ACTIONS | {"delete"}
+KEY_ONLY_ACTIONS: Final = READ_ACTIONS | {"delete", "exists"}
 """The actions that take only a key."""
 
 VALUE_ACTIONS: Final = frozenset(
     {"write", "put", "set", "append", "add", "broadcast", "enqueue", "push", "push_front", "push_back"}
-)
+) | {"put_if_absent"}
 """The actions that take one value."""
 
 SET_ACTIONS: Final = frozenset({"add", "broadcast"})

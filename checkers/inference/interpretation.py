@@ -29,7 +29,7 @@ from ...specs.objects.multi_register import MultiRegister
 from ...specs.objects.multiset import Multiset
 from ...specs.objects.register import INITIAL_READ
 from ...specs.objects.registry import MODELS, model_named
-from .counters import infer_counter
+from .counters import infer_counter, interpret_sums
 from .decisions import SAME_FORM, Decision, Unclear, unchecked
 from .empty_runs import is_empty_run
 from .grammar import READ_ACTIONS, REQUEST_ACTIONS, VALUE_ACTIONS
@@ -213,7 +213,9 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
         model is None and actions <= ElementSet.actions and actions & {"contains", "remove"}
     ):
         workload = _interpret_set(view, model)
-    workload = workload or (named_workload(model) if model else match_workload(view) or guess_workload(view))
+    workload = workload or (named_workload(model) if model else _choose_workload(view))
+    if isinstance(workload.model, Counter):
+        interpret_sums(view, ["read"])
     view.notes += note_type_confusion(view)
     is_comparable = workload.name and workload.name != WRITE_SET_NAME and not workload.problem
     if is_comparable and (mismatch := find_mismatch(view, model)):
@@ -223,6 +225,14 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
     return workload
 
 
+def _choose_workload(view: OperationView) -> KnownWorkload:
+    if view.actions - {"peek"} and view.actions <= {"enqueue", "dequeue", "peek", "drain"}:
+        from .queues import infer_queue
+
+        return infer_queue(view)
+    return match_workload(view) or guess_workload(view)
+
+
 def _interpret_requests(view: OperationView, model: Model[Any] | None) -> KnownWorkload | None:
     """Interpret reads and updates of values. Return the workload if the results of the updates determine it."""
     drop_empty_arguments(view)
@@ -230,19 +240,27 @@ def _interpret_requests(view: OperationView, model: Model[Any] | None) -> KnownW
     take_values_from_completions(view)
     interpret_values(view, model)
     account_for_read_arguments(view)
+    if "put_if_absent" in view.actions:
+        from .stores import rewrite_put_if_absent
+
+        rewrite_put_if_absent(view, model)
     interpret_cas(view)
-    for action in sorted(view.actions & VALUE_ACTIONS - {"add"}):
+    if int in view.results("enqueue", "push", "push_front", "push_back"):
+        from .queues import check_lengths
+
+        if (workload := check_lengths(view, model)) is not None:
+            return workload
+    for action in sorted(view.actions & VALUE_ACTIONS - {"add", "append"}):
         set_aside_results(view, action)
     if "add" in view.actions and not isinstance(model, ElementSet):
         from .sets import interpret_add_results
 
         interpret_add_results(view)
-    if "delete" not in view.actions:
+    if view.actions.isdisjoint({"delete", "append", "exists"}):
         return None
-    from .deletes import drop_delete_values, interpret_delete_results
+    from .stores import interpret_replies
 
-    drop_delete_values(view, model)
-    return interpret_delete_results(view, model)
+    return interpret_replies(view, model)
 
 
 def _interpret_set(view: OperationView, model: ElementSet | None) -> KnownWorkload:

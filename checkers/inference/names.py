@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Mapping
 from typing import Any, Final
 
+from ...histories.columnar.columns import distinct_codes
 from ...specs.model import Model
 from ...specs.objects.cas_register import CasRegister
 from ...specs.objects.kv import KeyValue
@@ -19,11 +20,15 @@ _WORKLOAD_SYNONYMS: Final = {"increment": ("inc", "incr"), "decrement": ("dec", 
 _KEY_VALUE_NAMES: Final = {"read": "get", "write": "put"}
 """The key-value store's names for the actions of a register."""
 
-_KEY_VALUE_ACTIONS: Final = frozenset({"read", "write", "get", "put", "append", "cas", "delete"})
+_STORE_ACTIONS: Final = KeyValue.actions | {"exists", "put_if_absent"}
+"""The actions of a key-value store, including those that inference adds to the model `kv`."""
+
+_KEY_VALUE_ACTIONS: Final = _STORE_ACTIONS | {"read", "write"}
 _MAP_ONLY_ACTIONS: Final = frozenset({"get", "put", "append", "delete"})
 
 _WORKLOAD_ACTIONS: Final = (
-    frozenset({"enqueue", "dequeue", "drain"}),
+    _STORE_ACTIONS,
+    frozenset({"enqueue", "dequeue", "peek", "drain"}),
     frozenset({"add", "broadcast", "read"}),
     frozenset({"increment", "decrement", "subtract", "read"}),
     frozenset({"push_front", "push_back", "pop_front", "pop_back", "peek_front", "peek_back"}),
@@ -68,6 +73,18 @@ def plain_name(action: str) -> str:
     return verb if noun in _NOUNS and verb in standard_names() else name
 
 
+def recorded_names(view: OperationView, *actions: str) -> set[str]:
+    """Return the plain names with which the operations that now have these actions were recorded."""
+    columns = view.recorded.columns
+    codes = distinct_codes(columns.action[view.pairing.invocation[view.has_action(*actions)]])
+    return {plain_name(columns.actions[code]) for code in codes}
+
+
+def actions_of(model: Model[Any]) -> frozenset[str]:
+    """Return the actions that a history of this model may have."""
+    return _STORE_ACTIONS if type(model) is KeyValue else model.actions
+
+
 def rename_actions(view: OperationView, model: Model[Any] | None) -> None:
     """Give the actions the names that `model` has for them or, without a model, those of the object they suggest."""
     if model is not None and view.actions <= model.actions:
@@ -86,18 +103,17 @@ def names_in(model: Model[Any], actions: Collection[str]) -> Mapping[str, str]:
     """Return the model's name for as many of `actions` as one vocabulary has."""
     from .vocabularies import translations  # noqa: PLC0415  # rarely needed
 
-    own = {kebab_case(action): action for action in model.actions}
+    available = actions_of(model)
+    own = {kebab_case(action): action for action in available}
     plain, standard = {action: plain_name(action) for action in sorted(actions)}, standard_names()
     best: dict[str, str] = {}
-    for vocabulary in ({}, *translations(model.actions)):
+    for vocabulary in ({}, *translations(available)):
         candidates = {
             action: (action, vocabulary.get(name), own.get(name), synonym, vocabulary.get(synonym))
             for action, name in plain.items()
             for synonym in (standard.get(name, name),)
         }
-        names = {
-            action: name for action, each in candidates.items() for name in reversed(each) if name in model.actions
-        }
+        names = {action: name for action, each in candidates.items() for name in reversed(each) if name in available}
         best = max(best, names, key=len)
     return best
 

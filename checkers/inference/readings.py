@@ -8,32 +8,50 @@ from typing import Any
 
 from ...histories.coverage import ACCEPT_ALL
 from ...histories.errors import UpheldError
+from ...histories.event import MISSING
 from ...histories.history import History
 from ...specs.model import Model
 from ..linearizability import Linearizable
 from ..linearizability.portfolio import quick_step_limit
 from ..verdict import Checker, Refuted, Upheld, Verdict
+from .decisions import Decision
 from .view import OperationView
-from .workloads import KnownWorkload, StrongerReading
+from .workloads import Alternative, KnownWorkload, StrongerReading
 
 
 def compare_readings(view: OperationView, workload: KnownWorkload) -> KnownWorkload:
     """Return the workload, or its alternative if only that fits, arranged so that a stronger reading is reported."""
     history, alternative, stronger = view.history(), workload.alternative, workload.stronger
     if alternative is not None and workload.model is not None:
-        verdict = _check_quickly(
-            _linearizable(workload.model, history, explains=alternative.decision is not None), history
-        )
-        if isinstance(verdict, Refuted) and not is_refuted(history, KnownWorkload("", model=alternative.model)):
-            if (decision := alternative.decision) is not None:
+        verdict = _check_quickly(_linearizable(workload.model, history, explains=bool(alternative.decisions)), history)
+        if isinstance(verdict, Refuted) and _allows(alternative, history):
+            for action, decision in alternative.decisions:
                 reason = f"{decision.reason} ({_first_sentence(verdict).rstrip('.')})"
-                view.apply(decision._replace(reason=reason), view.has_action(alternative.action) & view.is_ok)
+                _apply(view, alternative, action, decision._replace(reason=reason))
             return workload._replace(model=alternative.model, note=alternative.note or workload.note)
     if stronger is not None and workload.checker is not None:
         return workload._replace(checker=WithStrongerReading(workload.checker, stronger))
     if stronger is not None:
-        view.notes.append(describe_reading(stronger, history))
+        view.notes += describe_reading(stronger, history)
     return workload
+
+
+def _allows(alternative: Alternative, history: History) -> bool:
+    """Return whether a quick check of the alternative finds no violation."""
+    if alternative.without_results:
+        view = OperationView(history)
+        for action, decision in alternative.decisions:
+            _apply(view, alternative, action, decision)
+        history = view.history()
+    return not is_refuted(history, KnownWorkload("", model=alternative.model))
+
+
+def _apply(view: OperationView, alternative: Alternative, action: str, decision: Decision) -> None:
+    rows = view.has_action(action) & view.is_ok
+    if action in alternative.without_results:
+        view.apply(decision, rows, result=MISSING)
+    else:
+        view.apply(decision, rows)
 
 
 def is_refuted(history: History, workload: KnownWorkload) -> bool:
@@ -54,20 +72,22 @@ class WithStrongerReading:
         verdict = self.checker.check(history)
         if not isinstance(verdict, Upheld):
             return verdict
-        return replace(verdict, notes=(*verdict.notes, describe_reading(self.stronger, history)))
+        return replace(verdict, notes=(*verdict.notes, *describe_reading(self.stronger, history)))
 
 
-def describe_reading(reading: StrongerReading, history: History) -> str:
-    """Check the history in a stronger reading, and return a note with the verdict."""
+def describe_reading(reading: StrongerReading, history: History) -> tuple[str, ...]:
+    """Check the history in a stronger reading, and return a note with the verdict of each reading that was tried."""
     checker = reading.checker if reading.model is None else _linearizable(reading.model, history, explains=True)
     assert checker is not None, "a reading has a model or a checker"
     subject = f"as {reading.description}" + (f" ({reading.option})" if reading.option else "")
     match _check_quickly(checker, history):
         case Refuted() as refuted:
-            return f"{subject} the history is refuted: {_first_sentence(refuted)}"
+            note = f"{subject} the history is refuted: {_first_sentence(refuted)}"
         case Upheld():
-            return f"{subject} the history is also upheld"
-    return f"{subject} the history was not decided by a quick check"
+            return (f"{subject} the history is also upheld",)
+        case _:
+            note = f"{subject} the history was not decided by a quick check"
+    return note, *(() if reading.otherwise is None else describe_reading(reading.otherwise, history))
 
 
 def _linearizable(model: Model[Any], history: History, *, explains: bool) -> Checker:

@@ -175,7 +175,7 @@ def _without_key(action: str, recorded: Value, key: Value) -> Value:
 
 def account_for_read_arguments(view: OperationView) -> None:
     """Account for the arguments that reads still have. The models do not look at them."""
-    rows = view.has_action(*READ_ACTIONS) & view.is_ok & view.has_value(view.argument)
+    rows = view.has_action(*READ_ACTIONS, "exists") & view.is_ok & view.has_value(view.argument)
     if not rows.any():
         return
     empty = view.among(

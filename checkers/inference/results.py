@@ -80,7 +80,24 @@ def _find_echoes(view: OperationView, rows: Mask) -> Mask:
 def _acknowledges(result: Value, *, is_constant: bool) -> bool:
     """Return whether a result only reports success. 0 and 1 do so if every operation returns the same one."""
     is_code = is_constant and type(result) is int and result in {0, 1}
-    return is_code or result in ("", ()) or is_success_status(result) or is_acknowledgement(result)
+    return is_code or is_plain_acknowledgement(result)
+
+
+def is_plain_acknowledgement(result: Value) -> bool:
+    """Return whether a result is empty, or reports success in any history."""
+    return result in ("", ()) or is_success_status(result) or is_acknowledgement(result)
+
+
+def may_be_refusal(result: Value) -> bool:
+    """Return whether a result is false, names an error, or is a response with such a status. A number may be a count."""
+    if not isinstance(result, Map):
+        return result is False or (isinstance(result, str) and _may_mean_failure(result))
+    return any(
+        (name in SUCCESS_WORDS and value is False)
+        or (name in {"err", "error"} and bool(value) and not is_acknowledgement(value))
+        or (name in {"status", "status_code", "code"} and bool(value) and _may_mean_failure(value))
+        for name, value in payload(result).items()
+    )
 
 
 def _may_mean_failure(result: Value) -> bool:

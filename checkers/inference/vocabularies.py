@@ -112,7 +112,8 @@ def _changes_elements(view: OperationView, names: Mapping[str, str]) -> bool:
 
 def _has_keys(view: OperationView, names: Mapping[str, str]) -> bool:
     """Return whether values are put and reads name a key."""
-    return "put" in names.values() and (view.has_keys or str in view.arguments(*_recorded_as(names, "get")))
+    has_keys = view.has_keys or str in view.arguments(*_recorded_as(names, "get", "exists"))
+    return has_keys and bool(_recorded_as(names, "put", "put_if_absent"))
 
 
 _ENQUEUE: Final = "put push send submit add append insert emplace try-push try-enqueue try-add"
@@ -125,8 +126,8 @@ _DELETE: Final = "remove delitem"
 _VOCABULARIES: Final = (
     _vocabulary(_has("enqueue", "dequeue"), enqueue=_ENQUEUE, dequeue=_DEQUEUE, peek="element front", drain="drain-to"),
     _vocabulary(_removes_any_element, enqueue="add", dequeue="remove poll", peek="element"),
-    _vocabulary(_has("enqueue", "dequeue"), enqueue="lpush", dequeue="rpop brpop"),
-    _vocabulary(_has("enqueue", "dequeue"), enqueue="rpush", dequeue="lpop blpop"),
+    _vocabulary(_has("enqueue", "dequeue"), enqueue="lpush", dequeue="rpop brpop", peek=""),
+    _vocabulary(_has("enqueue", "dequeue"), enqueue="rpush", dequeue="lpop blpop", peek=""),
     # The deques of Java, Python, C++ and Go, JavaScript, and Redis.
     _vocabulary(
         _names_an_end,
@@ -161,7 +162,16 @@ _VOCABULARIES: Final = (
         transfer="move pay send-money",
         read="balances get-balances accounts read-all get-all snapshot get",
     ),
-    _vocabulary(_has_keys, put=_PUT, get=_GET, delete=_DELETE, cas="", append=""),
+    _vocabulary(
+        _has_keys,
+        put=_PUT,
+        get=_GET,
+        delete=_DELETE,
+        cas="",
+        append="",
+        exists="hexists has has-key contains contains-key",
+        put_if_absent="setnx hsetnx set-nx set-if-absent",
+    ),
     # These names fit several objects.
     _vocabulary(None, put=f"{_PUT} post", get=_GET, delete=_DELETE, cas="", append=""),
     _vocabulary(

@@ -12,11 +12,9 @@ from typing import Any, Final, NamedTuple
 from ...histories.values import identity
 from ...specs.model import Model, model_name
 from ...specs.objects.append_list import AppendList
-from ...specs.objects.bag import Bag
 from ...specs.objects.counter import Counter as CounterModel
 from ...specs.objects.element_set import ElementSet
 from ...specs.objects.multi_register import MultiRegister
-from ...specs.objects.queue import Queue as QueueModel
 from ...specs.objects.registry import MODELS
 from ..verdict import Checker
 from .decisions import Decision
@@ -33,12 +31,14 @@ class StrongerReading(NamedTuple):
         model: Its model, or None if `checker` is given.
         option: The option that selects it, or "".
         checker: Its checker, if it has no model.
+        otherwise: A reading between this and the chosen one, which is reported unless this one is upheld.
     """
 
     description: str
     model: Model[Any] | None
     option: str = ""
     checker: Checker | None = None
+    otherwise: StrongerReading | None = None
 
 
 class Alternative(NamedTuple):
@@ -46,15 +46,15 @@ class Alternative(NamedTuple):
 
     Attributes:
         model: Its model.
-        action: The action whose results the readings disagree on, if there is a `decision`.
-        decision: What is then decided about these results, or None.
+        decisions: Each action whose results the readings disagree on, with what is then decided about them.
         note: The note that then describes the history, or "" to keep the workload's.
+        without_results: The actions whose results are then dropped.
     """
 
     model: Model[Any]
-    action: str = ""
-    decision: Decision | None = None
+    decisions: tuple[tuple[str, Decision], ...] = ()
     note: str = ""
+    without_results: tuple[str, ...] = ()
 
 
 class KnownWorkload(NamedTuple):
@@ -217,23 +217,6 @@ def _match_counter(view: OperationView) -> KnownWorkload | None:
     )
 
 
-def _match_queue(view: OperationView) -> KnownWorkload | None:
-    fifo = StrongerReading("a FIFO queue", QueueModel(), "--model queue")
-    if "peek" in view.actions and {"peek"} < view.actions <= QueueModel.actions:
-        return KnownWorkload("queue", "treated as an unordered queue", model=Bag(), stronger=fifo)
-    if not view.actions or not view.actions <= {"enqueue", "dequeue", "drain"}:
-        return None
-    from ..invariants import Queue, TotalQueue
-
-    if "drain" in view.actions:
-        note = "treated as a drained queue: every enqueued element must be dequeued"
-        stronger = StrongerReading(
-            "a queue that keeps each client's order and has no duplicates", None, checker=Queue(fifo=True)
-        )
-        return KnownWorkload("queue", note, checker=TotalQueue(), stronger=stronger)
-    return KnownWorkload("queue", "treated as an unordered queue", checker=Queue(), stronger=fifo)
-
-
 def _match_unique_ids(view: OperationView) -> KnownWorkload | None:
     if view.actions != {"generate"}:
         return None
@@ -269,7 +252,6 @@ _MATCHERS: Final[Sequence[Callable[[OperationView], KnownWorkload | None]]] = (
     _match_write_set,
     _match_list,
     _match_counter,
-    _match_queue,
     _match_unique_ids,
     _match_echo,
 )

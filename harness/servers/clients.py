@@ -12,10 +12,11 @@ from ...histories.errors import UsageError
 from ...histories.event import MISSING
 from ...histories.recorder import Recorder
 from ...specs.model import Call, Model
-from ...specs.workloads.base import is_result_recorded
+from ...specs.workloads.base import is_result_required
 from ..plan import PlannedOperation
 from ..threads.call_thread import CallThread
 from ..threads.client_verdicts import format_result
+from ..threads.update_results import OptionalResults
 from .node import Server
 
 
@@ -49,6 +50,7 @@ class LiveClient:
 
     def __init__(self, ask: Callable[..., Any], model: Model[Any], recorder: Recorder, timeout_s: float) -> None:
         self.results: list[str] = []
+        self.optional = OptionalResults(model)
         self._ask, self._model, self._recorder, self._timeout_s = ask, model, recorder, timeout_s
         self._takes_server, self._thread = takes_server(ask), CallThread()
 
@@ -74,8 +76,8 @@ class LiveClient:
                 except TimeoutError:
                     operation.indeterminate = True  # even if TimeoutError was declared definite
                     raise
-                if is_result_recorded(self._model, planned.action, result):
-                    operation.result = result
+                is_required = is_result_required(self._model, planned.action, result)
+                operation.result = result if is_required else self.optional.to_value(planned.action, result)
         except UsageError as error:
             raise UsageError(f"the client's {planned.action}: {error}") from error
         except Exception:  # noqa: BLE001  # the recorder has recorded the error

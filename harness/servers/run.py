@@ -5,6 +5,7 @@ from __future__ import annotations
 import sched
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import FIRST_EXCEPTION, Future, wait
 from dataclasses import dataclass
@@ -45,6 +46,7 @@ class LiveRun:
         targets, plan, path: The servers, the plan, and the history file.
         faults: The injected faults, in order of their start.
         results: The result of each successful operation, as text.
+        omitted: The number of optional results that are not in the history, by action.
         read, unread: The final reads that succeeded, and those that never did.
     """
 
@@ -53,6 +55,7 @@ class LiveRun:
     ) -> None:
         self.faults: list[InjectedFault] = []
         self.results: list[str] = []
+        self.omitted: Counter[str] = Counter()
         self.read: list[PlannedOperation] = []
         self.unread: list[PlannedOperation] = []
         self.targets, self.plan, self.path = targets, plan, path
@@ -105,6 +108,7 @@ class LiveRun:
             for client in clients.values():
                 client.close()
                 self.results += client.results
+                self.omitted += client.optional.omitted
             for end in self._active_faults.values():
                 end()
 

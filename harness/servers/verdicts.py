@@ -26,6 +26,7 @@ from ...specs.workloads import WORKLOADS, declared_workload
 from ..campaigns.store import write_atomically
 from ..modules import display_path
 from ..threads.client_verdicts import FINAL_READS, final_reads_entry, qualify_verdict, unsuccessful_actions
+from ..threads.update_results import set_aside_optional_results
 from .explain import explain_with_faults, format_fault
 from .generation import FAULTS_BY_NAME, fault_names
 from .run import LiveRun
@@ -43,9 +44,10 @@ def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Map
         model: The model in `question`.
         left_out: For each kind of fault that could not be injected, the reason.
     """
-    history, folder = read_history(run.path), run.path.parent
+    history, entries = set_aside_optional_results(read_history(run.path), model, run.omitted)
+    folder = run.path.parent
     reads = any(each.action not in acknowledgements(model) for each in run.plan.operations)
-    entries = [*unsuccessful_actions(history, tries_min=TRIES_MIN), _final_reads_entry(run, history, model)]
+    entries += [*unsuccessful_actions(history, tries_min=TRIES_MIN), _final_reads_entry(run, history, model)]
     verdict = add_entries(assess(history, question).verdict, entries, accept=question.accept)
     verdict = _with_faults(qualify_verdict(verdict, history, run.results, reads=reads), run, left_out)
     notes = run.targets.network.bypasses[:1]

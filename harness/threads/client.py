@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import re
 import shlex
+from collections import Counter
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -29,6 +30,7 @@ from ...specs.workloads.base import FILLED_SIZE_MAX
 from .call_thread import CallThread
 from .client_run import ClientRun, RecordingClient
 from .client_verdicts import final_reads_entry, qualify_verdict, unsuccessful_actions
+from .update_results import set_aside_optional_results
 
 
 def exercise(
@@ -95,12 +97,15 @@ def exercise(
         history = read_history(file)
         if not len(history):
             raise UsageError(f"no operation can be made with only {', '.join(sorted(workload.actions))}; add an action")
+        omitted = sum((client.optional.omitted for client in pool), Counter[str]())
+        history, set_aside = set_aside_optional_results(history, workload.model, omitted)
         verdict = assess(history, model=workload.model, accept=accept).verdict
-        entries += [*unsuccessful_actions(history), *_run_entries(run, workload, clients, timeout)]
+        entries += [*set_aside, *unsuccessful_actions(history), *_run_entries(run, workload, clients, timeout)]
         results = [result for client in pool for result in client.results]
         reads = not acknowledgements(workload.model).keys() >= workload.actions
         verdict = qualify_verdict(add_entries(verdict, entries, accept=accept), history, results, reads=reads)
-    return _with_hints(verdict, model, initial)
+    notes = [f"not checked: {entry}" for entry in set_aside if entry.treatment == "accepted"]
+    return _with_hints(replace(verdict, notes=(*verdict.notes, *notes)), model, initial)
 
 
 def _with_initial(model: Model[Any] | str, initial: Value | Missing) -> Model[Any]:

@@ -14,10 +14,11 @@ from ...histories.recorder import Recorder
 from ...histories.values import Value, freeze
 from ...specs.model import Call
 from ...specs.workloads import Attempt, Client, Workload
-from ...specs.workloads.base import is_result_recorded
+from ...specs.workloads.base import is_result_required
 from ..randomness import SeededRng, stream
 from .call_thread import CallThread
 from .client_verdicts import format_result
+from .update_results import OptionalResults
 
 BLOCKED_AFTER_S: Final = 0.3
 """The time after which a turn that may block is taken to be blocked, and the next turn starts."""
@@ -40,6 +41,7 @@ class RecordingClient(Client):
 
     Attributes:
         results: The result of each successful operation, as text.
+        optional: Converts the results that the model does not require.
         open_call: The call in progress and the time at which it began, or None.
         is_stopped: Whether the client must make no more calls.
         has_given_up: Whether a call failed in all of its tries.
@@ -58,6 +60,7 @@ class RecordingClient(Client):
         self._invoke, self._workload, self._recorder = invoke, workload, recorder
         self.thread = CallThread()
         self.results: list[str] = []
+        self.optional = OptionalResults(workload.model)
         self.open_call: tuple[Call, float] | None = None
         self.is_stopped = self.has_given_up = False
 
@@ -77,13 +80,14 @@ class RecordingClient(Client):
                 process = operation.process if self._workload.by_process else self.number
                 self.open_call = call, time.monotonic()
                 result = self._invoke(Call(call.action, call.key, call.argument, process))
-                operation.result = self._to_value(call.action, result)
+                required = self._required_value(call.action, result)
+                operation.result = self.optional.to_value(call.action, result) if required is MISSING else required
         except UsageError:
             raise
         except Exception as error:  # noqa: BLE001  # the recorder has recorded the error
             attempt = Attempt(call, operation.failure(error))
         else:
-            attempt = Attempt(call, Kind.OK, operation.result)
+            attempt = Attempt(call, Kind.OK, required)
             self.results.append(format_result(result))
         finally:
             self.open_call = None
@@ -100,9 +104,9 @@ class RecordingClient(Client):
         self.has_given_up |= not attempt.is_ok
         return attempt
 
-    def _to_value(self, action: str, result: Any) -> Value | Missing:
-        """Convert a result to its value in the history. A mere acknowledgement has none."""
-        if not is_result_recorded(self._workload.model, action, result):
+    def _required_value(self, action: str, result: Any) -> Value | Missing:
+        """Convert a result to a value, or return MISSING if the model does not require it."""
+        if not is_result_required(self._workload.model, action, result):
             return MISSING
         try:
             return freeze(result)

@@ -18,8 +18,8 @@ CONDITIONAL_ACTIONS: Final = frozenset({"acquire", "cas"})
 """The actions for which a result of None may mean either outcome. It is left to the interpretation step."""
 
 
-def is_result_recorded(model: Model[Any], action: str, result: object) -> bool:
-    """Return whether a client's result belongs in the history. A mere acknowledgement does not, and may be any object.
+def is_result_required(model: Model[Any], action: str, result: object) -> bool:
+    """Return whether the model needs a client's result. A mere acknowledgement is optional, and may be any object.
 
     A model with `accepts` may check more than the acknowledgement, such as the version that a put returns.
     """

@@ -1,7 +1,7 @@
 """Operations that a counterexample does not need, but a reader does.
 
-These are the writes of the values that it shows being read, the put that evicted a key from a cache, and the acquire by
-the holder of a lock.
+These are the writes of the values that it shows being read, the put that evicted a key from a cache or the operations
+before a miss, and the acquire by the holder of a lock.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from itertools import islice, pairwise
 from typing import Final, NamedTuple
 
-from ....histories.event import Operation
+from ....histories.event import Kind, Missing, Operation
 from ....histories.values import same
 from ....specs.model import cells_capacity
 from ..formatting import LINES_MAX
@@ -41,12 +41,14 @@ class Background(NamedTuple):
         has_more_writes: Whether further writes lead to the values shown.
         eviction: For a cache, the eviction of the key in question.
         holding: For a lock, the evidence that it was held.
+        before_miss: For a cache that lost a key, its last use and then the uses of other keys.
     """
 
     parts: Sequence[Part] = ()
     has_more_writes: bool = False
     eviction: Eviction | None = None
     holding: Holding | None = None
+    before_miss: Sequence[Part] = ()
 
 
 def find_background(
@@ -63,13 +65,15 @@ def find_background(
         writes and (order := forced.linearization()) is not None
     ):  # of equal writes, name the one that a valid order reads
         writes = _missing_writes(example, order)
+    before_miss = _find_uses_before_miss(example) if cells_capacity(signatures.model) else []
     wanted = (
         *writes[:WRITES_MAX],
+        *before_miss,
         None if eviction is None else eviction.put,
         None if holding is None else holding.since,
     )
     parts = {part.operation.invocation: part for part in wanted if part and part.operation.invocation not in listed}
-    return Background([*parts.values()], len(writes) > WRITES_MAX, eviction, holding)
+    return Background([*parts.values()], len(writes) > WRITES_MAX, eviction, holding, before_miss)
 
 
 def _missing_writes(example: Counterexample, order: Sequence[Part] = ()) -> list[Part]:
@@ -103,6 +107,32 @@ def _find_eviction(
     operations = [part.operation for part in example.parts if example.prefix.includes(part)]
     put = order[evicted_at]
     return Eviction(put, _is_sequential_until(put.operation, operations))
+
+
+def _find_uses_before_miss(example: Counterexample) -> list[Part]:
+    """If the last operation is a miss, return the last use of its key and the uses of other keys since, if they are few.
+
+    A use is a put or a hit. One of these puts probably evicted the key.
+    """
+    miss = example.last.operation
+    if miss.action != "get" or miss.result is not None:
+        return []
+    uses = [
+        part
+        for part in example.parts
+        if part.operation.outcome is not Kind.FAIL
+        and (part.operation.action == "put" or not isinstance(part.operation.result, Missing | None))
+        and not miss.precedes(part.operation)
+    ]
+    own = [part for part in uses if same(part.operation.key, miss.key) and part.operation.precedes(miss)]
+    if not own:
+        return []
+    others = [
+        part
+        for part in uses
+        if not same(part.operation.key, miss.key) and not part.operation.precedes(own[-1].operation)
+    ]
+    return [own[-1], *others] if 0 < len(others) <= WRITES_MAX else []
 
 
 def _is_sequential_until(last: Operation, operations: Sequence[Operation]) -> bool:

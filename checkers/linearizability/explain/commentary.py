@@ -27,6 +27,10 @@ def format_row_remarks(
     remarks |= {
         part.operation.invocation: "it may have taken effect" for part in background.parts if part.operation.is_pending
     }
+    for at, part in enumerate(background.before_miss):
+        key, index = abbreviate(example.last.operation.key), part.operation.invocation
+        use = "uses another key" if at else f"last use of {key}"
+        remarks[index] = "; ".join(filter(None, (remarks.get(index), use)))
     if (eviction := background.eviction) is not None:
         evicts = (
             f"evicts {abbreviate(example.last.operation.key)}{'' if eviction.is_certain else ' in one valid order'}"

@@ -103,7 +103,7 @@ BANK = '; 1 read -> {"a":0,"b":5}; 1 read -> {"a":0,"b":5}'
         ("0 put x: 1 -> x: null; 0 delete x: 2 -> x: null; 1 get x: -> x: 1", None, "delete.argument"),
         ("0 put x: 1 -> x: null; 0 delete x: -> x: 3; 1 get x: -> x: null", "kv", "delete.result"),
         ("0 set 1 -> null; 0 get -> 1; 0 delete -> false", "lossy-map", "delete.result"),
-        ("0 rpush a -> 1; 0 rpush b -> 2; 1 lpop -> a", "queue", "rpush.result"),
+        ("0 send a -> 1; 0 send b -> 2; 1 poll -> a", "queue", "send.result"),
         ("0 add 5 -> 5; 0 add 2 -> 7; 1 read -> 7", None, "add.result"),
         ("0 add 5 -> false; 1 read -> []", None, "add.result"),
         ('0 cas [null,1] -> {"ok":true,"was":4}; 1 read -> 1', None, "response.was"),

@@ -7,9 +7,18 @@ import pytest
 
 from upheld import Event, History, Kind, Linearizable, Refuted
 from upheld.histories.values import same
-from upheld.specs.model import Call
+from upheld.specs.model import Call, acknowledgements
 from upheld.specs.objects.peeking_deque import PeekingDeque
-from upheld.specs.objects.reporting_kv import ReportingKeyValue
+from upheld.specs.objects.reporting_kv import Replies, ReportingKeyValue
+from upheld.specs.objects.reporting_queue import ReportingQueue
+
+ARGUMENTS = {
+    "put": lambda process: process + 5,
+    "push_front": lambda process: process + 5,
+    "push_back": lambda process: process + 1,
+    "append": str,
+}
+WRONG_RESULTS = {"delete": (0, 1), "exists": (False, True), "append": (1, 2), "push_back": (1, 2), "push_front": (1, 2)}
 
 
 def random_history(model, actions, random):
@@ -17,10 +26,10 @@ def random_history(model, actions, random):
     state, timed = model.initial(), []
     for process in range(5):
         action = random.choice(actions)
-        call = Call(action, None, process + 5 if action in model.acknowledgements else None)
+        call = Call(action, None, ARGUMENTS.get(action, lambda _: None)(process))
         state, result = random.choice([*model.step(state, call)])
-        if action not in model.acknowledgements and random.random() < 0.2:
-            result = random.choice((0, 1) if action == "delete" else (None, 5, 6))
+        if action not in acknowledgements(model) and random.random() < 0.2:
+            result = random.choice(WRONG_RESULTS.get(action, (None, 5, 6)))
         timed += [
             (
                 process - 1.5 * random.random(),
@@ -44,9 +53,24 @@ def is_possible(model, order):
 @pytest.mark.parametrize(
     ("model", "actions"),
     [
-        pytest.param(ReportingKeyValue(), ("put", "get", "delete"), id="counted deletes"),
-        pytest.param(ReportingKeyValue(5), ("put", "get", "delete"), id="counted deletes with an initial value"),
-        pytest.param(ReportingKeyValue(is_exact=False), ("put", "get", "delete"), id="deletes that may be refused"),
+        pytest.param(ReportingKeyValue(replies=Replies((0, 1))), ("put", "get", "delete"), id="counted deletes"),
+        pytest.param(
+            ReportingKeyValue(5, replies=Replies((0, 1))),
+            ("put", "get", "delete"),
+            id="counted deletes with an initial value",
+        ),
+        pytest.param(
+            ReportingKeyValue(replies=Replies((0, 1), is_exact=False)),
+            ("put", "get", "delete"),
+            id="deletes that may be refused",
+        ),
+        pytest.param(
+            ReportingKeyValue(replies=Replies((0, 1), is_partial=True, has_lengths=True)),
+            ("append", "exists", "delete"),
+            id="presence and lengths",
+        ),
+        pytest.param(ReportingKeyValue(replies=Replies()), ("put", "exists", "delete", "get"), id="presence"),
+        pytest.param(ReportingQueue(PeekingDeque()), sorted(PeekingDeque.actions), id="deque with lengths"),
         pytest.param(PeekingDeque(), sorted(PeekingDeque.actions), id="deque with peeks"),
     ],
 )

@@ -1,0 +1,163 @@
+"""The results of updates for which the model expects only an acknowledgement, in runs that upheld drives.
+
+A client function may return anything from a write. The results that say whether a delete or a set's update changed
+anything are checked. The others are set aside with a coverage entry, which is unchecked only if they show a refusal.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from typing import Any, Final
+
+import numpy as np
+
+from ...checkers.inference.decisions import Decision, ignored, unchecked
+from ...checkers.inference.deletes import reported_results
+from ...checkers.inference.grammar import NOT_FOUND, means_absent
+from ...checkers.inference.results import is_plain_acknowledgement, may_be_refusal
+from ...checkers.inference.view import Mask, OperationView
+from ...histories.coverage import CoverageEntry
+from ...histories.event import MISSING, Kind, Missing
+from ...histories.history import History
+from ...histories.open_operation import freeze_for_recording
+from ...histories.values import Map, Value, to_json
+from ...specs.model import Model, acknowledgements
+from ...specs.objects.element_set import ElementSet
+from ...specs.objects.kv import KeyValue
+from ...specs.objects.multiset import Multiset
+from ...specs.objects.registry import MODELS
+from ...specs.workloads.base import is_result_required
+
+RECORDED_LENGTH_MAX: Final = 1000
+"""The most characters of JSON in a result that is recorded although the model does not require it."""
+
+_REMOVALS: Final = ("delete", "remove")
+
+
+class OptionalResults:
+    """Converts the results that a model does not require, and counts those that cannot be recorded.
+
+    Attributes:
+        omitted: The number of results that are not in the history, by action.
+    """
+
+    def __init__(self, model: Model[Any]) -> None:
+        self._is_recorded = _is_interpreted(model)
+        self.omitted: Counter[str] = Counter()
+
+    def to_value(self, action: str, result: Any) -> Value | Missing:
+        """Return the result as a value for the history, or MISSING if it is None or cannot be recorded."""
+        if result is None:
+            return MISSING
+        try:
+            value: Value = freeze_for_recording(result)
+            if self._is_recorded and len(to_json(value).encode()) <= RECORDED_LENGTH_MAX:
+                return value
+            is_omitted = not is_plain_acknowledgement(value)
+        except Exception:  # noqa: BLE001  # the result may be any object
+            is_omitted = True
+        self.omitted[action] += is_omitted
+        return MISSING
+
+
+def _is_interpreted(model: Model[Any]) -> bool:
+    """Return whether inference interprets results for this model. Any other would compare `"OK"` with its own null."""
+    return type(model) in MODELS.values() and not getattr(model, "takes_raw_history", False)
+
+
+def set_aside_optional_results(
+    history: History, model: Model[Any], omitted: Mapping[str, int]
+) -> tuple[History, list[CoverageEntry]]:
+    """Return the history without the optional results that cannot be checked, and the entries for them."""
+    view = OperationView(history)
+    for action in sorted(view.actions & acknowledgements(model).keys()):
+        if is_result_required(model, action, True):
+            continue
+        is_set = isinstance(model, ElementSet | Multiset)
+        if _marks_creation(view, action, flag=False, by_element=is_set) or (
+            type(model) is not ElementSet and _marks_creation(view, action, flag=True, by_element=is_set)
+        ):
+            decision = _accepted("it seems to say whether a value was there before, which the model does not check")
+            view.apply(decision, view.has_action(action) & view.is_ok, result=MISSING)
+        elif not _reports_changes(view, model, action):
+            _set_aside(view, action)
+    return view.history(), [*view.coverage(), *_omitted_entries(omitted)]
+
+
+def _accepted(reason: str) -> Decision:
+    return Decision("field", "result", "accepted", reason, is_per_action=True)
+
+
+def _marks_creation(view: OperationView, action: str, *, flag: bool, by_element: bool) -> bool:
+    """Return whether a write returns `flag` once for each key or element, and again only as often as that is removed."""
+    if action in _REMOVALS or not (view.has_keys or by_element) or not _returns_flags(view, action):
+        return False
+    targets = (view.key.astype(np.int64) << 32) + (view.argument if by_element else 0)
+    writes = view.has_action(action)
+    codes = (code for code, each in view.distinct(view.result[writes]).items() if each == flag)
+    flagged, written, pending, removed = (
+        Counter(targets[rows].tolist())
+        for rows in (
+            writes & view.among(view.result, codes),
+            writes & view.is_ok,
+            writes & view.has_outcome(Kind.INFO),
+            view.has_action(*_REMOVALS),
+        )
+    )
+    return all(1 - pending[each] <= flagged[each] <= 1 + removed[each] for each in written)
+
+
+def _returns_flags(view: OperationView, action: str) -> bool:
+    """Return whether the results are true and false, or 1 and 0."""
+    return {*view.results(action)} in ({bool}, {int}) and {*view.distinct_results(action)} == {0, 1}
+
+
+def _reports_changes(view: OperationView, model: Model[Any], action: str) -> bool:
+    """Return whether the results say if the operation changed anything. A constant result says nothing."""
+    if len(view.distinct_results(action)) < 2:
+        return False
+    if type(model) is KeyValue and action == "delete":
+        return reported_results(view) is not None
+    return type(model) is ElementSet and _returns_flags(view, action)
+
+
+def _set_aside(view: OperationView, action: str) -> None:
+    completed = view.has_action(action) & view.is_ok
+    rows = completed & view.has_value(view.result)
+    results = view.distinct(view.result[rows])
+    is_constant = len(results) == 1 and bool((rows == completed).all())
+    plain = rows & view.among(view.result, (code for code, each in results.items() if is_plain_acknowledgement(each)))
+    echoes = rows & ((view.result == view.argument) | (view.result == view.key))
+    refusals = _find_refusals(view, action, rows & ~plain & ~echoes & (not is_constant))
+    view.apply(ignored("result", "it is an acknowledgement, or repeats the request"), plain | echoes, result=MISSING)
+    reason, remedy = "it may mean that the update was refused", "raise an exception that is listed in `definite`"
+    view.apply(unchecked("result", reason, remedy, is_ambiguous=True), refusals, result=MISSING)
+    decision = _accepted("it is always the same" if is_constant else "the model does not check it")
+    view.apply(decision, rows & ~plain & ~echoes & ~refusals, result=MISSING)
+
+
+def _find_refusals(view: OperationView, action: str, rows: Mask) -> Mask:
+    """Return the mask of the results in `rows`, which are no acknowledgements, that may report a refusal."""
+    results = view.distinct(view.result[rows])
+    are_statuses = all(type(each) is int and 400 <= each < 600 for each in results.values())
+    may_be_absent = action in _REMOVALS or (rows & view.among(view.result, view.argument)).any()
+    refusals = (
+        code
+        for code, each in results.items()
+        if (are_statuses or may_be_refusal(each)) and not (may_be_absent and _may_mean_absent(each))
+    )
+    return rows & view.among(view.result, refusals)
+
+
+def _may_mean_absent(result: Value) -> bool:
+    """Return whether a result may say that there was nothing to remove, or no previous value."""
+    parts = result.values() if isinstance(result, Map) else (result,)
+    return any(each is False or each == NOT_FOUND or means_absent(each) for each in parts)
+
+
+def _omitted_entries(omitted: Mapping[str, int]) -> Iterator[CoverageEntry]:
+    reason = "it was not recorded, because it is no short JSON value or the model expects none"
+    for action, count in sorted(omitted.items()):
+        if count:
+            yield CoverageEntry(kind="value", name=f"{action}.result", treatment="accepted", reason=reason, count=count)
