@@ -89,7 +89,10 @@ def infer(
         )
     workload = _weigh(view, _interpret(view, resolved), resolved)
     if workload.is_unrecognized:
-        workload = workload._replace(problem=_suggest_omitting(history, actions or {}) or workload.problem)
+        from .queues import suggest_containers
+
+        suggestion = suggest_containers(view) or _suggest_omitting(history, actions or {})
+        workload = workload._replace(problem=suggestion or workload.problem)
     elif header_model is not None and workload.model is not None and not workload.problem:
         # The weaker consistency models need no model, so they still apply.
         return replace(_result(view, workload, is_guess=False), problem=_find_unknown_actions(view, workload.model))

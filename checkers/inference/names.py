@@ -24,7 +24,7 @@ _STORE_ACTIONS: Final = KeyValue.actions | {"exists", "put_if_absent"}
 """The actions of a key-value store, including those that inference adds to the model `kv`."""
 
 _KEY_VALUE_ACTIONS: Final = _STORE_ACTIONS | {"read", "write"}
-_MAP_ONLY_ACTIONS: Final = frozenset({"get", "put", "append", "delete"})
+_MAP_ONLY_ACTIONS: Final = frozenset({"get", "put", "append", "delete", "exists", "put_if_absent"})
 
 _WORKLOAD_ACTIONS: Final = (
     _STORE_ACTIONS,

@@ -11,11 +11,16 @@ from ...specs.objects.peeking_deque import PeekingDeque
 from ...specs.objects.queue import Queue, Stack
 from ...specs.objects.reporting_queue import ReportingQueue
 from .decisions import checked, ignored, unchecked
-from .names import recorded_names
+from .names import names_in, recorded_names
 from .view import OperationView
 from .workloads import KnownWorkload, StrongerReading
 
-_OPPOSITE_ENDS: Final = (({"lpush"}, {"rpop", "brpop"}), ({"rpush"}, {"lpop", "blpop"}), ({"push"}, {"shift"}))
+_OPPOSITE_ENDS: Final = (
+    ({"lpush"}, {"rpop", "brpop"}),
+    ({"rpush"}, {"lpop", "blpop"}),
+    ({"push"}, {"shift"}),
+    ({"append"}, {"popleft"}),
+)
 """The names of additions at one end of a list, each with the names of removals at the other."""
 
 
@@ -44,6 +49,18 @@ def infer_queue(view: OperationView) -> KnownWorkload:
         bag = StrongerReading("an unordered queue that returns nothing only if it is empty", Bag(), "--model bag")
         fifo = fifo._replace(otherwise=bag)
     return KnownWorkload("queue", "treated as an unordered queue", checker=invariants.Queue(), stronger=fifo)
+
+
+def suggest_containers(view: OperationView) -> str:
+    """Return a problem that names the containers which have all the actions, a peek among them, or ""."""
+    fitting = [
+        f"--model {model.name}"
+        for model in (Queue(), Stack())
+        if len(names := names_in(model, view.actions)) == len(view.actions)
+        and len({*names.values()}) == len(model.actions)
+    ]
+    listed = ", ".join(sorted(view.actions))
+    return f"the actions {listed} do not determine a model; pass {' or '.join(fitting)}" if fitting else ""
 
 
 def _is_fifo(view: OperationView) -> bool:

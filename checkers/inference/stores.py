@@ -45,8 +45,8 @@ def interpret_replies(view: OperationView, model: Model[Any] | None) -> KnownWor
         Unclear: An `exists` returned neither a boolean nor 0 or 1.
     """
     drop_delete_values(view, model)
-    is_store = view.actions <= ReportingKeyValue.actions and (model is None or type(model) is KeyValue)
-    is_store = is_store and bool(view.has_value(view.argument[view.has_action("put")]).all())
+    fits = view.actions <= ReportingKeyValue.actions and (model is None or type(model) is KeyValue)
+    is_store = fits and bool(view.has_value(view.argument[view.has_action("put")]).all())
     replies = interpret_delete_results(view, is_store=is_store)
     if is_store and _returns_lengths(view):
         view.apply(checked("result", "it is the new length"), view.has_action("append") & view.is_ok)
@@ -56,7 +56,7 @@ def interpret_replies(view: OperationView, model: Model[Any] | None) -> KnownWor
     counts_to_booleans(view, "exists")
     if (unclear := view.has_action("exists") & view.is_ok & ~view.has_type(view.result, bool)).any():
         raise Unclear(f"it is unclear whether {view.example(unclear)} found the key; record true or false")
-    if replies == Replies() and not ("exists" in view.actions and (model is None or type(model) is KeyValue)):
+    if replies == Replies() and not (fits and "exists" in view.actions):
         return None
     note = "treated as a key-value store" + " whose deletes return whether the key existed" * bool(replies.delete)
     store = ReportingKeyValue(_absent_value(model), replies=replies)

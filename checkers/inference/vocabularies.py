@@ -128,6 +128,7 @@ _VOCABULARIES: Final = (
     _vocabulary(_removes_any_element, enqueue="add", dequeue="remove poll", peek="element"),
     _vocabulary(_has("enqueue", "dequeue"), enqueue="lpush", dequeue="rpop brpop", peek=""),
     _vocabulary(_has("enqueue", "dequeue"), enqueue="rpush", dequeue="lpop blpop", peek=""),
+    _vocabulary(_has("enqueue", "dequeue", "peek"), enqueue="append", dequeue="popleft", peek=""),
     # The deques of Java, Python, C++ and Go, JavaScript, and Redis.
     _vocabulary(
         _names_an_end,

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import Final
 
 from ...histories.event import Missing
 from ...histories.values import Value
 from ..model import Call
 from ..renamed import AliasedModel
 from .queue import Elements, Queue
+
+UNSEEN_ELEMENTS_MAX: Final = 1000
+"""The most elements that are assumed at the start only because of a length."""
 
 
 class ReportingQueue(AliasedModel):
@@ -41,7 +45,17 @@ class ReportingQueue(AliasedModel):
         return self._queue.is_pure(call, result)
 
     def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[Elements]:
-        return self._queue.may_begin(operations)
+        """Yield the elements that were removed but never added, and as many others as the first length suggests."""
+        (removed,) = self._queue.may_begin(operations)
+        yield removed
+        taken = 0
+        for call, result in operations:
+            if call.action in self._queue.acknowledgements and type(result) is int:
+                if 0 < (unseen := result - 1 + taken - len(removed)) <= UNSEEN_ELEMENTS_MAX:
+                    yield (*removed, *["?"] * unseen)
+                    yield (*["?"] * unseen, *removed)
+                return
+            taken += not isinstance(result, Missing | None) and not self.is_pure(call, result)
 
     def puts(self, call: Call) -> tuple[Value, ...]:
         return self._queue.puts(call)

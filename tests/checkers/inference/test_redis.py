@@ -47,6 +47,8 @@ CYCLE = f"{PUT} 0 delete x: -> x: 1; 0 delete x: -> x: 0;"
         (f"{CYCLE} {PUT} 1 delete x: -> x: 2; 1 delete x: -> x: 1", None, Refuted),
         ("0 enqueue a -> ; 1 peek -> a; 1 dequeue -> a", None, Upheld),
         ("0 LPUSH a -> 1; 0 LPUSH b -> 2; 1 peek -> b; 1 RPOP -> a", None, Refuted),
+        ("0 append a -> ; 0 append b -> ; 1 peek -> b; 1 popleft -> a", None, Refuted),
+        ("0 write 1 -> ; 0 exists -> true; 0 read -> 1", None, Upheld),
         ("0 offer a -> true; 1 peek -> a", None, Upheld),
         ("0 put a -> ; 1 peek -> a; 1 take -> a", None, Upheld),
         ("0 enqueue a -> ; 1 peek -> a; 1 drain -> []", None, Refuted),
@@ -69,6 +71,17 @@ def test_verdict(text, model, expected):
 )
 def test_actions_can_be_mapped(text, model, actions):
     assert isinstance(check_linearizability(history(text), model, actions=actions), Upheld)
+
+
+def test_a_peek_among_ambiguous_names_suggests_the_queue():
+    recorded = history("0 put a -> ; 1 peek -> a; 1 get -> a")
+    assert "--model queue" in check_linearizability(recorded).reason
+    assert isinstance(check_linearizability(recorded, "queue"), Upheld)
+
+
+def test_a_list_that_was_not_empty_is_pointed_out():
+    verdict = check_linearizability(history("0 RPUSH a -> 3; 0 RPUSH b -> 4; 0 LPOP -> z"))
+    assert "--initial" in str(verdict)
 
 
 def test_an_empty_dequeue_of_an_unordered_queue_is_accounted_for():
