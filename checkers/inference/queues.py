@@ -13,7 +13,7 @@ from ...specs.objects.reporting_queue import ReportingQueue
 from .decisions import checked, ignored, unchecked
 from .names import names_in, recorded_names
 from .view import OperationView
-from .workloads import KnownWorkload, StrongerReading
+from .workloads import Alternative, KnownWorkload, StrongerReading
 
 _OPPOSITE_ENDS: Final = (
     ({"lpush"}, {"rpop", "brpop"}),
@@ -82,10 +82,18 @@ def check_lengths(view: OperationView, model: Model[Any] | None) -> KnownWorkloa
     assert isinstance(queue, Queue)
     view.apply(checked("result", "it is the new length"), rows)
     note = "" if model else "treated as a list: the actions name its ends, and additions return its length"
-    return KnownWorkload(queue.name, note, ReportingQueue(queue))
+    reason = "lengths are checked only if the elements are in order and a quick search decides"
+    decision = unchecked("result", reason, "shorter lists are easier to check")
+    actions = tuple(sorted(adds))
+    fallback = Alternative(
+        queue, tuple((each, decision) for each in actions), without_results=actions, is_fallback=True
+    )
+    return KnownWorkload(queue.name, note, ReportingQueue(queue), alternative=fallback)
 
 
 def _ordered_queue(view: OperationView) -> Queue | None:
     if view.actions <= Queue.actions:
         return Queue() if _is_fifo(view) else None
+    if view.actions <= Deque.actions:
+        return Deque()
     return PeekingDeque() if view.actions <= PeekingDeque.actions else None

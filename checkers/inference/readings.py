@@ -13,7 +13,7 @@ from ...histories.history import History
 from ...specs.model import Model
 from ..linearizability import Linearizable
 from ..linearizability.portfolio import quick_step_limit
-from ..verdict import Checker, Refuted, Upheld, Verdict
+from ..verdict import Checker, Refuted, Undecided, Upheld, Verdict
 from .decisions import Decision
 from .view import OperationView
 from .workloads import Alternative, KnownWorkload, StrongerReading
@@ -22,6 +22,13 @@ from .workloads import Alternative, KnownWorkload, StrongerReading
 def compare_readings(view: OperationView, workload: KnownWorkload) -> KnownWorkload:
     """Return the workload, or its alternative if only that fits, arranged so that a stronger reading is reported."""
     history, alternative, stronger = view.history(), workload.alternative, workload.stronger
+    if alternative is not None and workload.model is not None and alternative.is_fallback:
+        checker = _linearizable(workload.model, history, explains=False)
+        if _allows(alternative, history) and not _is_inconclusive(_check_quickly(checker, history)):
+            return workload
+        for action, decision in alternative.decisions:
+            _apply(view, alternative, action, decision)
+        return workload._replace(model=alternative.model)
     if alternative is not None and workload.model is not None:
         verdict = _check_quickly(_linearizable(workload.model, history, explains=bool(alternative.decisions)), history)
         if isinstance(verdict, Refuted) and _allows(alternative, history):
@@ -34,6 +41,10 @@ def compare_readings(view: OperationView, workload: KnownWorkload) -> KnownWorkl
     if stronger is not None:
         view.notes += describe_reading(stronger, history)
     return workload
+
+
+def _is_inconclusive(verdict: Verdict | None) -> bool:
+    return isinstance(verdict, Undecided) and not verdict.is_vacuous
 
 
 def _allows(alternative: Alternative, history: History) -> bool:

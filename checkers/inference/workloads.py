@@ -49,12 +49,15 @@ class Alternative(NamedTuple):
         decisions: Each action whose results the readings disagree on, with what is then decided about them.
         note: The note that then describes the history, or "" to keep the workload's.
         without_results: The actions whose results are then dropped.
+        is_fallback: Whether it is no other reading, but a part of the chosen one that is faster to check. It is used if
+            it is refuted, because its counterexample is shorter, or if a quick check does not decide the chosen one.
     """
 
     model: Model[Any]
     decisions: tuple[tuple[str, Decision], ...] = ()
     note: str = ""
     without_results: tuple[str, ...] = ()
+    is_fallback: bool = False
 
 
 class KnownWorkload(NamedTuple):

@@ -4,6 +4,7 @@ import pytest
 from shorthand import history
 
 from upheld import Refuted, Undecided, Upheld, check_linearizability
+from upheld.checkers.inference import readings
 
 SET = '0 SET x: "a" -> x: true;'
 PUT = '0 put x: "a" -> x: null;'
@@ -82,6 +83,13 @@ def test_a_peek_among_ambiguous_names_suggests_the_queue():
 def test_a_list_that_was_not_empty_is_pointed_out():
     verdict = check_linearizability(history("0 RPUSH a -> 3; 0 RPUSH b -> 4; 0 LPOP -> z"))
     assert "--initial" in str(verdict)
+
+
+def test_lengths_that_a_quick_search_does_not_decide_are_named(monkeypatch):
+    monkeypatch.setattr(readings, "quick_step_limit", lambda _: 1)
+    recorded = history("0 RPUSH a -> 1; 0 RPUSH b -> 2; 0 LPOP -> a")
+    assert "--accept RPUSH.result" in check_linearizability(recorded).reason
+    assert isinstance(check_linearizability(recorded, accept=["RPUSH.result"]), Upheld)
 
 
 def test_an_empty_dequeue_of_an_unordered_queue_is_accounted_for():
