@@ -216,10 +216,10 @@ def test_an_interrupt_keeps_what_was_judged(upheld: Callable[..., Any], monkeypa
 
     read = Reading.read
 
-    def interrupted(self: Reading, path: str) -> object:
+    def interrupted(self: Reading, path: str, *options: Any) -> object:
         if path == "b.txt":
             raise KeyboardInterrupt
-        return read(self, path)
+        return read(self, path, *options)
 
     monkeypatch.setattr(Reading, "read", interrupted)
     names = [write(f"{name}.txt", STALE) for name in "abc"]

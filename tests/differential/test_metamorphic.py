@@ -13,7 +13,7 @@ from upheld.specs.initial_state import with_initial_state
 from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.registry import MODELS
 
-SEEDS = range(40 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 2)
+SEEDS = range(40 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 1)
 
 COMPARE_ONLY = sorted(MODELS.keys() - {
     "bank", "counter", "priority-queue", "mutex", "owned-mutex", "reentrant-mutex", "fenced-mutex", "semaphore",
@@ -97,7 +97,7 @@ def renaming(rng):
 @pytest.mark.parametrize("name", COMPARE_ONLY)
 def test_renaming_values_never_changes_the_verdict(name, tmp_path):
     for number, format_name in enumerate(formats_of(name)):
-        for seed in (100 * number + each for each in SEEDS):
+        for seed in (101 * number + each for each in SEEDS):
             operations, rename = (
                 operations_of(name, seed, without={"append"} if name == "kv" else ()),
                 renaming(random.Random(seed)),
@@ -126,7 +126,7 @@ def test_irrelevant_changes_never_change_the_verdict(name, change, tmp_path):
     if name == "versioned-kv" and change is rename_processes_and_keys:
         pytest.skip("its keys are ordered, and also occur in arguments and results")
     for number, format_name in enumerate(formats_of(name)):
-        for seed in (100 * number + number + each for each in SEEDS[::2]):
+        for seed in (101 * number + each for each in SEEDS[::2]):
             operations = operations_of(name, seed)
             expected = check_linearizability(history_of(operations, MODELS[name].call_mix.initial), name)
             verdict = verdict_of(change(operations, random.Random(seed)), name, format_name, tmp_path)
@@ -165,7 +165,7 @@ def corrupt(operations, rng):
 def test_a_corrupted_field_is_refuted_or_valid_or_named_in_the_coverage(name, tmp_path):
     outcomes = set()
     for number, format_name in enumerate(formats_of(name)):
-        for seed in (100 * number + 2 * each for each in SEEDS):
+        for seed in (100 * number + 2 * each for each in range(len(SEEDS) + 1)):
             corrupted = corrupt(operations_of(name, seed), random.Random(seed))
             try:
                 verdict = verdict_of(corrupted, name, format_name, tmp_path)

@@ -303,7 +303,7 @@ def test_control_c_ends_it_and_its_workers_without_a_word(name: str) -> None:
     assert parent.stdout is not None
     worker = int(parent.stdout.readline())
     os.killpg(parent.pid, signal.SIGINT)
-    told, complaint = parent.communicate(timeout=20)
+    told, complaint = parent.communicate(timeout=60)  # closing a dask cluster may take 30 s
     assert complaint == ""
     assert told.splitlines()[-1] == "interrupted"
     assert parent.returncode == 0

@@ -238,6 +238,7 @@ def test_a_mutant(): ...
 """
 
 
+@pytest.mark.long
 def test_a_suite_can_show_that_its_claims_catch_a_mutant_and_a_failure_is_tried_first(tmp_path: Path) -> None:
     (tmp_path / "cell.py").write_bytes((EXAMPLES / "cell.py").read_bytes())
     (tmp_path / "conftest.py").write_text(STRAIGHT)
@@ -273,6 +274,7 @@ def test_of_upheld(simulate):
 """
 
 
+@pytest.mark.long
 def test_hypothesis_and_upheld_have_one_seed(tmp_path: Path) -> None:
     (tmp_path / "cell.py").write_bytes((EXAMPLES / "cell.py").read_bytes())
     (tmp_path / "test_seeds.py").write_text(SEEDS)

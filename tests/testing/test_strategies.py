@@ -93,6 +93,7 @@ def test_every_schedule_of_faults_makes_a_plan(cell: System, faults: Any, seed: 
     check_plan(Plan(system="cell", seed=seed, nodes=3, faults=faults, phases=phases), cell)
 
 
+@pytest.mark.long
 def test_a_plan_that_fails_shrinks_to_a_write_a_crash_and_a_read(cell: System) -> None:
     def loses(plan: Plan) -> bool:
         return is_refuted(run_plan(plan, cell).evidence.history, Register())

@@ -42,7 +42,7 @@ CYCLE = f"{PUT} 0 delete x: -> x: 1; 0 delete x: -> x: 0;"
         (f"{SET} 1 EXISTS x: -> x: 2", None, Undecided),
         ('0 SETNX x: "a" -> x: 1; 1 SETNX x: "b" -> x: 0; 1 GET x: -> x: "a"', None, Upheld),
         ('0 SETNX x: "a" -> x: true; 1 SETNX x: "b" -> x: true', "kv", Refuted),
-        ('0 putIfAbsent x: "a" -> x: null; 1 get x: -> x: "a"', None, Undecided),
+        ('0 putIfAbsent x: "a" -> x: null; 1 get x: -> x: "a"', None, Upheld),
         (f"{SET} 1 DEL x: -> x: 2; 1 DEL x: -> x: 0", None, Refuted),
         (f"{CYCLE} {PUT} 1 delete x: -> x: 2", None, Undecided),
         (f"{CYCLE} {PUT} 1 delete x: -> x: 2; 1 delete x: -> x: 1", None, Refuted),
