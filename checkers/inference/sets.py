@@ -9,7 +9,7 @@ import numpy as np
 from ...histories.event import MISSING, Kind
 from ...histories.values import identity
 from ...specs.objects.element_set import ElementSet
-from .decisions import checked, unchecked
+from .decisions import checked, ignored, unchecked
 from .results import replace_by_flags, set_aside_results
 from .stored import initial_values
 from .view import OperationView
@@ -47,6 +47,9 @@ def interpret_set_results(view: OperationView, model: ElementSet | None) -> bool
             view.apply(checked("result", "it says whether the set changed"), rows)
         else:
             set_aside_results(view, action, may_be_false=True)
+            if reporting:  # the model would take the true of add(true) for a report
+                rows = view.has_action(action) & view.has_type(view.result, bool)
+                view.apply(ignored("result", "it is an acknowledgement"), rows, result=MISSING)
     return bool(reporting)
 
 

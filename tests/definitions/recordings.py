@@ -132,8 +132,8 @@ FORMATS = ("jsonl", "json", "edn", "jepsen-json", "csv", "short", *_TEXT_WRITERS
 
 
 def formats_of(name):
-    """Return the formats that can express the model. A Porcupine read has no argument, and a log's read needs one."""
-    return [each for each in FORMATS if (name, each) != ("log", "porcupine")]
+    """Return the formats that can express the model. A Porcupine read has no argument, but some models' reads do."""
+    return [each for each in FORMATS if each != "porcupine" or name not in {"log", "versioned-kv"}]
 
 
 def write(operations, format_name, path):

@@ -3,12 +3,13 @@
 import copy
 import os
 import random
+from types import SimpleNamespace
 
 import pytest
 from definitions.orders import is_linearizable
 from definitions.recordings import NUMBERS, formats_of, history_of, operations_of, write
 
-from upheld import MalformedHistory, Refuted, Undecided, Upheld, check_linearizability, read_history
+from upheld import Call, MalformedHistory, Refuted, Undecided, Upheld, check_linearizability, read_history
 from upheld.specs.initial_state import with_initial_state
 from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.registry import MODELS
@@ -46,6 +47,15 @@ def verdict_of(operations, name, format_name, tmp_path):
 
 def is_valid(operations, name):
     """Return whether brute force finds a linearization."""
+    if name == "versioned-kv":  # all keys are one object, because they share the revision
+        store, whole = (
+            MODELS[name](),
+            [{**each, "key": None, "argument": [each["key"], each["argument"]]} for each in operations],
+        )
+        model = SimpleNamespace(
+            initial=store.initial, step=lambda state, call: store.step(state, Call(call.action, *call.argument))
+        )
+        return is_linearizable(history_of(whole), model)
     if name == "multiset":  # its state is the count of one element
         operations = [{**each, "key": repr((each["key"], each["argument"]))} for each in operations]
     acknowledgements = {} if name == "set" else getattr(MODELS[name], "acknowledgements", {})
