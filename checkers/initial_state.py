@@ -28,6 +28,7 @@ INITIAL_VALUES_MAX: Final = 3
 """Maximum number of alternative initial values to try for a refuted history."""
 
 _OPTIONS: Final = "pass --initial VALUE, --initial-by-key '{\"KEY\": VALUE}' or --initial unknown"
+_ASSUMES_EMPTY: Final = f"this violation assumes that each object starts absent or empty; if not, {_OPTIONS}"
 
 
 class Recheck(Protocol):
@@ -79,6 +80,8 @@ def account_for_start(verdict: Refuted, history: History, model: Model[Any] | No
     attempt = _without_errors(recheck)
     if not _depends_on_start(verdict, attempt):
         return verdict
+    if model is None:  # a workload checker can only say that another start may explain the anomaly
+        return _with_note(verdict, _ASSUMES_EMPTY)
     for value in possible_initial_values(verdict, model, history)[:INITIAL_VALUES_MAX]:
         parts = _counterexample_first(verdict, history)
         if all(
@@ -95,7 +98,7 @@ def account_for_start(verdict: Refuted, history: History, model: Model[Any] | No
             return _with_note(
                 verdict, f"{_reversal('with --initial unknown', 'upheld')}; to give the values, pass --initial-by-key"
             )
-    return _with_note(verdict, f"this violation assumes that each object starts absent or empty; if not, {_OPTIONS}")
+    return _with_note(verdict, _ASSUMES_EMPTY)
 
 
 def note_given_start(verdict: Verdict, history: History, recheck: Recheck) -> Verdict:

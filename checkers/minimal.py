@@ -98,8 +98,9 @@ def _bounds(size: int, parts: int) -> Sequence[tuple[int, int]]:
 
 def with_non_client_events(history: History, operations: Collection[Operation]) -> History:
     """Return the events of `operations`, and all events that belong to no client."""
-    remaining = {index for operation in operations for index in (operation.invocation, operation.completion)}
-    return history.filter(lambda event: event.index in remaining or event.process not in history.clients)
+    events = [index for each in operations for index in (each.invocation, each.completion) if index is not None]
+    columns = history.columns
+    return history.at_rows(np.flatnonzero(np.isin(columns.index, events) | ~columns.is_client()).tolist())
 
 
 def operation_numbers(history: History, operations: Iterable[Operation]) -> npt.NDArray[np.int64]:

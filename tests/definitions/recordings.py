@@ -28,10 +28,11 @@ def operations_of(name, seed, *, size=9, without=()):
     )
     while len(operations) < size:
         key, process = rng.choice("xy"), len(operations) % 3
-        state = states.get(key, model.initial())
+        whole = None if name == "versioned-kv" else key  # its keys share the revision
+        state = states.get(whole, model.initial())
         call = model.call_mix.random_call(rng.getrandbits(16), key, rng.randrange(1, NUMBERS), state)
         call = Call(call.action, key, call.argument, process if is_by_process(model) else None)
-        shard = (key, call.argument) if name == "multiset" else key  # its state is the count of one element
+        shard = (key, call.argument) if name == "multiset" else whole  # its state is the count of one element
         steps = list(model.step(states.get(shard, model.initial()), call))
         if call.action in without or not steps:
             continue

@@ -176,7 +176,7 @@ def test_a_corrupted_field_is_refuted_or_valid_or_named_in_the_coverage(name, tm
     outcomes = set()
     for number, format_name in enumerate(formats_of(name)):
         for seed in (100 * number + 2 * each for each in range(len(SEEDS) + 1)):
-            corrupted = corrupt(operations_of(name, seed), random.Random(seed))
+            corrupted = corrupt(operations_of(name, seed, without={"watch"}), random.Random(seed))  # a watch may lag
             try:
                 verdict = verdict_of(corrupted, name, format_name, tmp_path)
             except MalformedHistory:
