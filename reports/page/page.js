@@ -23,11 +23,23 @@ function open(article) {
 // Links each line that an explanation quotes to its item in the diagram.
 function linkExplanation(article, model, show) {
   const marked = [...model.operations, ...model.notes].filter(({ marked: isMarked }) => isMarked);
+  const processOf = ({ columns, at }) => `process ${columns.processes[columns.process[at]]}`;
+  const isRowOfProcess = (text, item) => item.kind === "operation" && text.replace(/^\d+\. /, "").startsWith(`${processOf(item)} `);
+  const isRow = (text, item) => {
+    if (!isRowOfProcess(text, item)) return false;
+    const { columns, at } = item;
+    const [key, argument] = [columns.key[at], columns.argument[at]].map((code) => (code < 0 ? "" : columns.values[code]));
+    const call = `${columns.actions[columns.action[at]]}(${argument}) -> ${resultOf(item)} `;
+    return (!key || text.includes(` key ${key} `)) && text.includes(call);
+  };
+  // Runs that earlier releases saved quote an operation as `process 0: put("x", 7)`.
   const isQuoted = (text, item) => item.kind === "note"
     ? text.endsWith(`${model.lanes[item.lane]?.name} ${item.text}`)
-    : text.includes(`process ${item.columns.processes[item.columns.process[item.at]]}: ${callOf(item)}`);
+    : isRow(text, item) || text.includes(`${processOf(item)}: ${callOf(item)}`);
   for (const line of article.querySelectorAll(".quoted")) {
-    const at = marked.findIndex((item) => isQuoted(line.textContent, item));
+    // A row may show an abbreviated or interpreted call. It then stands for the next operation of its process.
+    const exact = marked.findIndex((item) => isQuoted(line.textContent, item));
+    const at = exact >= 0 ? exact : marked.findIndex((item) => isRowOfProcess(line.textContent, item));
     if (at < 0) continue;
     const [item] = marked.splice(at, 1);
     line.replaceChildren(html("button", { type: "button", onclick: () => show(item) }, line.textContent));

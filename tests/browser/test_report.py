@@ -78,6 +78,13 @@ def test_what_the_story_quotes_leads_to_where_it_is_drawn(visit: Visit, claims: 
     assert browser.find_elements(By.CSS_SELECTOR, ".note.marked.now")
 
 
+def test_each_row_of_a_counterexample_leads_to_its_operation(visit: Visit, hebrew: Path) -> None:
+    browser = visit(hebrew)
+    for row, action in zip(browser.find_elements(By.CSS_SELECTOR, ".quoted button"), ("write", "read"), strict=True):
+        row.click()
+        assert f"{action}(" in one(browser, ".step").text
+
+
 def test_a_message_shows_its_body_under_the_mouse(visit: Visit, claims: Path) -> None:
     browser = visit(claims)
     one(browser, ".evidence a").click()
