@@ -10,6 +10,7 @@ import pytest
 from selenium import webdriver
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.wait import WebDriverWait
 
 from upheld import History
 from upheld.histories.event import Event, Kind
@@ -117,7 +118,7 @@ def test_everything_can_be_done_with_keys_alone(visit: Visit, claims: Path) -> N
     last = one(browser, ".step").text
     tab_to(".steps summary")
     press(Keys.ENTER)
-    rows = browser.find_elements(By.CSS_SELECTOR, ".steps tbody tr")
+    rows = WebDriverWait(browser, 5).until(lambda _: browser.find_elements(By.CSS_SELECTOR, ".steps tbody tr"))
     assert rows[-1].text.split()[0] == last.split()[1]
     tab_to(".plan summary")
     press(Keys.ENTER)

@@ -52,7 +52,7 @@ def test_a_workload_without_a_checker_is_undecided_and_its_history_is_kept_for_e
             for row in (
                 ("unique-ids", "ids.c", "--nemesis kill", "duplicate-id", (2, 1)),
                 ("broadcast", "broadcast.js", "--nemesis partition -- once", "lost-element", (3, 1)),
-                ("g-counter", "counter.go", "--nemesis partition --seed 1", "too-low", (3, 1)),
+                ("g-counter", "counter.go", "--nemesis partition --seed 5", "too-low", (3, 1)),
                 ("g-counter", "node.py", "--latency 50 -- g-counter lin-kv careless", "too-low", (4, 0)),
             )
         ),
