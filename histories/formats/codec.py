@@ -59,11 +59,6 @@ _FAILED_CAS: Final[Mapping[FailedCas, CoverageEntry]] = {
 }
 
 
-def ignored_note(count: int, singular: str, plural: str) -> str:
-    """Return the note that a reader ignored `count` parts of a file, such as "ignored 2 lines that are not rows"."""
-    return f"ignored {count} {singular if count == 1 else plural}"
-
-
 class Codec(Protocol):
     """A readable history format, implemented as a module with these three members."""
 
