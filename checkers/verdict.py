@@ -98,7 +98,8 @@ class Undecided(Finding):
 
     Attributes:
         reason: Which limit was reached, or why the checker does not apply.
-        is_vacuous: Whether nothing was proven because no observed result could have been wrong.
+        is_vacuous: Whether nothing was proven because no observed result could have been wrong. A campaign leaves such
+            a run out of its count, whereas any other undecided run keeps the claim from being upheld.
         until_ns: If the run was too short, the time until which it would have to continue. Otherwise 0.
     """
 
@@ -143,7 +144,7 @@ class Anomaly:
     def __init__(
         self,
         kind: str,
-        explanation: tuple[str, ...],
+        explanation: tuple[str, ...] | str,
         operations: tuple[Operation, ...] = (),
         history: History | None = None,
         facts: tuple[Note, ...] = (),
@@ -153,7 +154,8 @@ class Anomaly:
         order: tuple[Operation, ...] = (),
         edges: tuple[Edge, ...] | None = None,
     ) -> None:
-        values = (kind, explanation, operations, history, facts, edges if graph is None else graph, beside, order)
+        lines = (explanation,) if isinstance(explanation, str) else explanation
+        values = (kind, lines, operations, history, facts, edges if graph is None else graph, beside, order)
         for name, value in zip(Anomaly.__slots__, values, strict=True):
             object.__setattr__(self, name, value)
 
@@ -313,9 +315,9 @@ def undecided_on(history: History, reason: str, **about: Any) -> Undecided:
 
 
 def most_severe(verdicts: Iterable[Verdict], upheld: Upheld) -> Verdict:
-    """Return the first refuted verdict, else the first undecided one, else `upheld`."""
-    failures = [verdict for verdict in verdicts if not isinstance(verdict, Upheld)]
-    return next((verdict for verdict in failures if isinstance(verdict, Refuted)), failures[0] if failures else upheld)
+    """Return the first refuted verdict, else the first undecided one, else the first vacuous one, else `upheld`."""
+    failures = (verdict for verdict in verdicts if not isinstance(verdict, Upheld))
+    return min(failures, key=lambda verdict: (not isinstance(verdict, Refuted), is_vacuous(verdict)), default=upheld)
 
 
 def most_severe_name(names: Iterable[str]) -> str:

@@ -9,8 +9,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from ..checkers.verdict import Verdict
+from ..harness.campaigns.checking import require_verdict
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import Property, RunGroup
+from ..harness.guards.user_code import blaming
 from ..harness.plan import Plan, read_plan
 from ..harness.system import System
 from .claim import Claim, Examination, Trials
@@ -86,7 +88,9 @@ def examine(origin: str, name: str, variant: str, mutants: Sequence[str], _seed:
     """Return the verdict of an `Examination`. Runs in a worker."""
     by = claim_at(origin, name).by
     assert isinstance(by, Examination), f"{name} must be an examination"
-    return by.examine(variant, mutants)
+    with blaming(f"the examination of {name}", "it is called with a variant's name and the names of its mutants"):
+        verdict = by.examine(variant, mutants)
+    return require_verdict(verdict, f"the examination of {name}")
 
 
 def corpus_groups(groups: Sequence[RunGroup]) -> Iterator[RunGroup]:

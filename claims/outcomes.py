@@ -1,8 +1,8 @@
 """The rules that turn the results of many runs into the verdict of a claim.
 
-One run refutes an *always* or *eventually* claim. The claim is upheld if it was at risk in enough runs and every fault
-kind of its profile fired, and is undecided otherwise. A *sometimes* claim is upheld by one witness, and is undecided
-without one.
+One run refutes an *always* or *eventually* claim. The claim is upheld if it was at risk in enough runs, every fault kind
+of its profile fired, and no run was undecided or killed, since those may be exactly the runs that fail. Vacuous runs only
+leave the count. A *sometimes* claim is upheld by one witness, and is undecided without one.
 """
 
 from __future__ import annotations
@@ -17,11 +17,15 @@ from msgspec.structs import replace
 
 from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, verdict_name
 from ..harness.campaigns.campaign import Campaign, ClaimTally
+from ..harness.campaigns.checking import require_verdict
+from ..harness.guards.user_code import blaming
 from ..harness.plan import Plan
 from ..harness.system import AS_STATED
 from .claim import Claim, Derived, Examination
+from .failure_rate import failure_rate_bound
 from .registry import Registry, variant_to_run
 from .results import ClaimResult, FailureResult, GroupResult, failures_of, result_of_group
+from .run_coverage import RunAccount
 from .stored_kills import killed_by, vagueness
 
 SEEDS_PER_RUN: Final = 4
@@ -39,7 +43,7 @@ class Outcomes:
         registry: The registry of the claims.
         campaigns: The campaigns, in the order in which they ran.
         examined: The verdicts of examinations, by claim and variant.
-        share_min: The share of runs that must complete the workload's minimum under faults.
+        share_min, accepts_undecided, command: See `Options`.
         cut_short: Why testing stopped early, or "" if it did not.
     """
 
@@ -48,6 +52,8 @@ class Outcomes:
     examined: Mapping[tuple[str, str], Verdict] = field(default_factory=dict)
     share_min: float = 0.0
     cut_short: str = ""
+    accepts_undecided: bool = False
+    command: Sequence[str] = ()
 
     def result(self, claim: Claim, variant: str) -> ClaimResult:
         """Return the result of a claim for a variant."""
@@ -76,7 +82,9 @@ class Outcomes:
         tested = variant_to_run(variant)
         applicable = [each for each in self.registry.premises_of(claim) if self.registry.is_about(each, tested)]
         premises = [self.result(each, tested) for each in applicable]
-        verdict = checker({each.id: _verdict_of(each) for each in premises})
+        with blaming(f"the checker of {claim.id}", "it is called with the verdicts of the premises, by id"):
+            verdict = checker({each.id: _verdict_of(each) for each in premises})
+        verdict = require_verdict(verdict, f"the checker of {claim.id}")
         row = result_of_verdict(claim, self.registry.system_of(claim), variant, verdict)
         evidence = {"premises": {premise.id: premise.verdict for premise in premises}}
         runs = min((premise.runs for premise in premises if premise.runs), default=0)
@@ -91,9 +99,17 @@ class Outcomes:
         campaigns = [each for each in self.campaigns if each.group.variant == variant and claim.id in each.tallies]
         campaign = next((each for each in campaigns if each.tallies[claim.id].failures), campaigns[-1])
         system, tally = campaign.group.system.name, campaign.tallies[claim.id]
-        outcome, reason = self._decide(claim, campaign)
+        account = RunAccount(
+            claim=claim,
+            campaign=campaign,
+            corpus=[each for each in campaigns if each is not campaign and each.group.saved_plans],
+            registry=self.registry,
+            accepts_undecided=self.accepts_undecided,
+            command=self.command,
+        )
+        outcome, reason = self._decide(claim, campaign, account)
         failures = failures_of(claim.id, campaign, self.registry.command_line_origin(system))
-        has_rate_bound = claim.kind == "always" and outcome == "upheld"
+        has_rate_bound, unresolved = claim.kind == "always" and outcome == "upheld", account.unresolved
         return _row(
             claim,
             system,
@@ -101,28 +117,30 @@ class Outcomes:
             verdict=outcome,
             reason=reason,
             runs=tally.runs,
-            runs_undecided=tally.undecided,
-            runs_vacuous=tally.vacuous,
+            runs_undecided=unresolved,
+            runs_vacuous=tally.vacuous.runs,
             at_risk=tally.at_risk,
             operations=tally.operations,
             series=tuple(tally.series),
             faults=dict(sorted(campaign.fired.items())),
-            failure_rate_below=1 - 0.05 ** (1 / tally.runs) if has_rate_bound else None,
+            failure_rate_below=failure_rate_bound(unresolved, tally.runs + unresolved) if has_rate_bound else None,
             mutants_killed=None if claim.kind == "sometimes" or variant == AS_STATED else killed_by(claim.id, system),
             evidence=_evidence(claim, campaign),
             vagueness=vagueness(claim, system, campaign.group.mutants),
             **{"digest": campaign.first_digest or None, **_first_failure_fields(failures)},
             failures=failures,
+            coverage=account.coverage(),
         )
 
-    def _decide(self, claim: Claim, campaign: Campaign) -> tuple[str, str]:
+    def _decide(self, claim: Claim, campaign: Campaign, account: RunAccount) -> tuple[str, str]:
         """Return the verdict of the claim as stated, and its reason."""
         tally, from_corpus = campaign.tallies[claim.id], campaign.group.saved_plans
         if failed := tally.refuted.total():
             origin = "a corpus plan" if from_corpus else "a run" if failed == 1 else f"{failed:,} runs"
             verb = "witnessed" if claim.kind == "sometimes" else "refuted"
             return _claim_verdict(claim, "refuted"), f"{verb} by {origin}"
-        if reason := self._undecided_reason(claim, campaign):
+        blocking_reason = "" if claim.kind == "sometimes" else account.blocking_reason()
+        if reason := blocking_reason or self._undecided_reason(claim, campaign):
             return "undecided", reason
         return "upheld", f"no violation in {_runs(tally)}{self._cut_short_note(campaign)}"
 

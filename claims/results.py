@@ -10,6 +10,7 @@ import msgspec
 from ..checkers.traces.reached import StatesReached
 from ..harness.campaigns.campaign import Campaign
 from ..harness.faults import kinds_of
+from ..histories.coverage import NO_COVERAGE, Coverage
 
 
 class FailureResult(msgspec.Struct, frozen=True, kw_only=True):
@@ -56,14 +57,14 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
         verdict: `upheld`, `refuted` or `undecided`. A *sometimes* claim with a witness is upheld.
         reason: Why it is undecided, or the basis of the verdict.
         runs: The number of conclusive runs: those that were decided and put the claim at risk.
-        runs_undecided: The number of runs that the checker could not decide.
-        runs_vacuous: The number of runs that never put the claim at risk.
+        runs_undecided: The number of runs that were undecided or killed, and so may have failed.
+        runs_vacuous: The number of runs that could not have refuted the claim.
         at_risk: The sum of the antecedent over the conclusive runs.
         operations: The number of operations checked.
         series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs.
         faults: How often each fault kind fired.
-        failure_rate_below: A 95% upper confidence bound on the failure rate under this distribution of plans. None
-            unless an *always* claim is upheld.
+        failure_rate_below: A 95% upper confidence bound on the failure rate under this distribution of plans, which
+            counts undecided and killed runs as failures. None unless an *always* claim is upheld.
         mutants_killed: The mutants that the claim kills according to the stored kill matrix, or None if there is none.
         anomaly: The anomaly kind.
         story: The explanation of the anomaly, or of the witness of a *sometimes* claim.
@@ -77,6 +78,7 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
         evidence: Further facts, which depend on the kind of claim.
         vagueness: The rank among refuted claims; the lowest locates the bug most precisely.
         failures: Every kind of failure, lowest seed first. The other fields describe the first.
+        coverage: The runs by how they counted, the faults that never fired, and the exceptions in nodes.
     """
 
     id: str
@@ -110,6 +112,7 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
     source: str = ""
     vagueness: int = 0
     failures: tuple[FailureResult, ...] = ()
+    coverage: Coverage = NO_COVERAGE
 
 
 class GroupResult(msgspec.Struct, frozen=True, kw_only=True):

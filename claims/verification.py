@@ -25,6 +25,7 @@ from ..harness.plan import read_plan
 from ..harness.simulator.run import Run, run_plan
 from ..harness.swarm import kinds_within
 from ..harness.system import System
+from ..histories.coverage import Coverage
 from ..histories.errors import UpheldError, UsageError
 from ..histories.files import read_history
 from ..histories.history import History
@@ -34,6 +35,7 @@ from .outcomes import SEEDS_PER_RUN, Outcomes, result_of_replay
 from .provenance import provenance
 from .registry import Registry, variant_to_run
 from .results import ClaimResult, SystemResult
+from .run_coverage import error_entries
 from .state_coverage import state_coverage, with_state_coverage
 
 RUNS: Final = 1000
@@ -112,7 +114,12 @@ def verify(
         runner.run(campaigns)
         runner.finish()
     outcomes = Outcomes(
-        registry=registry, campaigns=[*regressions, *campaigns], examined=examined, cut_short=runner.cut_short
+        registry=registry,
+        campaigns=[*regressions, *campaigns],
+        examined=examined,
+        cut_short=runner.cut_short,
+        accepts_undecided=options.accepts_undecided,
+        command=options.command,
     )
     results = [
         outcomes.result(claim, variant) for claim in claims for variant in variants if registry.is_about(claim, variant)
@@ -191,7 +198,14 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
         else:
             with open_results_file(options.results, provenance(groups, registry, seeds), seeds) as journal:
                 runner.run_to_end(campaigns, journal)
-    outcomes = Outcomes(registry=registry, campaigns=campaigns, share_min=options.share_min, cut_short=runner.cut_short)
+    outcomes = Outcomes(
+        registry=registry,
+        campaigns=campaigns,
+        share_min=options.share_min,
+        cut_short=runner.cut_short,
+        accepts_undecided=options.accepts_undecided,
+        command=options.command,
+    )
     result = SystemResult(
         claims=[outcomes.result(claim, options.variant) for claim in checked],
         groups=outcomes.groups(),
@@ -251,10 +265,14 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
     system = registry.system(plan.system)
     applicable = [each for each in registry.claims_of(system.name) if registry.is_about(each, plan.variant)]
     claims = [registry.claim(name) for name in plan.claims] or applicable
-    run = run_plan(plan, system, trace="full")
     groups = run_groups(claims, registry, Options(variant=plan.variant, mutants=plan.mutants))
+    run = groups[0].run(plan, trace="full") if groups else run_plan(plan, system, trace="full")
     verdicts = {prop.claim: group.check(prop, run) for group in groups for prop in group.properties}
-    rows = [result_of_replay(registry.claim(name), plan, verdict, run.digest) for name, verdict in verdicts.items()]
+    coverage = Coverage(tuple(error_entries((error, 1, plan.seed) for error in run.errors)))
+    rows = [
+        msgspec.structs.replace(result_of_replay(registry.claim(name), plan, verdict, run.digest), coverage=coverage)
+        for name, verdict in verdicts.items()
+    ]
     if store is not None:
         described = [{"claim": name, **describe(verdict)} for name, verdict in verdicts.items()]
         store.save(f"replay-{run.digest[:12]}", run, described)

@@ -104,22 +104,32 @@ def _run() -> int:
         finally:
             with standard_output():
                 pass  # flush click's output, or report that it cannot be written
-    except SystemExit as exit_request:
-        return int(exit_request.code or 0)
     except UpheldError as error:
         print_error(str(error))
         return Status.USAGE_ERROR
     except KeyboardInterrupt:
         return Status.INTERRUPTED
-    except OSError as error:  # a problem in the environment, such as a full disk
+    except BaseException as error:  # noqa: BLE001  # status 1 would say 'refuted', and SystemExit(0) 'upheld'
+        return _report_exception(error)
+
+
+def _report_exception(error: BaseException) -> int:
+    """Report an unexpected exception as caused by the user's code, by the environment or by upheld; return the status."""
+    from ..harness.guards.user_code import as_usage_error, find_user_line
+
+    if usage_error := as_usage_error(error) if find_user_line(error) else vars(error).get("usage_error"):
+        print_error(str(usage_error))
+    elif isinstance(error, OSError):  # a problem in the environment, such as a full disk
         print_error(f"{error.filename}: {error.strerror}" if error.filename else error.strerror or str(error))
-        return Status.USAGE_ERROR
-    except Exception:  # noqa: BLE001  # shown in full; status 1 would say 'refuted'
+    elif isinstance(error, SystemExit):  # from click, after a broken pipe
+        return int(error.code or 0)
+    else:
         import traceback
 
-        traceback.print_exc()
+        traceback.print_exception(error)
         print_error("internal error: this is a bug in upheld, and there is no verdict")
         return INTERNAL_ERROR
+    return Status.USAGE_ERROR
 
 
 def _invoke() -> int:

@@ -39,10 +39,10 @@ class CampaignOptions:
         Option("--scheduler", metavar="ADDRESS", help="Dask scheduler to use. Default: start a local cluster."),
     ] = None
     memory: Annotated[
-        str, Option("--memory", metavar="SIZE", help="Memory limit per worker; a run that exceeds it has no result.")
+        str, Option("--memory", metavar="SIZE", help="Memory limit per worker; a run that exceeds it is killed.")
     ] = "4G"
     run_timeout: Annotated[
-        str, Option("--run-timeout", metavar="DURATION", help="Wall time per run; a run that exceeds it has no result.")
+        str, Option("--run-timeout", metavar="DURATION", help="Wall time per run; a run that exceeds it is killed.")
     ] = "120s"
     time_limit: Annotated[
         str | None,
@@ -57,6 +57,13 @@ class CampaignOptions:
             help="If a node uses the system clock or RNG: fail (strict) or simulate the call (virtual).",
         ),
     ] = "strict"
+    accept_undecided: Annotated[
+        bool,
+        Option(
+            "--accept-undecided",
+            help="Uphold a claim although some runs were undecided or killed; the failure rate counts them as failures.",
+        ),
+    ] = False
     details: Annotated[bool, Option("--details", help="Show the evidence for each claim, and run statistics.")] = False
     store: StoreOption = STORE
 
@@ -84,6 +91,7 @@ class CampaignOptions:
             store=Store(self.store),
             time_limit_s=parse_seconds(self.time_limit, "--time-limit"),
             progress=progress_reporter(progress_line),
+            accepts_undecided=self.accept_undecided,
             **extra,
         )
 

@@ -30,6 +30,7 @@ from .findings import (
     undecided_references,
 )
 from .partitions import CAPTION, NOTE, partition_rows
+from .run_coverage import first_screen_lines
 from .stored import stored_searches
 from .text import (
     SIGNS,
@@ -76,14 +77,17 @@ def render_run(result: SystemResult, *, has_details: bool = False) -> Renderable
             *_explanation(first),
             *_failure_kinds(first),
             *_render_other_refutations(sorted(others, key=failure_rank)),
+            *_caveats(result.claims),
             Text(SHOW_HINT + ("\n" if has_details else DETAILS_HINT), style="dim"),
         )
     runs = f"{counted(sum(group.runs for group in result.groups), 'run')}"
     if undecided:
         text = f"{len(undecided)} of {counted(len(result.claims), 'claim')} about {_subject(result)} after {runs}"
-        return Group(Text.assemble(verdict_word("undecided"), "  ", text), *_reasons(undecided))
+        return Group(
+            Text.assemble(verdict_word("undecided"), "  ", text), *_reasons(undecided), *_caveats(result.claims)
+        )
     text = f"{counted(len(result.claims), 'claim')} about {_subject(result)}, in {runs}"
-    return Text.assemble(verdict_word("upheld"), "  ", text)
+    return Group(Text.assemble(verdict_word("upheld"), "  ", text), *_caveats(result.claims))
 
 
 def render_verify(results: Sequence[ClaimResult]) -> RenderableType:
@@ -92,6 +96,7 @@ def render_verify(results: Sequence[ClaimResult]) -> RenderableType:
         *_summary(results),
         *_render_failures(failures(results)),
         *_render_undecided(undecided_references(results)),
+        *_caveats(results, names_systems=True),
         *_findings(results),
         *_partition_table(results),
         *stored_searches(results),
@@ -111,6 +116,7 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
             parts.append(indented([f"This failure no longer occurs{_format_divergence(replayed)}."]))
         if row.verdict == "undecided" and row.reason:
             parts.append(indented([row.reason]))
+    parts += _caveats(replayed.results)
     anomalies = [verdict.anomaly for verdict in replayed.verdicts.values() if isinstance(verdict, Refuted)]
     marked = {operation.invocation for anomaly in anomalies for operation in anomaly.operations}
     facts = [note for anomaly in anomalies for note in anomaly.facts]
@@ -136,6 +142,11 @@ def replay_command(result: ClaimResult | FailureResult) -> str:
 
 
 # --- parts of the output
+
+
+def _caveats(rows: Sequence[ClaimResult], *, names_systems: bool = False) -> list[RenderableType]:
+    lines = first_screen_lines(rows, names_systems=names_systems)
+    return [indented(lines, "yellow")] if lines else []
 
 
 def _subject(result: SystemResult) -> str:
@@ -238,7 +249,9 @@ def _render_failures(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
 def _render_undecided(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[RenderableType]:
     for reason, rows in reasons[:REASONS_MAX]:
         sign = (SIGNS["undecided"], STYLES["undecided"])
-        yield Text.assemble(sign, f" {format_names((row.id for row in rows), CLAIMS_PER_REASON_MAX)}: {plain(reason)}")
+        first, *rest = reason.split("\n")
+        yield Text.assemble(sign, f" {format_names((row.id for row in rows), CLAIMS_PER_REASON_MAX)}: {plain(first)}")
+        yield from [indented(rest)] if rest else ()
     if omitted := sum(len(rows) for _, rows in reasons[REASONS_MAX:]):
         yield Text(f"  {counted(omitted, 'more claim')} undecided for other reasons; --details lists them", style="dim")
 

@@ -16,6 +16,7 @@ from ..claims.results import ClaimResult, FailureResult, GroupResult
 from ..harness.campaigns.store import StoredRun
 from ..harness.modules import display_path
 from .rows import Rows
+from .run_coverage import count_runs, detail_lines
 from .stored import kills_label, kills_notes, stored_search_lines
 from .summaries import replay_command
 from .text import command_line, counted, format_counts, indented, plain, tally, variant_label, verdict_word, whole_ms
@@ -77,6 +78,8 @@ def _render_below_row(row: ClaimResult) -> list[RenderableType]:
         parts.append(indented(row.story))
     if row.reason and row.verdict == "undecided":
         parts.append(indented([row.reason], style="dim"))
+    if lines := detail_lines(row):
+        parts.append(indented(lines, style="dim"))
     if row.replay:
         parts.append(command_line(row.replay))
     if sum(failure.runs for failure in row.failures) > 1:
@@ -100,6 +103,8 @@ def evidence(row: ClaimResult) -> str:
         inconclusive = [f"{count:,} {label}" for count, label in _inconclusive_counts(row) if count]
         more = f" (plus {', '.join(inconclusive)})" if inconclusive else ""
         parts.append(f"{counted(row.runs, 'run')}{more}, {counted(row.operations, 'operation')}")
+    if rechecked := count_runs(row, "rechecked"):
+        parts.append(f"{counted(rechecked, 'run')} rechecked with a larger limit")
     if row.plan_operations is not None and row.plan_faults is not None:
         size = f"{counted(row.plan_operations, 'operation')}, {counted(row.plan_faults, 'fault')}"
         parts.append(f"shrunk to {size}")
@@ -115,7 +120,8 @@ def evidence(row: ClaimResult) -> str:
 
 
 def _inconclusive_counts(row: ClaimResult) -> tuple[tuple[int, str], ...]:
-    return (row.runs_undecided, "undecided"), (row.runs_vacuous, "vacuous")
+    killed = count_runs(row, "killed")
+    return (row.runs_undecided - killed, "undecided"), (killed, "killed"), (row.runs_vacuous, "vacuous")
 
 
 def summary(results: Sequence[ClaimResult]) -> Text:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final, Literal
 
+from ..simulator.node_errors import NodeError
 from .executors import Job, SeedResult
 from .failures import ShrunkFailure
 from .guided_search import UNGUIDED_RUNS, GuidedSearch
@@ -28,6 +29,24 @@ FAULT_WAIT_FACTOR: Final = 2
 SERIES_MAX: Final = 40
 """Number of runs that a tally lists individually."""
 
+KILLED: Final = "killed"
+"""The outcome of a run that has no result, because it ended its process, hung or ran out of memory."""
+
+
+@dataclass
+class RunCount:
+    """The number of runs of one kind, with the lowest of their seeds and the reason given for that run."""
+
+    runs: int = 0
+    seed: int = 0
+    reason: str = ""
+
+    def add(self, seed: int, reason: str = "") -> None:
+        """Count a run. Runs are counted in seed order."""
+        if not self.runs:
+            self.seed, self.reason = seed, reason
+        self.runs += 1
+
 
 @dataclass
 class ClaimTally:
@@ -36,19 +55,24 @@ class ClaimTally:
     Attributes:
         runs: The number of conclusive runs: refuted, or upheld with the claim at risk and enough operations under
             faults.
-        undecided, vacuous: The numbers of inconclusive runs.
+        vacuous: The runs that could not have refuted the claim. They only leave the count.
+        undecided, killed: The runs without a verdict for any other reason, and those without a result. Either kind may
+            have failed.
+        rechecked: The number of runs that reached a step or event limit and were repeated with a larger one.
         at_risk, operations: Sums over the conclusive runs.
         failures: The lowest failing seed for each anomaly kind.
         refuted: The number of refuted runs for each anomaly kind.
-        reasons: The number of undecided or vacuous runs for each reason.
+        reasons: The number of inconclusive runs for each reason.
         series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs, in
             order.
         took_ns: The longest time from the heal until the claim held, for each conclusive run that measured it.
     """
 
     runs: int = 0
-    undecided: int = 0
-    vacuous: int = 0
+    vacuous: RunCount = field(default_factory=RunCount)
+    undecided: RunCount = field(default_factory=RunCount)
+    killed: RunCount = field(default_factory=RunCount)
+    rechecked: int = 0
     at_risk: int = 0
     operations: int = 0
     failures: dict[str, int] = field(default_factory=dict)
@@ -59,15 +83,17 @@ class ClaimTally:
 
     def add(self, seed: int, summary: VerdictSummary, result: RunResult) -> None:
         """Count one run. A refutation counts even if the run completed too few operations."""
-        is_vacuous = summary.word == "upheld" and bool(result.lacking or not summary.at_risk)
+        outcome, reason = summary.word, summary.reason
+        if outcome == "upheld" and (result.lacking or not summary.at_risk):
+            outcome, reason = "vacuous", result.lacking or "the claim was never at risk"
+        elif outcome == "undecided" and (summary.is_vacuous or not summary.at_risk):
+            outcome = "vacuous"
         if len(self.series) < SERIES_MAX:
-            self.series.append(("vacuous" if is_vacuous else summary.word, result.operations))
-        if summary.word == "undecided":
-            self.undecided += 1
-            self.reasons[summary.reason] += 1
-        elif is_vacuous:
-            self.vacuous += 1
-            self.reasons[result.lacking or "the claim was never at risk"] += 1
+            self.series.append(("undecided" if outcome == KILLED else outcome, result.operations))
+        self.rechecked += summary.is_rechecked
+        if count := {"vacuous": self.vacuous, "undecided": self.undecided, KILLED: self.killed}.get(outcome):
+            count.add(seed, reason)
+            self.reasons[reason] += 1
         else:
             self.runs += 1
             self.at_risk += summary.at_risk
@@ -93,6 +119,7 @@ class Campaign:
         minimal: The shrunk failures, by claim and anomaly kind.
         fired: How often each fault kind fired.
         findings: How often each exception was raised in a handler.
+        errors: The first exception from each site, and the runs that raised one there.
         unproven: The number of runs that count for no claim, by reason. Includes lost runs.
         search: The coverage-guided search, which tracks the specification states that the runs visited.
         taken: The number of results consumed.
@@ -127,6 +154,7 @@ class Campaign:
         self.minimal: dict[tuple[str, str], ShrunkFailure] = {}
         self.fired: Counter[str] = Counter()
         self.findings: Counter[str] = Counter()
+        self.errors: dict[str, tuple[NodeError, RunCount]] = {}
         self.unproven: Counter[str] = Counter()
         self.search = GuidedSearch()
         self._until = until
@@ -202,9 +230,11 @@ class Campaign:
         if result.course:
             self.search.add(result.course)
         self.findings.update(result.findings)
+        for error in result.errors:
+            self.errors.setdefault(error.site, (error, RunCount()))[1].add(seed)
         self.unproven.update([result.lacking] if result.lacking else [])
         for claim in self.open_claims:
-            summary = VerdictSummary("undecided", reason=lost) if lost else result.judged.get(claim)
+            summary = VerdictSummary(KILLED, reason=lost) if lost else result.judged.get(claim)
             if summary is None:
                 continue
             is_new_failure = summary.word == "refuted" and summary.kind not in self.tallies[claim].failures

@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 
 from ...checkers.verdict import Refuted, describe
-from ...histories.errors import NondeterministicRun
+from ...histories.errors import NondeterministicRun, UpheldError
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ..plan import Expectation, Plan
@@ -23,7 +23,8 @@ from ..shrinking.failure import (
     recovery_ns,
 )
 from ..shrinking.shrink import ShrinkResult, shrink
-from ..simulator.run import Run, run_plan
+from ..simulator.run import Run
+from .checking import apply_checker
 from .run_group import Property, RunGroup
 from .store import Store
 
@@ -88,9 +89,10 @@ def _save(reproduction: Reproduction, shrunk: ShrinkResult, seed: int, store: St
     minimal = msgspec.structs.replace(shrunk.plan, claims=(claim,), expect=reproduction.expected(shrunk.run))
     if store is not None:
         minimal = store.with_source(minimal, name, group.origin)
-    run = run_plan(minimal, group.system, trace="full")
+    run = replace(group, store=None).run(minimal, trace="full")
     verdict = group.check(reproduction.prop, run)
-    assert isinstance(verdict, Refuted), f"{claim}: the shrunk plan no longer fails"
+    if not isinstance(verdict, Refuted):
+        raise NondeterministicRun(minimal.system, f"seed {seed} refuted {claim} once, but not when rerun")
     operations, faults = minimal.size
     return ShrunkFailure(
         kind=reproduction.kind,
@@ -128,7 +130,7 @@ class Reproduction:
             return None
         if isinstance(self.group.check_baseline(self.prop, plan), Refuted):
             return None
-        retrace = partial(run_plan, plan, self.group.system, trace="full")
+        retrace = partial(self.group.run, plan, trace="full")
         return Failure(run, anomaly_time_ns(verdict, run), retrace=retrace, preconditions=self.preconditions)
 
     def expected(self, run: Run) -> Expectation:
@@ -188,6 +190,7 @@ class Reproduction:
             (event for event in history if event.process != "phases"), header=history.header
         )
         try:
-            return not isinstance(self.prop.checker(Evidence(without_phases, evidence.trace)), Refuted)
-        except Exception:  # noqa: BLE001  # a checker may assume that phase events exist
+            verdict = apply_checker(self.prop.claim, self.prop.checker, Evidence(without_phases, evidence.trace))
+        except UpheldError:  # a checker may assume that phase events exist
             return True
+        return not isinstance(verdict, Refuted)

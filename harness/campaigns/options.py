@@ -58,6 +58,10 @@ class Options:
         share_min: The fraction of runs that must reach `Workload.minimum` for any claim to be upheld.
         counts_states: Whether to measure the coverage of the specification's states. Ignored with `results`.
         is_guided: Whether to use coverage-guided search, which mutates the plans that reach new states.
+        accepts_undecided: Whether a claim may be upheld although some runs were undecided or killed. The bound on the
+            failure rate then counts them as failures.
+        command: The command line that started the campaign, without `--seed` and `--runs`, for messages that say how to
+            rerun a seed. By default they name `upheld run`.
     """
 
     variant: str = "reference"
@@ -79,3 +83,5 @@ class Options:
     share_min: float = 0.0
     counts_states: bool = False
     is_guided: bool = False
+    accepts_undecided: bool = False
+    command: Sequence[str] = ()

@@ -9,23 +9,37 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any, Final, Literal, TypeAlias
 
 import msgspec
 from msgspec.structs import replace
 
+from ...checkers.step_limits import RECHECKED
 from ...checkers.traces.reached import Arrival
-from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict, verdict_name
+from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict, is_vacuous, verdict_name
 from ...histories.evidence import Evidence
 from ..experiment import EXPERIMENT, experiment_plan
+from ..guards.user_code import blaming
 from ..plan import Fences, Plan
 from ..shrinking.edits import extend_until, without_kinds
+from ..simulator.checks import check_generated
+from ..simulator.kernel import EVENTS_MAX
+from ..simulator.node_errors import NodeError
 from ..simulator.run import Run, run_plan
 from ..swarm import generate_plan, kinds_within
 from ..system import System
+from .checking import apply_checker, count_at_risk
 from .coverage import RunCoverage, measure_coverage
 from .store import Store
 from .variation import Variation
+
+EVENTS_FACTOR: Final = 4
+"""The factor by which the event limit grows when a run that reached it is repeated."""
+
+PLAN_ADVICE: Final = (
+    "a workload needs `minimum` (counts by action) and `operations(stage, rng)`, which returns a list of "
+    "PlannedOperation; each value of `ranges` is a function of an RNG; `sizes` is a tuple of ints"
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -64,6 +78,8 @@ class VerdictSummary(msgspec.Struct, frozen=True, omit_defaults=True):
         reason: The reason, if undecided.
         at_risk: How often the claim was at risk.
         took_ns: The longest time from the heal until the claim held, or None if the checker does not measure it.
+        is_vacuous: Whether it is undecided because the run could not have refuted the claim.
+        is_rechecked: Whether a step or event limit was reached and raised.
     """
 
     word: str = msgspec.field(name="verdict")
@@ -71,6 +87,8 @@ class VerdictSummary(msgspec.Struct, frozen=True, omit_defaults=True):
     reason: str = ""
     at_risk: int = 1
     took_ns: int | None = None
+    is_vacuous: bool = False
+    is_rechecked: bool = False
 
 
 class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -84,6 +102,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         lacking: The operations that completed too rarely for the run to count, as text; "" if there are none.
         findings: The exceptions raised in handlers.
         course: The specification coverage, or None if it is not measured.
+        errors: The first exception from each line of code.
     """
 
     digest: str = ""
@@ -93,6 +112,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     lacking: str = ""
     findings: tuple[str, ...] = ()
     course: RunCoverage | None = None
+    errors: tuple[NodeError, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -169,13 +189,15 @@ class RunGroup:
             "seed": seed,
             "settings": dict(self.settings),
         }
-        if self.workload == EXPERIMENT:
-            plan = experiment_plan(self.system, **arguments)
-        else:
-            arguments |= {"workload": self.workload, "profile": self.profile, "beyond_budget": self.beyond_budget}
-            if variation := self.varied.get(seed):
-                arguments |= {"seed": variation.seed, "faults_of": variation.faults}
-            plan = generate_plan(self.system, nodes=self.nodes, **arguments)
+        with blaming(f"generating the plan of {self.system.name} (workload {self.workload}, seed {seed})", PLAN_ADVICE):
+            if self.workload == EXPERIMENT:
+                plan = experiment_plan(self.system, **arguments)
+            else:
+                arguments |= {"workload": self.workload, "profile": self.profile, "beyond_budget": self.beyond_budget}
+                if variation := self.varied.get(seed):
+                    arguments |= {"seed": variation.seed, "faults_of": variation.faults}
+                plan = generate_plan(self.system, nodes=self.nodes, **arguments)
+        check_generated(plan)
         return replace(plan, fences=self.fences)
 
     def _adapt(self, plan: Plan) -> Plan:
@@ -189,12 +211,22 @@ class RunGroup:
             front=plan.front if front == "both" else front,
         )
 
-    def run(self, plan: Plan) -> Run:
+    def run(self, plan: Plan, *, trace: Literal["notes", "full"] = "notes") -> Run:
+        """Run a plan, and repeat it with a larger event limit if it is cut off."""
+        return self._complete(self._run_once(plan, trace), trace)
+
+    def _complete(self, run: Run, trace: Literal["notes", "full"] = "notes") -> Run:
+        """Return the run, or its repetition if it was cut off. A plan that was saved from the cut-off run keeps it."""
+        if not run.is_cut_off or run.digest == run.plan.expect.digest:
+            return run
+        return self._run_once(run.plan, trace, EVENTS_FACTOR * EVENTS_MAX)
+
+    def _run_once(self, plan: Plan, trace: Literal["notes", "full"] = "notes", events_max: int | None = None) -> Run:
         """Run a plan, streaming its history to the store if there is one."""
         if self.store is None:
-            return run_plan(plan, self.system)
+            return run_plan(plan, self.system, trace=trace, events_max=events_max)
         with Store(self.store).stream(plan) as history:
-            return run_plan(plan, self.system, history=history)
+            return run_plan(plan, self.system, trace=trace, history=history, events_max=events_max)
 
     def result(self, claims: Sequence[str], seed: int) -> RunResult:
         """Run a seed and check the given claims.
@@ -203,26 +235,31 @@ class RunGroup:
         """
         plan = self.plan(seed)
         selected = set(claims).intersection(plan.claims or claims)
-        run = self.run(plan)
+        first = self._run_once(plan)
+        run = self._complete(first)
+        properties = [each for each in self.properties if each.claim in selected]
         return RunResult(
-            digest=run.digest,
+            digest=first.digest,
             operations=len(run.evidence.history.operations),
-            judged={each.claim: self._summarize(each, run) for each in self.properties if each.claim in selected},
+            judged={each.claim: self._summarize(each, run, is_repeated=run is not first) for each in properties},
             fired=dict(run.fired),
             lacking=self._describe_shortfall(run),
             findings=run.findings,
             course=measure_coverage(run, self.states(run.evidence)) if self.states else None,
+            errors=run.errors,
         )
 
-    def _summarize(self, prop: Property, run: Run) -> VerdictSummary:
-        at_risk = 1 if prop.antecedent is None else prop.antecedent(run.evidence)
-        _, verdict = self.decide(prop, run)
+    def _summarize(self, prop: Property, run: Run, *, is_repeated: bool) -> VerdictSummary:
+        at_risk = count_at_risk(prop.claim, prop.antecedent, run.evidence)
+        checked, verdict = self.decide(prop, run)
         return VerdictSummary(
             word=verdict_name(verdict),
             kind=verdict.anomaly.kind if isinstance(verdict, Refuted) else "",
             reason=verdict.reason if isinstance(verdict, Undecided) else "",
-            at_risk=at_risk,
+            at_risk=max(1, at_risk) if checked.is_cut_off else at_risk,  # the risk may have been still to come
             took_ns=verdict.evidence.get("took_ns"),
+            is_vacuous=is_vacuous(verdict),
+            is_rechecked=is_repeated or RECHECKED in verdict.evidence,
         )
 
     def _describe_shortfall(self, run: Run) -> str:
@@ -243,7 +280,7 @@ class RunGroup:
     def decide(self, prop: Property, run: Run) -> tuple[Run, Verdict]:
         """Return the run and its verdict. If the run was too short to decide, repeat it with a later end."""
         verdict = self.check(prop, run)
-        if not isinstance(verdict, Undecided) or verdict.until_ns <= run.plan.phases.end_ns:
+        if not isinstance(verdict, Undecided) or run.is_cut_off or verdict.until_ns <= run.plan.phases.end_ns:
             return run, verdict
         longer = self.run(extend_until(run.plan, verdict.until_ns))
         return longer, self.check(prop, longer)
@@ -262,11 +299,13 @@ class RunGroup:
         return self.check_without_baseline(prop, self.run(replace(plan, mutants=())))
 
     def check_without_baseline(self, prop: Property, run: Run) -> Verdict:
-        """Check a run without comparing it to the unmutated system."""
-        verdict = prop.checker(run.evidence)
+        """Check a run without comparing it to the unmutated system. A run that was cut off can only refute."""
+        verdict = apply_checker(prop.claim, prop.checker, run.evidence)
+        if run.is_cut_off and not isinstance(verdict, Refuted):
+            return Undecided(run.findings[-1], checker=verdict.checker)
         if isinstance(verdict, Refuted) and prop.blames:
             control = self.run(without_kinds(run.plan, prop.blames))
-            if isinstance(prop.checker(control.evidence), Refuted):
+            if isinstance(apply_checker(prop.claim, prop.checker, control.evidence), Refuted):
                 return _downgrade(verdict, sorted(prop.blames), "shows")
         return verdict
 

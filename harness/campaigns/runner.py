@@ -85,7 +85,8 @@ class Runner:
         """Submit an auxiliary job ahead of all others, in the current or next round. `on_result` receives its result.
 
         Raises (from the round):
-            UsageError: The job killed its worker, or took `timeout_factor` times the timeout of a run.
+            UsageError: The verdicts depend on this job, and it killed its worker or took `timeout_factor` times the
+                timeout of a run.
             NoWorkers: No workers are left, and the verdicts depend on this job.
         """
         self._callbacks[key] = on_result
@@ -262,12 +263,14 @@ class Runner:
         self.submit(key, work, seed, on_result, timeout_factor=SHRINK_TIMEOUT_FACTOR, is_needed=False)
 
     def _finish_job(self, seed_result: SeedResult) -> None:
-        if seed_result.lost:
-            raise UsageError(
-                f"{seed_result.key}: {seed_result.lost}. Check whether a node loops forever or exits the process"
-            )
-        self._required_jobs.discard(seed_result.key)
-        self._callbacks.pop(seed_result.key)(seed_result.result)
+        key, on_result = seed_result.key, self._callbacks.pop(seed_result.key)
+        if not seed_result.lost:
+            self._required_jobs.discard(key)
+            on_result(seed_result.result)
+        elif key in self._required_jobs:
+            raise UsageError(f"{key}: {seed_result.lost}. Check whether a node loops forever or exits the process")
+        else:  # the refutation stands, although it is not shrunk
+            self._report(msgspec.structs.replace(self._progress, news=f"stopped {key}: {seed_result.lost}"))
 
     def _check_time_limit(self, active: Iterable[str]) -> None:
         if self._deadline is not None and time.time() > self._deadline and not self.cut_short:

@@ -10,7 +10,7 @@ from hashlib import blake2b
 
 from msgspec.structs import replace
 
-from ...checkers.verdict import Refuted, Undecided
+from ...checkers.verdict import Refuted, Upheld, Verdict, is_vacuous
 from ...histories.errors import NondeterministicRun, UsageError
 from ..campaigns.store import Store, clear_running
 from ..plan import Plan, Timing, write_plan
@@ -50,13 +50,20 @@ def run_campaign(
                 "\n    ".join((f"the program does not start: {checked.verdict.anomaly}", *checked.log_tail))
             )
         folder = MaelstromWorld.save(checked, store.root, _name(checked))
-        if result is None or checked.anomaly or not isinstance(result.checked.verdict, Undecided):
+        if result is None or _replaces(checked.verdict, result.checked.verdict):
             result = MaelstromResult(checked, folder)
         result = dataclasses.replace(result, runs=runs, rejected_modes=tuple(chooser.rejected_modes))
         if checked.anomaly:
             return result if checked.program.time == "real" else _Shrinker(result, starts_max, progress).shrink(store)
     assert result is not None, "seeds must not be empty"
     return result
+
+
+def _replaces(verdict: Verdict, earlier: Verdict) -> bool:
+    """Return whether a run decides the campaign instead of an earlier one. Vacuous runs only leave the count."""
+    if isinstance(verdict, Refuted):
+        return True
+    return not is_vacuous(verdict) and (isinstance(earlier, Upheld) or is_vacuous(earlier))
 
 
 def _name(checked: ProgramRun) -> str:

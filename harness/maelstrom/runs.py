@@ -10,6 +10,7 @@ from typing import Final, Literal
 from msgspec.structs import replace
 
 from ...checkers.maelstrom import find_protocol_violation, with_availability
+from ...checkers.step_limits import check_with_recheck
 from ...checkers.verdict import Refuted, Undecided, Verdict, describe
 from ...histories.event import PHASES
 from ...histories.files import write_history
@@ -84,11 +85,12 @@ def run_program(
     run = run_plan(plan, system, trace=trace, watch=lambda note: note.kind == "misbehaved", history=history)
     verdict: Verdict | None = find_protocol_violation(run.evidence)
     if verdict is None and run.findings:
-        advice = " Raise --events-max to run longer" if "cut off" in run.findings[0] else ""
+        advice = " Raise --events-max to run longer" if run.is_cut_off else ""
         verdict = Undecided(run.findings[0] + advice, checker="protocol")
     if verdict is None:
         recorded = run.evidence.history
-        verdict = with_availability(workload.check(recorded, settings.consistency), recorded, settings.availability)
+        checked = check_with_recheck(lambda: workload.check(recorded, settings.consistency))
+        verdict = with_availability(checked, recorded, settings.availability)
     return ProgramRun(run, verdict, host.logs, host.starts)
 
 

@@ -24,7 +24,8 @@ class MaelstromResult:
     """The result of testing a Maelstrom program.
 
     Attributes:
-        checked: The run that decides the verdict: the shrunk failure, else the first undecided run, else the last run.
+        checked: The run that decides the verdict: the shrunk failure, else the first run that is undecided and not
+            vacuous, else the last upheld run, else the first run.
         folder: The folder in which that run is saved.
         runs: The number of seeds tried.
         repeats: Whether running its plan again gave the same digest, or None if that was not tried.

@@ -13,6 +13,7 @@ from ...histories.event import MISSING
 from ...histories.recorder import Recorder
 from ...specs.model import Call, Model
 from ...specs.workloads.base import is_result_required
+from ..guards.user_code import is_stop
 from ..plan import PlannedOperation
 from ..threads.call_thread import CallThread
 from ..threads.client_verdicts import format_result
@@ -80,7 +81,9 @@ class LiveClient:
                 operation.result = result if is_required else self.optional.to_value(planned.action, result)
         except UsageError as error:
             raise UsageError(f"the client's {planned.action}: {error}") from error
-        except Exception:  # noqa: BLE001  # the recorder has recorded the error
+        except BaseException as error:  # the recorder has recorded the error
+            if is_stop(error):
+                raise
             return False
         self.results.append(format_result(result))
         return True

@@ -6,7 +6,8 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from ...histories.errors import UsageError, no_such
+from ...histories.errors import MalformedHistory, UsageError, no_such
+from ...histories.values import freeze
 from ..faults import FAULTS
 from ..faults.membership import needs_operator
 from ..plan import LEADER, Fault, Plan
@@ -21,6 +22,8 @@ CLIENT: Final = re.compile(r"c\d+")
 CLIENT_ADDRESS: Final = re.compile(r"(c\d+|front|operator)(\.[1-9]\d*)?")
 """The address of an incarnation of a client, the shared client object (`front`) or the operator."""
 MESSAGE: Final = re.compile(r"([^>#]+)>([^>#]+)#[1-9]\d*")
+OPERATION_FIELDS: Final = (("client", int), ("at_ns", int), ("action", str), ("node", str))
+"""The fields of a planned operation that have a fixed type."""
 
 
 def check_plan(plan: Plan, system: System) -> None:
@@ -48,6 +51,24 @@ def check_plan(plan: Plan, system: System) -> None:
         _check_fault(plan, fault)
     _check_links(plan, tuple(system.variant(plan.variant).services))
     _check_membership(plan, system)
+
+
+def check_generated(plan: Plan) -> None:
+    """Raise `UsageError` if the user's workload, settings or ranges put a value of the wrong type into `plan`."""
+    source = f"the workload {plan.workload} of {plan.system}"
+    for operation in plan.operations:
+        for name, kind in OPERATION_FIELDS:
+            if not isinstance(value := getattr(operation, name), kind):
+                raise UsageError(f"{source} planned an operation with {name}={value!r:.60}; use {kind.__name__}")
+    values = {
+        f"{source} planned an invalid key or argument": [(each.key, each.argument) for each in plan.operations],
+        **{f"the setting {name} of {plan.system} is invalid": value for name, value in plan.settings.items()},
+    }
+    for problem, value in values.items():
+        try:
+            freeze(value)
+        except MalformedHistory as error:
+            raise UsageError(f"{problem}: {error}") from error
 
 
 def _check_links(plan: Plan, services: Sequence[str]) -> None:

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
+from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import Kind
 from ...histories.values import Value, freeze
 from ...impl.node import Invocation, Key, Message, NodeId, Outcome, Request
+from ..guards.user_code import blaming
 from ..plan import ClockSkew
 from ..system import ClientFactory
 from .clock import NodeClock
@@ -15,8 +17,25 @@ from .incarnation import Incarnation
 from .network import Network
 from .routes import Endpoint
 
-KINDS: Final[Mapping[str, Kind]] = {kind.value: kind for kind in Kind}
+KINDS: Final[Mapping[str, Kind]] = {kind.value: kind for kind in (Kind.OK, Kind.FAIL, Kind.INFO)}
 """A lookup table, because looking up an enum member costs as much as sending a message."""
+
+
+def to_completion(outcome: Outcome | Kind, result: Value) -> tuple[Kind, Value]:
+    """Return the outcome and result of an operation as the history holds them.
+
+    Raises:
+        UsageError: The outcome is unknown, or the result is not a JSON value.
+    """
+    kind = KINDS.get(outcome) if isinstance(outcome, str) else None
+    if kind is None:
+        raise UsageError(
+            f'the client completed an operation with the outcome {outcome!r:.60}; use "ok", "fail" or "info"'
+        )
+    try:
+        return kind, freeze(result)
+    except MalformedHistory as error:
+        raise UsageError(f"the client completed an operation with an invalid result: {error}") from error
 
 
 class ClientIncarnation(Incarnation, Endpoint):
@@ -48,7 +67,7 @@ class ClientIncarnation(Incarnation, Endpoint):
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:
         """Complete the operation, if it is still pending."""
         if not self.busy:
-            self._session.completed(KINDS.get(outcome) or Kind(outcome), freeze(result), self.replying_node)
+            self._session.completed(*to_completion(outcome, result), self.replying_node)
 
     def store(self, key: Key, value: Value | Message, /) -> None:
         """Do nothing: a client has no disk."""
@@ -67,8 +86,8 @@ class ClientIncarnation(Incarnation, Endpoint):
         """Start an operation that completes through `out`: this incarnation, or a `front.FrontOutbox`."""
         try:
             self.code.on_invoke(invocation, out)
-        except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self._handle_exception(error)
+        except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
+            self.handle_exception(error)
 
     def receive(self, sender: NodeId, message: Message) -> None:
         """Handle a message. Any operation that it completes is attributed to its sender."""
@@ -98,7 +117,8 @@ class Session:
         self._incarnations += 1
         assert self._factory is not None, "check_plan must reject a plan that needs a missing operator"
         incarnation = ClientIncarnation(self._network, self, self.address)
-        incarnation.code = self._factory(self._kernel.context_of(incarnation.address, incarnation.clock))
+        with blaming(f"the constructor of the client {self.name}", "it is called with one argument, the context"):
+            incarnation.code = self._factory(self._kernel.context_of(incarnation.address, incarnation.clock))
         self._network.join(incarnation)
         return incarnation
 
@@ -108,11 +128,11 @@ class Session:
     def retried(self, to: NodeId) -> None:
         """Handle a retry of the client's request."""
 
-    def failed(self, error: Exception) -> None:
+    def failed(self, error: BaseException) -> None:
         """Handle an exception in the client's code."""
 
-    def _record_crash(self, address: str, error: Exception) -> str:
+    def _record_crash(self, address: str, error: BaseException) -> str:
         """Record the exception as a crash and a finding, and return its type and location."""
-        reason = self._kernel.record_exception(address, error)
+        reason = self._kernel.record_exception(address, error, self._factory)
         self._kernel.note(address, "crash", (reason,))
         return reason

@@ -145,7 +145,7 @@ class ClientSession(Session):
         if not self._operations:
             self._finished()
 
-    def failed(self, error: Exception) -> None:
+    def failed(self, error: BaseException) -> None:
         self._record_crash(self.address, error)
         if self._pending is None:
             self._replace()

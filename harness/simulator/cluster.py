@@ -86,7 +86,7 @@ class Operator(Session):
         if request.on_success is not None:
             request.on_success()
 
-    def failed(self, error: Exception) -> None:
+    def failed(self, error: BaseException) -> None:
         """Record the exception as a finding. The outcome of the pending change is indeterminate."""
         reason = self._record_crash(self.name, error)
         if self._is_pending:

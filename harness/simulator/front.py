@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ...histories.event import Kind
-from ...histories.values import Value, freeze
+from ...histories.values import Value
 from ...impl.node import Invocation, Outcome
-from .client import KINDS, ClientIncarnation, Session
+from .client import ClientIncarnation, Session, to_completion
 from .network import Network
 
 ADDRESS: Final = "front"
@@ -27,7 +26,7 @@ class Front(Session):
         super().__init__(network, "c0", network.kernel.variant.client, ADDRESS)
         self.incarnation = self._next_client()
 
-    def failed(self, error: Exception) -> None:
+    def failed(self, error: BaseException) -> None:
         self._record_crash(self.address, error)
         self.incarnation.end()
         self.incarnation = self._next_client()
@@ -62,6 +61,4 @@ class FrontOutbox:
         """Complete the operation, if it is still pending."""
         if self._incarnation.alive and self._client.outbox is self:
             self._client.outbox = None
-            self._client.caller.completed(
-                KINDS.get(outcome) or Kind(outcome), freeze(result), self._incarnation.replying_node
-            )
+            self._client.caller.completed(*to_completion(outcome, result), self._incarnation.replying_node)

@@ -14,6 +14,7 @@ from typing import Any, Final
 from ...histories.errors import UpheldError, UsageError
 from ...histories.values import Value, freeze
 from ...impl.node import Message, NodeId
+from ..guards.user_code import add_context, is_stop
 from .clock import MILLION, NodeClock
 from .disk import SCALARS
 from .messages import CHECKED, require_immutable
@@ -51,7 +52,12 @@ class Incarnation:
     """
 
     def __init__(
-        self, network: Network, endpoint: Endpoint, address: str, clock: NodeClock, failed: Callable[[Exception], None]
+        self,
+        network: Network,
+        endpoint: Endpoint,
+        address: str,
+        clock: NodeClock,
+        failed: Callable[[BaseException], None],
     ) -> None:
         self.kernel, self.address, self.clock, self.failed = network.kernel, address, clock, failed
         self.alive, self.busy = True, False
@@ -114,6 +120,8 @@ class Incarnation:
         if self.busy:
             self._postpone(self.note, kind, *facts)
             return
+        if not isinstance(kind, str):
+            raise UsageError(f"a note starts with its kind, as in note('leads', term); got {kind!r:.60}")
         for fact in facts:
             if fact.__class__ not in SCALARS and not (fact.__class__ is tuple and SCALARS.issuperset(map(type, fact))):
                 facts = tuple(one if one.__class__ in SCALARS else freeze(one) for one in facts)
@@ -129,8 +137,8 @@ class Incarnation:
             return
         try:
             self.code.on_start(self)
-        except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self._handle_exception(error)
+        except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
+            self.handle_exception(error)
 
     def receive(self, sender: NodeId, message: Message) -> None:
         if self.busy:
@@ -138,8 +146,8 @@ class Incarnation:
             return
         try:
             self.code.on_message(sender, message, self)
-        except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self._handle_exception(error)
+        except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
+            self.handle_exception(error)
 
     def _on_queue_entry(self, timer: Timer, entry: int) -> None:
         """Handle a timer's queue entry. The timer expires unless it has been canceled or set again."""
@@ -168,8 +176,8 @@ class Incarnation:
             self.kernel.transport(self.address, "timer", name)
         try:
             self.code.on_timer(name, self)
-        except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self._handle_exception(error)
+        except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
+            self.handle_exception(error)
 
     # --- internals
 
@@ -183,9 +191,13 @@ class Incarnation:
     def _postpone(self, step: Callable[..., None], *arguments: Any) -> None:
         """Defer an effect while `busy` is set. The base class drops it."""
 
-    def _handle_exception(self, error: Exception) -> None:
-        """Handle an exception from a handler. Misuse and MemoryError end the run; others end the incarnation."""
-        if isinstance(error, UpheldError | MemoryError):
+    def handle_exception(self, error: BaseException) -> None:
+        """Handle an exception from a handler. Misuse of upheld and `is_stop` end the run; others end the incarnation."""
+        if isinstance(error, UpheldError):
+            if self.kernel.variant.host is None:
+                add_context(error, f"{self.address} (seed {self.kernel.plan.seed})")
+            raise error
+        if is_stop(error):
             raise error
         if self.alive:
             self.failed(error)

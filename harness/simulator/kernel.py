@@ -22,6 +22,7 @@ from ...impl.node import Clock, Context
 from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..system import Variant
+from .node_errors import NodeError, describe_error
 
 Watch: TypeAlias = Callable[[Note], bool]
 Callback: TypeAlias = Callable[[Any, Any], None]
@@ -48,11 +49,18 @@ class Kernel:
         sequence: Returns the next sequence number, which orders simultaneous events.
         full: Whether the trace also records messages and timers.
         active_faults: The number of active faults.
-        history, notes, findings, fired, busy, order, stopped: The recorded results; see `run.Run`.
+        history, notes, findings, errors, fired, busy, order, stopped, is_cut_off: The recorded results; see `run.Run`.
     """
 
     def __init__(
-        self, plan: Plan, variant: Variant, *, full: bool, watch: Watch | None, history: HistoryBuilder
+        self,
+        plan: Plan,
+        variant: Variant,
+        *,
+        full: bool,
+        watch: Watch | None,
+        history: HistoryBuilder,
+        events_max: int | None = None,
     ) -> None:
         self.plan, self.variant, self.full = plan, variant, full
         self.settings = {**variant.settings, **plan.settings}
@@ -64,10 +72,12 @@ class Kernel:
         self.history = history
         self.notes: list[Note] = []
         self.findings: list[str] = []
+        self.errors: dict[str, NodeError] = {}
         self.fired: Counter[str] = Counter()
         self.busy: Counter[str] = Counter()
-        self.stopped = False
+        self.stopped = self.is_cut_off = False
         self._watch = watch
+        self._events_max = events_max or (plan.program.events_max if plan.program else EVENTS_MAX)
 
     # --- time
 
@@ -78,8 +88,7 @@ class Kernel:
 
     def run(self) -> None:
         """Process events until the run is stopped or reaches the event limit."""
-        record = self.order.append
-        events_max = self.plan.program.events_max if self.plan.program else EVENTS_MAX
+        record, events_max = self.order.append, self._events_max
         try:
             for time, sequence, step, a, b in map(heappop, repeat(self.event_queue, events_max)):
                 self.now = time
@@ -88,6 +97,7 @@ class Kernel:
                 step(a, b)
         except RunEnded:
             return
+        self.is_cut_off = True
         self.findings.append(
             f"the run was cut off at {self.now} ns, after {events_max} events: does each message cause more messages?"
         )
@@ -120,18 +130,19 @@ class Kernel:
         rng = SeededRng(stream(self.plan.seed, "dice", address))
         return Context(id=address, peers=self.members, clock=clock, dice=rng, settings=self.settings)
 
-    def record_exception(self, address: str, error: Exception) -> str:
-        """Record an exception in node or client code as a finding, and return its type and location."""
-        error_type, location = type(error).__name__, locate_error(error)
-        self.findings.append(f"{address} at {self.now} ns: {error_type}: {error} ({location})")
-        return f"{error_type} at {location}"
+    def record_exception(self, address: str, error: BaseException, factory: Any) -> str:
+        """Record an exception in the code that `factory` created, and return the reason for the crash note."""
+        found = describe_error(address, error, factory)
+        self.errors.setdefault(found.site, found)
+        self.findings.append(f"{address} at {self.now} ns: {found.type}: {found.message} ({found.location})")
+        return f"{found.type} at {locate_error(error)}"
 
 
 def _end(_: None, __: None) -> None:
     raise RunEnded
 
 
-def locate_error(error: Exception) -> str:
+def locate_error(error: BaseException) -> str:
     """Return where `error` was raised, as `file.py:17`. The folder is omitted because it differs between machines."""
     frames = traceback.extract_tb(error.__traceback__)
     return f"{Path(frames[-1].filename).name}:{frames[-1].lineno}" if frames else "?"

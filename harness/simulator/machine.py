@@ -96,8 +96,8 @@ class Machine(Endpoint):
         )
         try:
             self.incarnation.code = kernel.variant.nodes(context)
-        except Exception as error:  # noqa: BLE001  # any exception in a factory is a finding
-            self.failed(error)
+        except BaseException as error:  # noqa: BLE001  # any exception in a factory is a finding
+            self.incarnation.handle_exception(error)
             return
         self._apply_slowdown()
         kernel.at(kernel.now, self.incarnation.start, None, None)
@@ -141,9 +141,9 @@ class Machine(Endpoint):
         self.crash(reason)
         self.is_removed = True
 
-    def failed(self, error: Exception) -> None:
+    def failed(self, error: BaseException) -> None:
         """Record an exception in the node's code as a finding, and crash the node."""
-        self.crash(self.kernel.record_exception(self.name, error))
+        self.crash(self.kernel.record_exception(self.name, error, self.kernel.variant.nodes))
 
     # --- faults
 

@@ -10,7 +10,8 @@ from typing import Any, Final, ForwardRef, Literal, Union
 
 import msgspec
 
-from ...histories.errors import UsageError
+from ...histories.errors import MalformedHistory, UsageError
+from ...histories.values import Map, Value, freeze
 from ...impl.node import Message
 
 CHECKED: Final[set[type[Message]]] = set()
@@ -28,7 +29,9 @@ def require_immutable(message: type[Any]) -> None:
     if message in CHECKED:
         return
     if not (isinstance(message, type) and issubclass(message, Message)):
-        raise UsageError(f"{getattr(message, '__name__', message)} is not a message; derive it from impl.node.Message")
+        raise UsageError(
+            f"{getattr(message, '__name__', message)} is not a message; send an instance of a subclass of upheld.Message, Request or Reply"
+        )
     _require_frozen(message, ())
     CHECKED.add(message)
 
@@ -64,3 +67,11 @@ def _find_mutable(hint: Any, enclosing: tuple[type, ...]) -> str | None:
             _require_frozen(hint, enclosing)
         return None
     return getattr(hint, "__name__", str(hint))
+
+
+def body_of(message: Message) -> Value:
+    """Return the fields of a message for the trace, or none if they are not JSON. Tracing must not change the run."""
+    try:
+        return freeze(msgspec.to_builtins(message, enc_hook=dict))
+    except (TypeError, ValueError, MalformedHistory):
+        return Map()

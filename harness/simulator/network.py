@@ -8,6 +8,8 @@ rules run last, so once one is reached, no record is needed.
 
 A message that `plan.deliveries` fixes bypasses its link: no rule applies, it uses no queue capacity, and it is not
 ordered with other messages, even on a FIFO link.
+
+The digests of saved runs depend on the line number of the `raise` in `Network.route`.
 """
 
 from __future__ import annotations
@@ -16,13 +18,11 @@ from collections.abc import Callable
 from heapq import heappush
 from operator import attrgetter
 
-import msgspec
-
-from ...histories.values import freeze
 from ...impl.node import Message
 from ..plan import Delivery, Link
 from ..randomness import delays, stream
 from .kernel import Kernel
+from .messages import body_of
 from .routes import DELAY_BITS, Endpoint, InFlight, Route, Rule, Stage
 from .traffic import rules_of
 
@@ -144,7 +144,7 @@ class Network:
         flight = InFlight(route, route.sent, route.receiver.incarnation, bits, message, self._message_ids)
         if self.kernel.full:
             kind = message.__struct_config__.tag
-            body = freeze(msgspec.to_builtins(message, enc_hook=dict))
+            body = body_of(message)
             self.kernel.transport(route.sender.address, "send", flight.message_id, route.receiver.address, kind, body)
         self.decide(flight)
 

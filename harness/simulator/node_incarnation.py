@@ -36,7 +36,7 @@ class NodeIncarnation(Incarnation):
         endpoint: Endpoint,
         clock: NodeClock,
         disk: DiskView,
-        failed: Callable[[Exception], None],
+        failed: Callable[[BaseException], None],
     ) -> None:
         super().__init__(network, endpoint, endpoint.address, clock, failed)
         self.disk = disk
@@ -94,8 +94,8 @@ class NodeIncarnation(Incarnation):
             step, arguments = (self._effects or self._inputs).popleft()
             try:
                 step(*arguments)
-            except Exception as error:  # noqa: BLE001  # treated as an exception in the handler
-                self._handle_exception(error)
+            except BaseException as error:  # noqa: BLE001  # treated as an exception in the handler
+                self.handle_exception(error)
 
     def wait(self, step: Callable[..., None], *arguments: Any) -> None:
         """Defer an input, after those already deferred."""

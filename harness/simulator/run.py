@@ -32,6 +32,7 @@ from .faults import ACTIONS
 from .front import Front
 from .kernel import Kernel
 from .nemesis import Nemesis
+from .node_errors import NodeError
 from .service import ServiceIncarnation
 
 __all__ = ["Run", "Simulator", "run_plan"]
@@ -115,6 +116,8 @@ class Run:
         messages: The number of messages sent.
         ended_ns: The virtual time at the end of the run.
         stopped: Whether `watch` stopped the run early.
+        errors: The first exception from each line of code.
+        is_cut_off: Whether the run reached the event limit. The last finding then says so.
     """
 
     plan: Plan
@@ -128,6 +131,8 @@ class Run:
     messages: int = 0
     ended_ns: int = 0
     stopped: bool = False
+    errors: tuple[NodeError, ...] = ()
+    is_cut_off: bool = False
 
 
 def run_plan(
@@ -137,6 +142,7 @@ def run_plan(
     trace: Literal["notes", "full"] = "notes",
     watch: Callable[[Note], bool] | None = None,
     history: HistoryBuilder | None = None,
+    events_max: int | None = None,
 ) -> Run:
     """Run a plan in the simulator. The result is a pure function of the plan and the system.
 
@@ -146,12 +152,13 @@ def run_plan(
         trace: With `full`, the trace also records every message and timer. The digest is the same.
         watch: Called with each note as it is recorded. If it returns True, the run stops.
         history: A builder that receives each event as it happens.
+        events_max: The number of events after which the run is cut off, or None for the default.
 
     Raises:
         UsageError: The plan is invalid or belongs to another system, or the system misuses the node API.
         NondeterministicRun: A handler used the system clock, its own random number generator, or real I/O.
     """
-    return Simulator(system, trace, watch, history).run(plan)
+    return Simulator(system, trace, watch, history, events_max).run(plan)
 
 
 @dataclass(frozen=True)
@@ -165,6 +172,7 @@ class Simulator(PlanRunner[Plan, Run]):
     trace: Literal["notes", "full"] = "notes"
     watch: Callable[[Note], bool] | None = None
     history: HistoryBuilder | None = None
+    events_max: int | None = None
 
     def run(self, plan: Plan, /) -> Run:
         """Run `plan`, as `run_plan` does."""
@@ -173,7 +181,9 @@ class Simulator(PlanRunner[Plan, Run]):
         variant = self.system.variant(plan.variant, plan.mutants)
         with collector_paused(), determinism_guards(plan, (variant.nodes, variant.client, variant.operator)):
             events = HistoryBuilder() if self.history is None else self.history
-            kernel = Kernel(plan, variant, full=self.trace == "full", watch=self.watch, history=events)
+            kernel = Kernel(
+                plan, variant, full=self.trace == "full", watch=self.watch, history=events, events_max=self.events_max
+            )
             simulation = Simulation(kernel)
             with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
                 simulation.run()
@@ -191,6 +201,8 @@ class Simulator(PlanRunner[Plan, Run]):
             messages=simulation.cluster.network.messages,
             ended_ns=kernel.now,
             stopped=kernel.stopped,
+            errors=tuple(kernel.errors.values()),
+            is_cut_off=kernel.is_cut_off,
         )
 
 

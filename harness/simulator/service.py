@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
+from ..guards.user_code import blaming
 from ..plan import ClockSkew
 from ..system import NodeFactory
 from .clock import NodeClock
@@ -19,11 +20,12 @@ class ServiceIncarnation(Incarnation, Endpoint):
     def __init__(self, network: Network, address: str, factory: NodeFactory) -> None:
         kernel = network.kernel
         clock = NodeClock(lambda: kernel.now, ClockSkew(), kernel.fire)
-        super().__init__(network, self, address, clock, partial(_failed, kernel, address))
+        super().__init__(network, self, address, clock, partial(_failed, kernel, address, factory))
         self.name, self.incarnation = address, self
-        self.code = factory(kernel.context_of(address, clock))
+        with blaming(f"the constructor of the service {address}", "it is called with one argument, the context"):
+            self.code = factory(kernel.context_of(address, clock))
         kernel.at(kernel.now, self.start)
 
 
-def _failed(kernel: Kernel, address: str, error: Exception) -> None:
-    kernel.record_exception(address, error)
+def _failed(kernel: Kernel, address: str, factory: NodeFactory, error: BaseException) -> None:
+    kernel.record_exception(address, error, factory)

@@ -15,6 +15,7 @@ from ...histories.values import Value, freeze
 from ...specs.model import Call
 from ...specs.workloads import Attempt, Client, Workload
 from ...specs.workloads.base import is_result_required
+from ..guards.user_code import is_stop
 from ..randomness import SeededRng, stream
 from .call_thread import CallThread
 from .client_verdicts import format_result
@@ -84,7 +85,9 @@ class RecordingClient(Client):
                 operation.result = self.optional.to_value(call.action, result) if required is MISSING else required
         except UsageError:
             raise
-        except Exception as error:  # noqa: BLE001  # the recorder has recorded the error
+        except BaseException as error:  # the recorder has recorded the error
+            if is_stop(error):
+                raise
             attempt = Attempt(call, operation.failure(error))
         else:
             attempt = Attempt(call, Kind.OK, required)

@@ -67,7 +67,7 @@ class Coverage:
             threads: The number of threads that used the object.
             more: The advice if no thread was switched inside the object, or "" if the runs count even then.
         """
-        vacuous_reason = "" if self.hanging else self._why_vacuous(threads, more)
+        vacuous_reason = "" if self.undecided else self._why_vacuous(threads, more)
         fields: dict[str, Any] = {
             "checker": "stress",
             "model": model_name(self.subject.model),
@@ -75,12 +75,11 @@ class Coverage:
             "operations": self.operations,
             "evidence": {"runs": self.runs, "switches": self.switches},
         }
-        if vacuous_reason or self.hanging or (self.undecided and self.undecided == self.runs):
-            return Undecided(
-                f"nothing was proven: {vacuous_reason}" if vacuous_reason else self.undecided_reason,
-                is_vacuous=bool(vacuous_reason),
-                **fields,
-            )
+        if vacuous_reason:
+            return Undecided(f"nothing was proven: {vacuous_reason}", is_vacuous=True, **fields)
+        if self.undecided:  # they may be exactly the runs that fail
+            notes = (f"{self.undecided} of {self.runs} runs could not be checked",)
+            return Undecided(self.undecided_reason, notes=notes, **fields)
         return Upheld(notes=tuple(self._notes()), **fields)
 
     def _why_vacuous(self, threads: int, more: str) -> str:
@@ -121,6 +120,4 @@ class Coverage:
             notes.append(
                 f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.external_block}"
             )
-        if self.undecided:
-            notes.append(f"{self.undecided} of {self.runs} runs could not be checked: {self.undecided_reason}")
         return notes

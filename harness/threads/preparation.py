@@ -71,7 +71,9 @@ def _create_instance(make: Callable[[], Any], points: Points) -> Any:
     def body(_thread: Thread) -> None:
         try:
             instances.append(make())
-        except Exception as problem:  # noqa: BLE001  # re-raised below, in the main thread
+        except BaseException as problem:  # re-raised below, in the main thread
+            if scheduler.is_closed:  # the thread is being stopped
+                raise
             problems.append(problem)
 
     scheduler = Scheduler(lambda *_: None, points)

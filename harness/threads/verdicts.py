@@ -8,7 +8,8 @@ from typing import Any, TypeAlias
 from msgspec.structs import replace
 
 from ...checkers.linearizability import Linearizable
-from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, is_vacuous
+from ...checkers.step_limits import check_with_recheck
+from ...checkers.verdict import Anomaly, Refuted, Undecided, is_vacuous
 from ...histories.event import Event, Kind, Missing
 from ...histories.history import Header, History
 from ...histories.values import same
@@ -107,7 +108,7 @@ def _is_empty(completed: Sequence[Event], taker: Event, model: Model[Any]) -> bo
 def _check_linearizability(events: Sequence[Event], model: Model[Any]) -> Refuted | Undecided | None:
     if is_explained_by_completions(events, model):
         return None
-    verdict: Verdict = Linearizable(model).check(_history(events, model))
+    verdict = check_with_recheck(lambda: Linearizable(model).check(_history(events, model)))
     return verdict if isinstance(verdict, Refuted | Undecided) and not is_vacuous(verdict) else None
 
 

@@ -38,7 +38,7 @@ def create_executor(
         jobs: The number of worker processes. Ignored for an existing cluster.
         memory_max: The data size limit of each worker in bytes; a seed that exceeds it is lost. Ignored for `inline`.
         scheduler: The address of a Dask scheduler, or None to start a local cluster. Only valid for `dask`.
-        hang_s: The wall time after which a seed counts as hung and is lost. Ignored for `inline`.
+        hang_s: The wall time after which a seed counts as hung and is lost. For `inline` it is CPU time.
 
     Raises:
         UsageError: The executor is unknown or not installed, or the arguments are invalid for it.
@@ -49,7 +49,7 @@ def create_executor(
         raise UsageError(f"a scheduler requires the dask executor, not {name}")
     match name:
         case "inline":
-            return Inline()
+            return Inline(hang_s=hang_s)
         case "local":
             return Local(jobs, hang_s=hang_s, memory_max=memory_max)
         case "dask":

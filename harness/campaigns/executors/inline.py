@@ -2,17 +2,32 @@
 
 from __future__ import annotations
 
+import os
+import signal
+import threading
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from typing import Any, Final, NoReturn
 
+from ...guards.user_code import RunKilled
 from .contract import Job, SeedResult
+
+REPEAT_S: Final = 1.0
+"""The interval at which a seed past its time limit is interrupted again, because its code may catch the exception."""
 
 
 class Inline:
-    """An in-process executor. A seed that crashes or hangs does the same to this process."""
+    """An in-process executor.
 
-    def __init__(self) -> None:
+    A seed is lost if it calls `os._exit` or `os.abort`, raises `MemoryError`, or uses more than `hang_s` seconds of CPU
+    time. One that crashes or hangs in native code does the same to this process.
+    """
+
+    def __init__(self, *, hang_s: float | None = None) -> None:
         self._queue: deque[Job] = deque()
+        self._hang_s = hang_s
 
     def submit(self, job: Job, *, first: bool = False) -> None:
         """Queue a job, at the front if `first` is true."""
@@ -25,9 +40,64 @@ class Inline:
             if not job.seeds:
                 self._queue.popleft()
                 continue
-            self._queue[0] = Job(job.key, job.work, job.seeds[1:])
-            yield SeedResult(job.key, job.seeds[0], job.work(job.seeds[0]))
+            self._queue[0] = replace(job, seeds=job.seeds[1:])
+            yield self._run(job, job.seeds[0])
 
     def cancel(self, key: str | None = None) -> None:
         """Drop the remaining seeds of a job, or of all jobs if `key` is None."""
         self._queue = deque(job for job in self._queue if key is not None and job.key != key)
+
+    def _run(self, job: Job, seed: int) -> SeedResult:
+        """Run one seed. Once it has been killed it has no result, even if its code caught the exception."""
+        reasons: list[str] = []
+
+        def kill(reason: str) -> NoReturn:
+            reasons.append(reason)
+            raise RunKilled(reason)
+
+        try:
+            with _exits_intercepted(kill), _cpu_limited(self._hang_s and job.timeout_factor * self._hang_s, kill):
+                result = job.work(seed)
+        except MemoryError:
+            reasons.append("ran out of memory")
+        except RunKilled:
+            pass
+        if reasons:
+            return SeedResult(job.key, seed, None, lost=f"seed {seed} {reasons[0]}")
+        return SeedResult(job.key, seed, result)
+
+
+@contextmanager
+def _exits_intercepted(kill: Callable[[str], NoReturn]) -> Iterator[None]:
+    """Make `os._exit` and `os.abort` call `kill` on this thread. An exit with status 0 would look like a pass."""
+    owner = os.getpid(), threading.get_ident()
+    originals = {name: getattr(os, name) for name in ("_exit", "abort")}
+
+    def intercept(name: str) -> Callable[..., Any]:
+        def call(*arguments: Any) -> Any:
+            if (os.getpid(), threading.get_ident()) == owner:
+                kill(f"tried to kill its process (os.{name})")
+            return originals[name](*arguments)
+
+        return call
+
+    vars(os).update({name: intercept(name) for name in originals})
+    try:
+        yield
+    finally:
+        vars(os).update(originals)
+
+
+@contextmanager
+def _cpu_limited(limit_s: float | None, kill: Callable[[str], NoReturn]) -> Iterator[None]:
+    """Call `kill` after this much CPU time. Unlike wall time, it stands still in a debugger and leaves SIGALRM free."""
+    if not limit_s or not hasattr(signal, "setitimer") or threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    handler = signal.signal(signal.SIGVTALRM, lambda *_: kill(f"hung for more than {limit_s:g} s"))
+    timer = signal.setitimer(signal.ITIMER_VIRTUAL, limit_s, REPEAT_S)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_VIRTUAL, *timer)
+        signal.signal(signal.SIGVTALRM, handler)

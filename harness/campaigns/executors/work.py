@@ -12,6 +12,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any, Final
 
+from ....histories.errors import UpheldError
+from ...guards.user_code import as_usage_error, find_user_line, format_exception
 from .backlog import Backlog
 from .contract import SeedResult
 
@@ -73,20 +75,44 @@ class SeedRunner:
             result = self._functions[pickled](seed)
         except MemoryError:
             raise
-        except Exception as error:  # noqa: BLE001  # it is raised again in the parent
-            return WorkerReply(error=_make_picklable(error), traceback=traceback.format_exc())
+        except BaseException as error:  # noqa: BLE001  # it is raised again in the parent
+            is_users = not isinstance(error, UpheldError) and find_user_line(error) is not None
+            return WorkerReply(error=_make_picklable(error, is_users=is_users), traceback=traceback.format_exc())
         if not is_cached:
             gc.freeze()  # objects created by imports are never garbage
         return WorkerReply(result, time.perf_counter() - start)
 
 
-def _make_picklable(error: Exception) -> Exception:
-    """Return the exception if it survives pickling, or else a `RuntimeError` with its type and message."""
+def _make_picklable(error: BaseException, *, is_users: bool) -> Exception:
+    """Return the exception if it survives pickling, or else one with the same message.
+
+    The traceback does not survive, so the location in the user's code is recorded in the attribute `usage_error`.
+    """
+    portable = error if isinstance(error, Exception) and _survives_pickling(error) else None
+    if portable is None:
+        portable = _Copy(error) if isinstance(error, UpheldError) else RuntimeError(format_exception(error))
+    if is_users:
+        vars(portable)["usage_error"] = as_usage_error(error)
+    return portable
+
+
+def _survives_pickling(error: Exception) -> bool:
     try:
-        copy = pickle.loads(pickle.dumps(error))  # noqa: S301  # our own
+        return str(pickle.loads(pickle.dumps(error))) == str(error)  # noqa: S301  # our own
     except Exception:  # noqa: BLE001  # its constructor may do anything
-        return RuntimeError(f"{type(error).__name__}: {error}")
-    return error if str(copy) == str(error) else RuntimeError(f"{type(error).__name__}: {error}")
+        return False
+
+
+class _Copy(Exception):
+    """Pickles as a copy of one of upheld's errors, without calling its constructor."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        (error,) = self.args
+        return _restore, (type(error), error.args), vars(error)
+
+
+def _restore(kind: type[UpheldError], arguments: tuple[Any, ...]) -> UpheldError:
+    return kind.__new__(kind, *arguments)
 
 
 @contextmanager

@@ -1,0 +1,137 @@
+"""The coverage of a claim that is tested by runs: how each run counted, the faults that missed, and exceptions in nodes."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from ..harness.campaigns.campaign import Campaign, RunCount
+from ..harness.modules import display_path
+from ..harness.simulator.node_errors import NodeError
+from ..histories.coverage import Coverage, CoverageEntry, Treatment
+from .claim import Claim, Trials
+from .registry import Registry
+
+ACCEPT_ADVICE: Final = (
+    'To count such runs as failures and decide on the rest, pass --accept-undecided (in pytest, undecided="accept")'
+)
+
+
+@dataclass(frozen=True, kw_only=True)
+class RunAccount:
+    """Accounts for the runs of one claim.
+
+    Attributes:
+        claim: The claim.
+        campaign: The campaign that decides it.
+        corpus: The campaigns over saved plans that ran before it.
+        registry: The registry of the claim.
+        accepts_undecided: Whether the user accepts undecided and killed runs.
+        command: See `Options.command`.
+    """
+
+    claim: Claim
+    campaign: Campaign
+    corpus: Sequence[Campaign]
+    registry: Registry
+    accepts_undecided: bool
+    command: Sequence[str]
+
+    @property
+    def unresolved(self) -> int:
+        """The number of seeds that were undecided or killed, and so may have failed."""
+        tally = self.campaign.tallies[self.claim.id]
+        return tally.undecided.runs + tally.killed.runs
+
+    def coverage(self) -> Coverage:
+        """Return the coverage. It has no entry for a kind of run that did not occur."""
+        tally = self.campaign.tallies[self.claim.id]
+        vacuous, rechecked = tally.vacuous, "reached a step or event limit, and repeated with a larger one"
+        entries = [
+            _runs_entry("conclusive", "checked", tally.runs, "decided, with the claim at risk"),
+            _runs_entry("vacuous", "ignored", vacuous.runs, f"the first, with seed {vacuous.seed}: {vacuous.reason}"),
+            _runs_entry("rechecked", "checked", tally.rechecked, rechecked),
+            *self._unresolved_entries(),
+        ]
+        errors = [(error, count.runs, count.seed) for error, count in self.campaign.errors.values()]
+        return Coverage((*(each for each in entries if each.count), *self._fault_entries(), *error_entries(errors)))
+
+    def blocking_reason(self) -> str:
+        """Return why the undecided and killed runs keep the claim from being upheld, or "" if they do not."""
+        lines = []
+        for each in self._unresolved_entries():
+            if each.count and each.treatment == "unchecked":
+                runs = f"{each.count:,} {'run was' if each.count == 1 else 'runs were'}"
+                lines.append(f"{runs} {each.name.removeprefix('corpus-')} and could hide a violation; {each.reason}")
+                lines += [f"To rerun that seed: {each.remedy}"] if each.remedy else []
+        return "\n".join((*lines, ACCEPT_ADVICE)) if lines else ""
+
+    def _unresolved_entries(self) -> Iterator[CoverageEntry]:
+        treatment = self._treatment(is_accepted=self.accepts_undecided)
+        for campaign in (self.campaign, *self.corpus):
+            tally = campaign.tallies[self.claim.id]
+            for name, count in (("killed", tally.killed), ("undecided", tally.undecided)):
+                if campaign.group.saved_plans:
+                    yield _runs_entry(f"corpus-{name}", treatment, count.runs, f"a corpus plan: {count.reason}")
+                elif count.runs:
+                    reason = count.reason if name == "killed" else f"seed {count.seed}: {count.reason}"
+                    command = self._rerun_command(count, is_for_claim=name == "undecided")
+                    yield _runs_entry(name, treatment, count.runs, reason, command)
+
+    def _treatment(self, *, is_accepted: bool) -> Treatment:
+        """Return the treatment of something that could hide a failure. Nothing can hide one that was found."""
+        if self.campaign.tallies[self.claim.id].failures:
+            return "ignored"
+        return "accepted" if is_accepted else "unchecked"
+
+    def _fault_entries(self) -> Iterator[CoverageEntry]:
+        campaign = self.campaign
+        for kind in campaign.group.kinds:
+            if not campaign.fired[kind]:
+                treatment = self._treatment(is_accepted=kind not in campaign.unfired_kinds)
+                yield CoverageEntry(
+                    kind="fault", name=kind, treatment=treatment, reason="never had an effect", remedy="raise --runs"
+                )
+
+    def _rerun_command(self, count: RunCount, *, is_for_claim: bool) -> str:
+        """Return the command that repeats the first of these runs. A varied plan needs all the seeds before it."""
+        group, by = self.campaign.group, self.claim.by
+        assert isinstance(by, Trials), f"{self.claim.id} must be tested by runs"
+        first = self.campaign.seeds[0] if group.is_guided else count.seed
+        options = {
+            "--variant": "" if group.variant == "reference" else group.variant,
+            "--mutant": "+".join(group.mutants),
+            "--workload": "" if group.workload == by.workload else group.workload,
+            "--faults": "" if group.profile == by.faults else group.profile,
+            "--nodes": "" if group.nodes == by.nodes else str(group.nodes),
+            "--determinism": "" if group.fences == "strict" else group.fences,
+            "--guide": "spec" if group.is_guided else "",
+        }
+        words = [word for option, value in options.items() if value for word in (option, value)]
+        words += ["--beyond-budget"] if group.beyond_budget else []
+        seeds = ["--seed", str(first), "--runs", str(count.seed - first + 1)]
+        if self.command:
+            return shlex.join([*self.command, *seeds])
+        origin, claim_origin = (
+            self.registry.command_line_origin(by.system),
+            self.registry.origin_of_claim(self.claim.id),
+        )
+        if claim_origin.endswith(".py") and claim_origin != origin:  # `upheld run` loads only one file
+            start = ["verify", *map(display_path, filter(None, (claim_origin, origin)))]
+        else:
+            start = ["run", display_path(origin) if origin else by.system]
+            start += ["--claim", self.claim.id] if is_for_claim else []
+        return shlex.join(["upheld", *start, *words, *seeds])
+
+
+def error_entries(errors: Iterable[tuple[NodeError, int, int]]) -> Iterator[CoverageEntry]:
+    """Yield an entry for each exception, given with the number of runs that raised it and the first of their seeds."""
+    for error, runs, seed in errors:
+        reason = f"first at {error.node} with seed {seed}{error.message and ': '}{error.message}"
+        yield CoverageEntry(kind="exception", name=error.site, treatment="interpreted", count=runs, reason=reason)
+
+
+def _runs_entry(name: str, treatment: Treatment, count: int, reason: str, remedy: str = "") -> CoverageEntry:
+    return CoverageEntry(kind="run", name=name, treatment=treatment, count=count, reason=reason, remedy=remedy)

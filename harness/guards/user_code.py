@@ -1,0 +1,103 @@
+"""Exceptions from the user's code: which ones belong to it, where they were raised, and how to report them.
+
+The user's code may raise any `BaseException`: a panic in a Rust extension, `SystemExit` and `asyncio.CancelledError` are
+not instances of `Exception`. All are handled alike, except those for which `is_stop` is true.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from traceback import walk_tb
+from types import FrameType
+from typing import Final
+
+from ...histories.errors import NondeterministicRun, UpheldError, UsageError
+from ..modules import display_path
+
+OWN_PACKAGES: Final = frozenset(
+    {__name__.partition(".")[0], "click", "dask", "distributed", "jinja2", "msgspec", "networkx", "numpy", "pandas"}
+    | {"backports", "hypothesis", "psutil", "pyarrow", "rich", "tornado"}
+)
+"""upheld and the packages that it calls."""
+
+
+class RunKilled(BaseException):
+    """Raised inside a run to end it, where its process cannot be killed. The argument is the reason."""
+
+
+def is_stop(error: BaseException) -> bool:
+    """Return whether `error` must end the run wherever it is raised.
+
+    These are an interrupt, a lack of memory, a killed run, and the outcome of a pytest test, such as its timeout.
+    """
+    return isinstance(error, KeyboardInterrupt | MemoryError | RunKilled) or any(
+        base.__module__ == "_pytest.outcomes" for base in type(error).__mro__
+    )
+
+
+def format_exception(error: BaseException) -> str:
+    """Format an exception as in `KeyError: 'x'`."""
+    return f"{type(error).__name__}: {message_of(error)}".removesuffix(": ")
+
+
+def message_of(error: BaseException) -> str:
+    """Return the message of an exception, even if its `__str__` fails."""
+    try:
+        return str(error)
+    except Exception:  # noqa: BLE001  # it is the user's class
+        return "(its message cannot be printed)"
+
+
+def find_user_line(error: BaseException) -> tuple[str, int] | None:
+    """Return the file and line of the innermost call in the user's code, or None if `error` passed through none.
+
+    The user's own files take precedence over the packages that they call.
+    """
+    lines = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__) if _is_users(frame)]
+    own = [each for each in lines if "site-packages" not in each[0]]
+    return (own or lines)[-1] if lines else None
+
+
+def _is_users(frame: FrameType) -> bool:
+    package = str(frame.f_globals.get("__name__", "")).partition(".")[0]
+    is_known = package in OWN_PACKAGES or package in sys.stdlib_module_names
+    return not is_known and not frame.f_code.co_filename.startswith("<")
+
+
+def user_location(error: BaseException) -> str:
+    """Return the result of `find_user_line` as `path:line`, or "" if there is none."""
+    found = find_user_line(error)
+    return "" if found is None else f"{display_path(found[0])}:{found[1]}"
+
+
+def add_context(error: UpheldError, subject: str) -> None:
+    """Start the message of `error` with the user's line, if any, and `subject`, unless it is already located."""
+    if not isinstance(error, NondeterministicRun) and not vars(error).get("is_located"):
+        error.args = (": ".join(filter(None, (user_location(error), subject, str(error)))),)
+        vars(error)["is_located"] = True
+
+
+def as_usage_error(error: BaseException, subject: str = "your code", advice: str = "") -> UsageError:
+    """Return the error to report because `subject` raised `error`. `advice` is added if no line of the user's did."""
+    location = user_location(error)
+    text = f"{subject} raised {format_exception(error)}"
+    usage_error = UsageError(f"{location}: {text}" if location else "; ".join(filter(None, (text, advice))))
+    vars(usage_error)["is_located"] = True
+    return usage_error
+
+
+@contextmanager
+def blaming(subject: str, advice: str = "") -> Iterator[None]:
+    """Report an exception in the block as an error of `subject`, such as `the workload`. See `as_usage_error`."""
+    try:
+        yield
+    except UpheldError as error:
+        if find_user_line(error):
+            add_context(error, subject)
+        raise
+    except BaseException as error:
+        if is_stop(error):
+            raise
+        raise as_usage_error(error, subject, advice) from error

@@ -1,0 +1,66 @@
+"""The text of the coverage of claims: what belongs on the first screen, and the rest for `--details`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
+
+from ..claims.results import ClaimResult
+from ..histories.coverage import CoverageEntry
+from .text import counted, subject
+
+LINES_MAX: Final = 3
+"""Maximum number of exceptions, and of claims with accepted runs, on the first screen."""
+
+
+def first_screen_lines(rows: Sequence[ClaimResult], *, names_systems: bool = False) -> list[str]:
+    """Return what the verdicts do not say: accepted runs, faults that never fired, and exceptions in nodes."""
+    upheld = [row for row in rows if row.verdict == "upheld"]
+    missed = {each.name for row in upheld for each in _entries(row, "fault") if each.treatment == "accepted"}
+    return [
+        *_abbreviate([f"accepted for {row.id}: {text}" for row in upheld if (text := _accepted_runs(row))], "claim"),
+        *([f"not tested: these faults never had an effect: {', '.join(sorted(missed))}"] if missed else []),
+        *_abbreviate(list(_exception_lines(rows, names_systems=names_systems)), "exception"),
+    ]
+
+
+def detail_lines(row: ClaimResult) -> list[str]:
+    """Return the runs that were accepted for a claim, and the exceptions in its runs."""
+    accepted = [each for each in _entries(row, "run") if each.treatment == "accepted"]
+    return [
+        *(f"accepted {counted(each.count, f'{each.name} run')}; {each.reason}" for each in accepted),
+        *_exception_lines([row], names_systems=False),
+    ]
+
+
+def count_runs(row: ClaimResult, name: str) -> int:
+    """Return the number of a claim's runs of one kind, such as `killed`."""
+    return sum(each.count for each in _entries(row, "run") if each.name == name)
+
+
+def _entries(row: ClaimResult, kind: str) -> Iterator[CoverageEntry]:
+    return (each for each in row.coverage if each.kind == kind)
+
+
+def _accepted_runs(row: ClaimResult) -> str:
+    counts = [counted(each.count, f"{each.name} run") for each in _entries(row, "run") if each.treatment == "accepted"]
+    if not counts or row.failure_rate_below is None:
+        return " and ".join(counts)
+    return f"{' and '.join(counts)}; counted as failures, the failure rate is below {100 * row.failure_rate_below:.3g}%"
+
+
+def _exception_lines(rows: Iterable[ClaimResult], *, names_systems: bool) -> Iterator[str]:
+    """Yield a line for each site of an exception, references first. Claims that share their runs share these."""
+    most_frequent: dict[tuple[str, str], CoverageEntry] = {}
+    for row in sorted(rows, key=lambda row: row.variant != "reference"):
+        for entry in _entries(row, "exception"):
+            key = subject(row.system, row.variant, ()) if names_systems else "", entry.name
+            most_frequent[key] = max(most_frequent.get(key, entry), entry, key=lambda each: each.count)
+    for (system, site), entry in most_frequent.items():
+        reason = " ".join(entry.reason.splitlines())
+        yield f"exception{system and ' in '}{system}: {site} in {counted(entry.count, 'run')}, {reason}"
+
+
+def _abbreviate(lines: list[str], noun: str) -> list[str]:
+    omitted = len(lines) - LINES_MAX
+    return lines if omitted <= 1 else [*lines[:LINES_MAX], f"and {counted(omitted, f'more {noun}')}; see --details"]
