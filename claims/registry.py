@@ -13,7 +13,7 @@ from functools import cached_property
 from importlib.metadata import EntryPoint, entry_points
 from typing import Final
 
-from ..harness.modules import display_path, import_plugin, is_module, origin_of_file
+from ..harness.modules import display_path, import_plugin, is_module, origin_of_file, split_origin
 from ..harness.system import AS_STATED, System
 from ..histories.errors import UsageError, no_such
 from .cap.classes import cap_claims
@@ -207,11 +207,16 @@ def open_registry(names: Iterable[str] = ()) -> Registry:
     A name that is not a claim, system or chapter is treated as a file path or a dotted module name. A broken plug-in is
     skipped and listed in `Registry.problems`, so that it does not affect unrelated commands.
 
+    If a name selects a conformance suite, the registry has only the named modules, because the claims of a suite have
+    the same ids as the built-in claims about its reference.
+
     Raises:
         UsageError: A named module cannot be imported, or exports neither SYSTEM nor CLAIMS.
     """
-    registry = Registry(tuple(load(origin) for origin in BUILT_IN))
-    for point in _plugins():
+    names = tuple(names)
+    has_suite = any(split_origin(name)[1] for name in names)
+    registry = Registry(() if has_suite else tuple(load(origin) for origin in BUILT_IN))
+    for point in () if has_suite else _plugins():
         try:
             registry = Registry((*registry.modules, load(point.module)), registry.problems)
         except UsageError as problem:

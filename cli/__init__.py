@@ -28,8 +28,8 @@ INTERNAL_ERROR: Final = 70
 """Exit status for a bug in upheld (EX_SOFTWARE in sysexits.h), distinct from the status of every verdict."""
 
 COMMAND_NAMES: Final = (
-    "verify", "run", "exhaust", "replay", "check", "stress", "live", "maelstrom", "node", "show", "report", "list", "explain",
-    "runs", "convert", "generate", "examples", "spec",
+    "verify", "conform", "run", "exhaust", "replay", "check", "stress", "live", "maelstrom", "node", "show", "report",
+    "list", "explain", "runs", "convert", "generate", "examples", "spec",
 )  # fmt: skip
 
 

@@ -11,12 +11,13 @@ import os
 import sys
 from pathlib import Path
 
-from .modules import display_path
+from .modules import display_path, split_origin
 
 
 def relative_origin(origin: str, folder: Path) -> str:
     """Return a file's path relative to the `folder` of a run. A module name is returned unchanged."""
-    return Path(os.path.relpath(origin, folder.resolve())).as_posix() if origin.endswith(".py") else origin
+    file, suffix = split_origin(origin)
+    return Path(os.path.relpath(file, folder.resolve())).as_posix() + suffix if file.endswith(".py") else origin
 
 
 def relative_source(source: str, folder: Path) -> str:
@@ -47,6 +48,7 @@ def locate_module(origin: str, folder: Path) -> str:
     A module of the user's project was imported from the working directory. If it cannot be imported from here, the
     nearest folder above the run that has it is added to `sys.path`. Nothing is imported yet.
     """
+    origin, _ = split_origin(origin)
     if origin.endswith(".py"):
         return f"the file {display_path(origin)}"
     parts = origin.split(".")

@@ -1,23 +1,39 @@
-"""Loading of user modules by origin: a file path or dotted name that identifies the module in any process."""
+"""Loading of user modules by origin: a file path or dotted name that identifies the module in any process.
+
+An origin may end in `@SUITE` or `:Name@SUITE`. It then stands for the system and the claims that a conformance suite
+builds around the implementation in that module.
+"""
 
 from __future__ import annotations
 
 import importlib
 import importlib.util
+import re
 import sys
 from hashlib import blake2b
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import Any, Final
 
 from ..histories.errors import UsageError
 from ..specs.model import Model
 from ..specs.objects import model_named
 
+SUITE_SUFFIX: Final = re.compile(r"(:[^\W\d][\w.]*)?@[a-z][a-z0-9-]*\Z")
+SUITE_LOADER: Final = "..claims.conformance.loading"
+"""The module that builds the system of a suite. It is imported by name, because it is in a higher layer."""
 
-def origin_of_file(name: str) -> str:
-    """Return the absolute path if `name` is a Python file name, and "" otherwise."""
-    return str(Path(name).resolve()) if name.endswith(".py") else ""
+
+def split_origin(origin: str) -> tuple[str, str]:
+    """Return the file or module of an origin, and the suffix that names a conformance suite, or ""."""
+    suffix = SUITE_SUFFIX.search(origin)
+    return (origin[: suffix.start()], suffix[0]) if suffix else (origin, "")
+
+
+def origin_of_file(name: str, folder: Path = Path()) -> str:
+    """Return the origin with an absolute path if `name` is a Python file, relative to `folder`, and "" otherwise."""
+    file, suffix = split_origin(name)
+    return f"{(folder / file).resolve()}{suffix}" if file.endswith(".py") else ""
 
 
 def import_origin(origin: str) -> ModuleType:
@@ -26,6 +42,9 @@ def import_origin(origin: str) -> ModuleType:
     Raises:
         UsageError: The file does not exist.
     """
+    if split_origin(origin)[1]:
+        module: ModuleType = importlib.import_module(SUITE_LOADER, __package__).suite_module(origin)
+        return module
     if not origin.endswith(".py"):
         return importlib.import_module(origin)
     if not Path(origin).exists():
@@ -101,6 +120,7 @@ def is_module(origin: str) -> bool:
 
     If the module is found only in the working directory, that directory is added to `sys.path`.
     """
+    origin, _ = split_origin(origin)
     if origin.endswith(".py"):
         return True
     if _has_spec(origin):

@@ -18,6 +18,7 @@ import msgspec
 
 from ..histories.errors import UsageError
 from ..histories.values import freeze, thaw
+from .modules import origin_of_file
 
 __all__ = [
     "LAST",
@@ -333,7 +334,7 @@ def module_of(path: Path) -> str:
         UsageError: The file cannot be read or is not a plan.
     """
     module = read_plan(path).module
-    return str((path.parent / module).resolve()) if module.endswith(".py") else module
+    return origin_of_file(module, path.parent) or module
 
 
 def read_plan(path: Path) -> Plan:

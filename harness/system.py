@@ -124,6 +124,8 @@ class Variant:
         host: Manages the nodes if they are processes.
         drops_late: Whether to skip operations that are planned before the final phase but have not started by
             `quiet_ns`.
+        duplicates_requests: Whether the duplication fault also applies to the messages that clients send. Use False
+            for nodes that would execute a repeated request twice.
     """
 
     nodes: NodeFactory
@@ -139,6 +141,7 @@ class Variant:
     services: Mapping[str, NodeFactory] = field(default_factory=dict)
     host: Host | None = None
     drops_late: bool = False
+    duplicates_requests: bool = True
 
 
 @renamed_fields(forsaken="permanent_crashes")

@@ -10,7 +10,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Final
 
-from ..modules import import_origin
+from ..modules import import_origin, split_origin
 
 RUNTIME_PACKAGES: Final = ("impl", "histories", "specs", "checkers", "harness", "claims")
 """The packages of upheld that take part in running and checking."""
@@ -22,7 +22,7 @@ INSTALLED: Final = "site-packages"
 def code_digest(origins: Iterable[str]) -> str:
     """Return a hexadecimal BLAKE2b digest of the source of upheld and of these modules."""
     digest = blake2b(digest_size=16)
-    for name, path in _sources(sorted(set(origins))):
+    for name, path in _sources(sorted({split_origin(origin)[0] for origin in origins})):
         content = path.read_bytes()
         digest.update(f"{name} {len(content)} ".encode() + content)
     return digest.hexdigest()

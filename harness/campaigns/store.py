@@ -26,6 +26,7 @@ from ...histories.formats import trace
 from ...histories.formats.json import jsonl
 from ...histories.history import HistoryBuilder
 from ..locations import relative_origin, relative_word
+from ..modules import split_origin
 from ..plan import Plan, read_plan, write_plan
 from ..simulator.run import Run, Simulator, header_of
 from ..world import MANIFEST_FILE, PLAN_FILE, encode_manifest
@@ -88,7 +89,7 @@ class Store:
 
     def with_module(self, plan: Plan, name: str, origin: str) -> Plan:
         """Return the plan to save under `name`, with the system's module relative to the run's folder."""
-        is_built_in = origin.partition(".")[0] == __name__.partition(".")[0]
+        is_built_in = origin.partition(".")[0] == __name__.partition(".")[0] and not split_origin(origin)[1]
         return replace(plan, module="" if is_built_in else relative_origin(origin, self.root / plan.system / name))
 
     def with_relative_program(self, plan: Plan, name: str) -> Plan:

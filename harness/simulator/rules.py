@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Container
 from typing import ClassVar, Final
 
 import msgspec
@@ -87,6 +87,14 @@ class Duplication(LinkRule):
     """Delivers a second copy, up to `amount_ns` after the first."""
 
     bits = DUPLICATE
+
+    def __init__(self, fault: Fault, senders: Container[str] | None = None) -> None:
+        """Create a rule for the messages of `senders`, or of all endpoints if it is None."""
+        super().__init__(fault)
+        self._senders = senders
+
+    def hits(self, sender: str, receiver: str) -> bool:
+        return super().hits(sender, receiver) and (self._senders is None or sender in self._senders)
 
     def change(self, flight: InFlight) -> bool:
         flight.delays.append(flight.delays[0] + uniform_delay(self._amount_ns, flight.bits))

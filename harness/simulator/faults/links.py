@@ -26,9 +26,13 @@ def _cut(cluster: Cluster, fault: Fault) -> Rule:
     return PartitionRule(fault, cluster.machines)
 
 
+def _duplicate(cluster: Cluster, fault: Fault) -> Rule:
+    return Duplication(fault, None if cluster.kernel.variant.duplicates_requests else cluster.machines)
+
+
 RULES: Final[Mapping[str, Callable[[Cluster, Fault], Rule]]] = {
     "loss": lambda _, fault: Loss(fault),
-    "duplication": lambda _, fault: Duplication(fault),
+    "duplication": _duplicate,
     "delay": lambda _, fault: UniformDelay(fault),
     "reordering": lambda cluster, fault: Reordering(fault, cluster.kernel, cluster.network.deliver),
     "heavy-tail": lambda _, fault: HeavyTail(fault),

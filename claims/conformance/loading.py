@@ -1,0 +1,65 @@
+"""Building the system and the claims of a suite around the implementation in a user's module.
+
+The origin `my_raft.py@raft`, or `my_raft.py:Name@raft`, stands for the result. Saved plans and worker processes use it.
+"""
+
+from __future__ import annotations
+
+from functools import cache
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+
+from ...harness.modules import display_path, import_plugin, is_module, load_object, origin_of_file, split_origin
+from ...histories.errors import UsageError
+from .catalog import suite_named
+from .implementation import Implementation
+from .suite import Suite
+
+
+def suite_origin(suite: Suite, source: str, folder: Path = Path()) -> str:
+    """Return the origin for a suite and a file or module, which may be followed by `:Name`."""
+    origin = f"{source}@{suite.name}"
+    return origin_of_file(origin, folder) or origin
+
+
+@cache
+def suite_module(origin: str) -> ModuleType:
+    """Return a module with the `SYSTEM` and the `CLAIMS` that an origin stands for.
+
+    Raises:
+        UsageError: The suite is unknown, or the module does not have exactly one implementation for it.
+    """
+    source, suffix = split_origin(origin)
+    attribute, _, suite_name = suffix.removeprefix(":").partition("@")
+    suite = suite_named(suite_name)
+    if not is_module(source):
+        raise UsageError(f"no such file or module: {source}")
+    target = load_object(f"{source}:{attribute}") if attribute else _only_implementation(suite, source)
+    stem = Path(source).stem if source.endswith(".py") else source.rpartition(".")[2]
+    name = ".".join(filter(None, (stem, attribute)))
+    system, claims = suite.build(f"{name}-as-{suite.name}", suite.prepare(target))
+    module = ModuleType(origin)
+    vars(module).update(SYSTEM=system, CLAIMS=tuple(claims))
+    return module
+
+
+def _only_implementation(suite: Suite, source: str) -> Any:
+    """Return the module's `Implementation`, or else the only class that it defines and the suite can test."""
+    module = import_plugin(source)
+    found = {name: value for name, value in vars(module).items() if suite.is_implementation(value)}
+    described = {name: value for name, value in found.items() if isinstance(value, Implementation)}
+    defined = {name: value for name, value in found.items() if getattr(value, "__module__", "") == module.__name__}
+    candidates = described or defined
+    file = display_path(source)
+    if not candidates:
+        raise UsageError(
+            f"{file} defines no implementation; the suite {suite.name} takes {suite.takes}. "
+            f"`upheld examples` writes a skeleton to examples/suites/{suite.page.replace('-', '_')}.py"
+        )
+    if len(set(map(id, candidates.values()))) > 1:
+        raise UsageError(
+            f"{file} defines several implementations: {', '.join(candidates)}; "
+            f"name one, as in {file}:{next(iter(candidates))}"
+        )
+    return next(iter(candidates.values()))

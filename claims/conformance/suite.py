@@ -1,0 +1,120 @@
+"""The definition of a conformance suite, and the parts that the suites for nodes share."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ...harness.system import Budget, ClientFactory, System, Variant, Workload
+from ...histories.errors import UsageError, no_such
+from ...impl.sequential import SequentialNode
+from ..claim import Claim
+from .implementation import Implementation
+
+
+@dataclass(frozen=True, kw_only=True)
+class SuiteClaim(Claim):
+    """A claim of a suite. It is in the white-box tier if it needs notes, and otherwise in the black-box tier.
+
+    Attributes:
+        notes: The kinds of note that the checker needs. The claim is not applicable unless the nodes record all of them.
+        not_applicable: Why the claim does not apply to the implementation and what would enable it, or "" if it applies.
+    """
+
+    chapter: str = "conformance"
+    variants: tuple[str, ...] = ("reference",)
+    notes: tuple[str, ...] = ()
+    not_applicable: str = ""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Suite:
+    """A conformance suite.
+
+    Attributes:
+        name: The name on the command line.
+        summary: What the suite tests, as a noun phrase.
+        page: The name of its page in `docs/suites`, and of its skeleton in `examples/suites`, without an extension.
+        reference: The built-in implementation, as `module:Name`.
+        build: Takes the name of the system and the implementation. Returns the system, whose only variant is
+            `reference`, and its claims. Claims that are easier to understand come first.
+        takes: What an implementation is, for messages.
+        is_implementation: Returns whether an object in the user's module could be the implementation.
+        features: The description of each optional feature, by name.
+    """
+
+    name: str
+    summary: str
+    page: str
+    reference: str
+    build: Callable[[str, Any], tuple[System, Sequence[SuiteClaim]]]
+    takes: str = "a node class or an `upheld.conformance.Implementation`"
+    is_implementation: Callable[[Any], bool] = field(default=lambda value: is_node_implementation(value))  # noqa: PLW0108  # defined below
+    features: Mapping[str, str] = field(default_factory=dict)
+
+    def prepare(self, target: Any) -> Any:
+        """Return the argument for `build`. A node class becomes an `Implementation`.
+
+        Raises:
+            UsageError: `target` is not an implementation for this suite, or has an unknown feature.
+        """
+        if not self.is_implementation(target):
+            name = getattr(target, "__name__", None) or f"an object of type {type(target).__name__}"
+            raise UsageError(f"the suite {self.name} takes {self.takes}; {name} is not one")
+        if not is_node_implementation(target):
+            return target
+        implementation = target if isinstance(target, Implementation) else Implementation(target)
+        if isinstance(implementation.features, str):
+            raise UsageError(f"features must be a collection of names, such as [{implementation.features!r}]")
+        for feature in sorted(set(implementation.features) - self.features.keys()):
+            raise no_such("feature", feature, self.features, of=f"the suite {self.name}")
+        return implementation
+
+
+def is_node_implementation(value: Any) -> bool:
+    """Return whether `value` is an `Implementation` or a node class."""
+    if not isinstance(value, type):
+        return isinstance(value, Implementation)
+    return issubclass(value, SequentialNode) or (hasattr(value, "on_message") and not hasattr(value, "on_invoke"))
+
+
+def needs_feature(implementation: Implementation, feature: str) -> str:
+    """Return the `not_applicable` text of a claim that needs a feature."""
+    return "" if feature in implementation.features else f'add "{feature}" to `features` if the nodes support it'
+
+
+def system_of(  # the defaults of a suite
+    name: str,
+    implementation: Implementation,
+    *,
+    client: ClientFactory,
+    workloads: Mapping[str, Workload],
+    settings: Mapping[str, Any],
+    budget: Budget,
+    sizes: tuple[int, ...],
+    runs: int = 60,
+    duplicates_requests: bool = True,
+    **options: Any,
+) -> System:
+    """Return the system of an implementation. The keywords are the suite's defaults; `options` go to `System`."""
+    variant = Variant(
+        nodes=implementation.nodes,
+        client=implementation.client or client,
+        workloads=workloads,
+        mutants=implementation.mutants,
+        masks=implementation.masks,
+        settings={**settings, **implementation.settings},
+        ranges=implementation.ranges,
+        runs=runs,
+        operator=implementation.operator,
+        services=implementation.services,
+        duplicates_requests=duplicates_requests,
+    )
+    return System(
+        name=name,
+        variants={"reference": variant},
+        budget=implementation.budget or budget,
+        sizes=implementation.sizes or sizes,
+        **options,
+    )

@@ -1,0 +1,20 @@
+"""What an implementation needs for a conformance suite: `Implementation`, client protocols and typed notes."""
+
+from __future__ import annotations
+
+from .claims.conformance.implementation import Implementation
+from .impl.conformance.store import Cas, Delete, Get, KeyValueClient, Put, Redirect, Result
+from .impl.node import MS, SECOND
+
+__all__ = [
+    "MS",
+    "SECOND",
+    "Cas",
+    "Delete",
+    "Get",
+    "Implementation",
+    "KeyValueClient",
+    "Put",
+    "Redirect",
+    "Result",
+]
