@@ -169,10 +169,14 @@ class Registry:
         """Return the claims selected by these ids, systems, chapters and modules, each once. No names select all.
 
         Raises:
-            UsageError: A name is unknown; the message suggests similar names.
+            UsageError: A name is unknown, or selects no claim.
         """
-        chosen = [claim for name in names for claim in self._resolve(name)]
-        return tuple({claim.id: claim for claim in chosen or self.claims.values()}.values())
+        chosen: dict[str, Claim] = {}
+        for name in names:
+            if not (claims := self._resolve(name)):
+                raise UsageError(f"{display_path(name)} has no claims; define CLAIMS, or {suite_hint(name)}")
+            chosen |= {claim.id: claim for claim in claims}
+        return tuple((chosen or self.claims).values())
 
     def knows(self, name: str) -> bool:
         """Return whether `name` is a registered claim, system, chapter or module."""
@@ -194,6 +198,12 @@ class Registry:
             return self._origins[origin].claims
         names = [*self.claims, *self.systems, *self.chapters, *self._origins]
         raise no_such("claim, system, chapter or module", name, names)
+
+
+def suite_hint(name: str) -> str:
+    """Return the advice for a file that may hold an implementation of a standard protocol."""
+    file = display_path(name) if name.endswith(".py") else "FILE"
+    return f"run a conformance suite on it with `upheld conform SUITE {file}` (see `upheld list suites`)"
 
 
 def variant_to_run(variant: str) -> str:
@@ -238,7 +248,9 @@ def load(origin: str) -> Module:
     module = import_plugin(origin)
     system, claims = getattr(module, "SYSTEM", None), getattr(module, "CLAIMS", ())
     if system is None and not claims:
-        raise UsageError(f"{display_path(origin)}: exports neither SYSTEM nor CLAIMS")
+        raise UsageError(
+            f"{display_path(origin)}: exports neither SYSTEM nor CLAIMS; define them, or {suite_hint(origin)}"
+        )
     if system is not None and not isinstance(system, System):
         raise UsageError(
             f"{display_path(origin)}: SYSTEM has type {type(system).__name__}; it must be an upheld.System"

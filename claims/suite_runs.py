@@ -1,27 +1,120 @@
-"""Running a conformance suite: finding the claims that apply, and testing them."""
+"""Running a conformance suite: selecting its claims, testing those that apply, and ranking the failures."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+from fnmatch import fnmatchcase
+from typing import Final
 
+import msgspec
+
+from ..checkers.verdict import most_severe_name
 from ..harness.campaigns.options import Options
-from .conformance.suite import SuiteClaim
-from .registry import open_registry
+from ..harness.modules import split_origin
+from ..histories.errors import UsageError, no_such
+from .applicability import NotApplicable, split_applicable
+from .claim import Claim
+from .conformance.exceptions import NO_EXCEPTIONS
+from .conformance.suite import TIERS, tier_of
+from .registry import Registry, load
 from .results import ClaimResult
-from .verification import verify
+from .verification import Interrupted, check_fault_budget, verify
+
+UNSHRUNK_SIZE: Final = 1_000_000
+"""The size that ranks a failure without a shrunk plan after all others."""
 
 
-def run_suite(origin: str, options: Options, only: Sequence[str] = ()) -> list[ClaimResult]:
-    """Test the claims that apply."""
-    from .groups import run_groups  # noqa: PLC0415
+class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
+    """The result of a conformance suite.
 
-    registry = open_registry([origin])
-    claims = [c for c in registry.select(only) if isinstance(c, SuiteClaim) and not c.not_applicable]
-    seen: set[str] = set()
-    for group in run_groups([c for c in claims if c.notes], registry, options):
-        wanted = {kind for c in claims if c.id in group.claims for kind in c.notes}
-        for seed in range(20):
-            if wanted <= seen:
-                break
-            seen |= {note.kind for note in group.run(group.plan(seed)).evidence.trace}
-    return verify([c for c in claims if set(c.notes) <= seen], registry, options)
+    Attributes:
+        suite: The name of the suite.
+        implementation: The file or module of the implementation, followed by `:Name` if it was named.
+        verdict: The most severe verdict of the claims. It is undecided if a claim that was asked for does not apply.
+        claims: The results of the claims that apply. Refuted claims come first, the easiest to understand first.
+        tiers: The tier of each of these claims.
+        not_applicable: The selected claims that do not apply.
+        skipped: The ids of the claims that the options left out.
+    """
+
+    suite: str
+    implementation: str
+    verdict: str
+    claims: list[ClaimResult]
+    tiers: dict[str, str]
+    not_applicable: list[NotApplicable]
+    skipped: list[str]
+
+
+def run_suite(
+    origin: str, options: Options, *, only: Collection[str] = (), skip: Collection[str] = (), tier: str | None = None
+) -> SuiteResult:
+    """Test an implementation against a suite.
+
+    Args:
+        origin: The implementation and the suite, from `loading.suite_origin`.
+        options: How to run. `options.runs` is the number of conclusive runs that a claim needs.
+        only: The claims to test, by id, by the last part of the id or by a pattern. Default: all.
+        skip: The claims to leave out, named in the same way.
+        tier: The only tier to test. With `white-box`, a missing note makes the verdict undecided.
+
+    Raises:
+        UsageError: The implementation cannot be loaded, or a claim, tier, mutant or fault is unknown.
+        Interrupted: The user interrupted the run. It holds the `SuiteResult` so far.
+    """
+    if tier not in {None, *TIERS}:
+        raise no_such("tier", str(tier), TIERS)
+    registry = Registry((load(origin),))
+    system, everything = registry.system(origin), registry.select()
+    system.variant(options.variant, options.mutants)
+    check_fault_budget(system, options)
+    named, left_out = _matching(only, everything), _matching(skip, everything)
+    selected = [claim for claim in everything if claim.id not in left_out and tier in {None, tier_of(claim)}]
+    if conflicts := named - {claim.id for claim in selected}:
+        raise UsageError(f"{min(conflicts)} is asked for, but the tier or the skipped claims leave it out")
+    selected = [claim for claim in selected if not named or claim.id in named]
+    if not selected:
+        raise UsageError("the options leave no claim to test")
+    applicable, others = split_applicable(selected, registry, options)
+    lacks_requested = any(each.id in named or (tier and each.missing_notes) for each in others)
+
+    def result(rows: list[ClaimResult]) -> SuiteResult:
+        source, suffix = split_origin(origin)
+        name, _, suite = suffix.partition("@")
+        verdicts = [row.verdict for row in rows if row.required]
+        return SuiteResult(
+            suite=suite,
+            implementation=source + name,
+            verdict=most_severe_name([*verdicts, *(["undecided"] if lacks_requested or not verdicts else [])]),
+            claims=sorted(rows, key=_rank),
+            tiers={claim.id: tier_of(claim) for claim in applicable},
+            not_applicable=others,
+            skipped=[claim.id for claim in everything if claim not in selected],
+        )
+
+    try:
+        return result(verify(applicable, registry, options))
+    except Interrupted as stopped:
+        raise Interrupted(result(stopped.results)) from None
+
+
+def _matching(names: Collection[str], claims: Sequence[Claim]) -> set[str]:
+    """Return the ids of the claims that the names select. Each name must select at least one."""
+    ids, found = [claim.id for claim in claims], set[str]()
+    for name in names:
+        if not (matches := {each for each in ids if fnmatchcase(each, name) or each.endswith(f".{name}")}):
+            raise no_such("claim", name, ids)
+        found |= matches
+    return found
+
+
+def _rank(row: ClaimResult) -> tuple[int, ...]:
+    """Return a sort key that puts refuted claims first, and among them the easiest to understand.
+
+    An exception comes first, because it often causes the other failures. Safety comes before liveness, and a small
+    shrunk plan before a large one. Ties keep the order of the suite.
+    """
+    if row.verdict != "refuted":
+        return (1,)
+    size = UNSHRUNK_SIZE if row.plan_operations is None else row.plan_operations + (row.plan_faults or 0)
+    return 0, not row.id.endswith(f".{NO_EXCEPTIONS}"), row.kind == "eventually", size

@@ -175,11 +175,15 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
         claim for claim in claims or registry.claims_of(system.name) if registry.is_about(claim, options.variant)
     ]
     checked = [claim for claim in applicable if isinstance(claim.by, Trials) and claim.by.system == system.name]
+    if checked and (others := [claim.id for claim in claims if claim not in checked]):
+        raise UsageError(
+            f"{others[0]} does not apply to runs of {system.name} {options.variant}; see `upheld list claims`"
+        )
     if not checked:
         raise UsageError(f"no claim applies to runs of {system.name} {options.variant}; see `upheld list claims`")
     if not claims:
         checked = [claim for claim in checked if _applies_to(claim, options)] or checked
-    _check_fault_budget(system, options)
+    check_fault_budget(system, options)
     groups = [with_state_coverage(group, registry, options) for group in run_groups(checked, registry, options)]
     seeds = range(options.seed, options.seed + (options.runs or RUNS))
     campaigns = [_campaign_over_seeds(seeds, group, options) for group in groups]
@@ -218,7 +222,7 @@ def _campaign_over_seeds(seeds: range, group: RunGroup, options: Options) -> Cam
     return Campaign(group, group.claims, seeds, needed=needed, until="end" if options.keeps_going else "failed")
 
 
-def _check_fault_budget(system: System, options: Options) -> None:
+def check_fault_budget(system: System, options: Options) -> None:
     """Raise a UsageError if none of the requested fault kinds is within the system's fault budget."""
     if not options.faults or options.beyond_budget:
         return

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+from collections.abc import Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -10,9 +11,11 @@ from msgspec.structs import replace
 from ..checkers.verdict import describe
 from ..harness.campaigns.store import Store
 from ..harness.locations import locate_module
-from ..harness.plan import Plan, module_of
+from ..harness.modules import origin_of_file
+from ..harness.plan import Plan, module_of, read_plan
 from ..harness.simulator.run import Run, Simulator
 from ..harness.world import ReplayOptions, World
+from ..histories.errors import UsageError
 from . import verification
 from .registry import BUILT_IN, Registry, open_registry
 from .verification import ReplayResult
@@ -26,7 +29,17 @@ def open_plan_registry(path: Path, options: ReplayOptions) -> Registry:
     registry = open_registry(options.modules or filter(None, [module]))
     for problem in registry.problems:
         options.warn(problem)
+    _check_modules_are_used(path, options.modules, registry)
     return registry
+
+
+def _check_modules_are_used(path: Path, names: Sequence[str], registry: Registry) -> None:
+    """Raise a UsageError if one of the named modules has neither the plan's system nor a claim about it."""
+    system = read_plan(path).system
+    for name in names if system in registry.systems else ():
+        is_its_module = (origin_of_file(name) or name) in {system, registry.origin_of(system)}
+        if not is_its_module and all(registry.system_of(claim) != system for claim in registry.select([name])):
+            raise UsageError(f"the plan is for the system {system}, which {name} does not define")
 
 
 class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):

@@ -108,6 +108,7 @@ def _run() -> int:
         return int(exit_request.code or 0)
     except UpheldError as error:
         print_error(str(error))
+        _suggest_suite(str(error))
         return Status.USAGE_ERROR
     except KeyboardInterrupt:
         return Status.INTERRUPTED
@@ -122,6 +123,16 @@ def _run() -> int:
         return INTERNAL_ERROR
 
 
+def _suggest_suite(message: str) -> None:
+    """After a usage error, point to `upheld conform` if the command line combines a built-in system with a file."""
+    command_name, *words = sys.argv[1:] or [""]
+    files = [word.rpartition("=")[2] for word in words[1:] if word.partition(":")[0].endswith(".py")]
+    is_own_system = bool(words) and words[0].endswith(".py")
+    if command_name in {"run", "verify"} and files and not is_own_system and "upheld conform" not in message:
+        hint = f"to test your own implementation, run `upheld conform SUITE {files[0]}`; see `upheld list suites`"
+        print_error(hint, prefix="note")
+
+
 def _invoke() -> int:
     if (request := os.environ.get("_UPHELD_COMPLETE", "")).startswith("complete_"):
         from .completion import complete
@@ -133,6 +144,7 @@ def _invoke() -> int:
         return int(app.main(prog_name="upheld", standalone_mode=False))
     except click.ClickException as error:
         error.show()
+        _suggest_suite(error.format_message())
         return Status.USAGE_ERROR
     except click.Abort as error:  # click raises this for KeyboardInterrupt and EOFError
         raise (error.__cause__ or KeyboardInterrupt) from None

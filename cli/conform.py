@@ -2,39 +2,101 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Annotated
 
 from .campaigns import CampaignOptions
-from .output import Output
+from .options import name_completer
+from .output import Output, print_error
 from .parameters import Argument, Option
-from .status import Status, most_severe, status_of
+from .status import Status, status_of
+
+if TYPE_CHECKING:
+    from ..claims.claim import Claim
+    from ..claims.registry import Registry
+    from ..harness.campaigns.options import Options
 
 
 def conform(
     output: Output,
-    suite: Annotated[str, Argument(help="Suite.")],
-    source: Annotated[str | None, Argument(help="File.")] = None,
+    suite: Annotated[
+        str, Argument(autocompletion=name_completer("suites"), help="Suite to run; see `upheld list suites`.")
+    ],
+    source: Annotated[
+        str | None,
+        Argument(
+            metavar="FILE[:NAME]", help="Python file or module with your implementation. NAME picks one of several."
+        ),
+    ] = None,
     *,
-    reference: Annotated[bool, Option("--reference", help="Test the built-in implementation.")] = False,
-    mutant: Annotated[str | None, Option(help="Mutants.")] = None,
-    faults: Annotated[str | None, Option(help="Faults.")] = None,
-    nodes: Annotated[int | None, Option(min=1, help="Size.")] = None,
-    claim: Annotated[list[str] | None, Option(help="Claims.")] = None,
-    runs: Annotated[int | None, Option(min=1, help="Runs.")] = None,
+    reference: Annotated[bool, Option("--reference", help="Test upheld's own implementation instead.")] = False,
+    tier: Annotated[
+        str | None, Option(help="Test only the black-box or the white-box tier. A missing note is then undecided.")
+    ] = None,
+    claim: Annotated[list[str] | None, Option(help="Test only this claim. Repeatable.")] = None,
+    skip: Annotated[list[str] | None, Option(metavar="CLAIM", help="Leave out this claim. Repeatable.")] = None,
+    runs: Annotated[
+        int | None, Option(min=1, help="Runs per claim, not counting vacuous ones. Default: set by the suite.")
+    ] = None,
+    faults: Annotated[
+        str | None,
+        Option(
+            autocompletion=name_completer("profiles", "faults"), help="Fault profile, or comma-separated fault kinds."
+        ),
+    ] = None,
+    nodes: Annotated[int | None, Option(min=1, help="Cluster size. Default: random for each run.")] = None,
+    mutant: Annotated[str | None, Option(metavar="A+B", help="Mutants (planted bugs) to apply.")] = None,
     options: CampaignOptions,
 ) -> Status:
-    """Run a conformance suite."""
+    """Test your Raft, Paxos, store, causal broadcast or CRDT against a conformance suite.
+
+    The black-box tier needs only the client protocol. The white-box tier checks internal invariants from notes that your
+    nodes record. A claim that lacks a note or a feature is not applicable, and does not affect the exit status.
+
+    `upheld examples` writes a skeleton for each suite.
+    """
+    from msgspec.structs import asdict
+
     from ..claims.conformance.catalog import suite_named
-    from ..claims.conformance.loading import suite_origin
+    from ..claims.conformance.loading import skeleton_hint, suite_origin
     from ..claims.suite_runs import run_suite
+    from ..claims.verification import Interrupted
+    from ..histories.errors import UsageError
+    from ..reports.conformance import render_suite
     from ..reports.tables import claims_table
 
     chosen = suite_named(suite)
-    origin = suite_origin(chosen, chosen.reference if reference else str(source))
-    with output.progress(f"running {suite}") as line:
-        mutants = mutant.split("+") if mutant else []
+    if reference and source:
+        raise UsageError(f"pass either {source} or --reference, not both")
+    if not (reference or source):
+        raise UsageError(f"name the file with your implementation, or pass --reference; {skeleton_hint(chosen)}")
+    origin, mutants = suite_origin(chosen, source or chosen.reference), mutant.split("+") if mutant else []
+    with output.progress(f"running the suite {suite}") as line:
         settings = options.to_options(output, line, runs=runs, mutants=mutants, faults=faults, nodes=nodes)
-        results = run_suite(origin, settings, claim or ())
-    output.show(lambda: claims_table(results))
-    output.emit_json({"claims": results})
-    return most_severe(status_of(row.verdict) for row in results)
+        try:
+            result, status = run_suite(origin, settings, only=claim or (), skip=skip or (), tier=tier), None
+        except Interrupted as stopped:
+            result, status = stopped.results, Status.INTERRUPTED
+    output.show(lambda: render_suite(result, has_hints=not options.details))
+    if options.details:
+        first = next((row for row in result.claims if row.verdict == "refuted"), None)
+        output.show(lambda: claims_table(result.claims, mutants, explained=first))
+    output.emit_json(asdict(result))
+    return status or status_of(result.verdict)
+
+
+def applicable_claims(claims: Sequence[Claim], registry: Registry, options: Options) -> Sequence[Claim]:
+    """Return the claims that apply, and name the others, for `upheld run FILE@SUITE` and `upheld verify FILE@SUITE`.
+
+    Raises:
+        UsageError: None of the claims applies.
+    """
+    from ..claims.applicability import split_applicable
+    from ..histories.errors import UsageError
+
+    applicable, others = split_applicable(claims, registry, options)
+    if others and not applicable:
+        raise UsageError(f"{others[0].id} is not applicable; {others[0].reason}")
+    if others:
+        print_error(f"not applicable: {', '.join(each.id for each in others)}", prefix="note")
+    return applicable

@@ -11,6 +11,11 @@ EXAMPLES: Final[Mapping[str, Mapping[str, str]]] = {
         "upheld verify raft-kv chat": "two systems, with explanations",
         "upheld verify my_system.py": "your own system",
     },
+    "conform": {
+        "upheld conform raft my_raft.py": "your own Raft",
+        "upheld conform crdt-text adapters.py:Text": "one adapter of several",
+        "upheld conform raft --reference": "upheld's Raft",
+    },
     "run": {
         "upheld run raft-kv --mutant votes-twice": "find a planted bug",
         "upheld run raft-kv --faults crash,loss --runs 20": "choose the faults",

@@ -11,7 +11,7 @@ from .output import Output
 from .parameters import Argument
 from .status import Status
 
-LISTED_KINDS: Final = ("claims", "mutants", "systems", "models", "faults", "profiles")
+LISTED_KINDS: Final = ("claims", "mutants", "systems", "suites", "models", "faults", "profiles")
 """The lists whose entries are described by their row in `upheld list`."""
 
 
@@ -20,7 +20,7 @@ def explain(
     name: Annotated[
         str,
         Argument(
-            autocompletion=name_completer("consistency", "claims", "mutants", "systems", "models", "faults"),
+            autocompletion=name_completer("consistency", "claims", "mutants", "systems", "suites", "models", "faults"),
             help="A consistency model, an anomaly such as G-single, or any name from `upheld list`.",
         ),
     ],

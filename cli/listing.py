@@ -17,6 +17,9 @@ if TYPE_CHECKING:
 
 Rows: TypeAlias = list[dict[str, Any]]
 
+SYSTEM_LISTS: Final = ("systems", "claims", "workloads", "mutants")
+"""The lists that can be restricted to some systems, or extended by modules."""
+
 LABELS: Final = {
     "promises": "guarantee",
     "demands": "axioms",
@@ -44,7 +47,7 @@ def list_entries(
         str,
         Argument(
             autocompletion=complete_list_name,
-            help="systems, claims, models, consistency, faults, profiles, workloads, mutants or formats.",
+            help="systems, claims, suites, models, consistency, faults, profiles, workloads, mutants or formats.",
         ),
     ],
     modules: Annotated[
@@ -55,7 +58,7 @@ def list_entries(
     matrix: Annotated[bool, Option("--matrix", help="With mutants, show the claims that detect each one.")] = False,
     details: Annotated[bool, Option("--details", help="Show the full list, however long.")] = False,
 ) -> Status:
-    """List systems, claims, models, faults, mutants or formats.
+    """List systems, claims, suites, models, faults, mutants or formats.
 
     A list longer than a page is abbreviated. Use `upheld explain NAME` for details on one entry.
     """
@@ -66,6 +69,8 @@ def list_entries(
     if matrix and what != "mutants":
         raise UsageError(f"--matrix applies only to mutants, not to {what}; run `upheld list mutants --matrix`")
     requested = modules or []
+    if requested and one_of("list", what, LISTS) not in SYSTEM_LISTS:
+        raise UsageError(f"`upheld list {what}` takes no further arguments, got {requested[0]!r}")
     rows = (_matrix if matrix else LISTS[one_of("list", what, LISTS)])(requested)
     entries = [_entry(what, row) for row in rows]
     if what != "claims" and (groups := {entry.group for entry in entries} & set(requested)):
@@ -138,6 +143,15 @@ def _claims(modules: list[str]) -> Rows:
         {"claim": claim.id, "kind": claim.kind, "variants": list(claim.variants), "statement": claim.statement}
         for claim in claims
         if not requested or claim.id.partition(".")[0] in requested or registry.system_of(claim) in requested
+    ]
+
+
+def _suites(_modules: list[str]) -> Rows:
+    from ..claims.conformance.catalog import all_suites
+
+    return [
+        {"suite": suite.name, "features": list(suite.features), "what": suite.summary}
+        for suite in all_suites().values()
     ]
 
 
@@ -251,6 +265,7 @@ def _first_line(documented: Any) -> str:
 LISTS: Final[Mapping[str, Callable[[list[str]], Rows]]] = {
     "systems": _systems,
     "claims": _claims,
+    "suites": _suites,
     "models": _models,
     "consistency": _consistency,
     "faults": _faults,

@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 from .campaigns import CampaignOptions
+from .conform import applicable_claims
 from .listing import registry_of
 from .options import name_completer
 from .output import Output, one_of
 from .parameters import Argument, Option
 from .status import Status, most_severe, status_of
+
+if TYPE_CHECKING:
+    from ..claims.claim import Claim
 
 
 def run(
@@ -73,6 +78,7 @@ def run(
     """
     from ..claims import verification
     from ..claims.stored_kills import with_kills_provenance
+    from ..harness.modules import split_origin
     from ..histories.errors import UsageError
     from ..reports.reached import render_coverage
     from ..reports.summaries import leading_refutation, render_run
@@ -82,7 +88,7 @@ def run(
         raise UsageError("--results, --no-shrink and --require-share require --keep-going")
     mutants = mutant.split("+") if mutant else []
     registry = registry_of([system])
-    claims = registry.select(claim) if claim else ()
+    claims: Sequence[Claim] = registry.select(claim) if claim else ()
     with output.progress(f"running {system}") as line:
         settings = options.to_options(
             output,
@@ -101,6 +107,8 @@ def run(
             counts_states=options.details,
             is_guided=guide is not None and bool(one_of("--guide", guide, ("spec",))),
         )
+        if split_origin(system)[1]:
+            claims = applicable_claims(claims or registry.select(), registry, settings)
         try:
             result, status = verification.run_system(system, registry, settings, claims), None
         except verification.Interrupted as stopped:

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
 from .campaigns import CampaignOptions
+from .conform import applicable_claims
 from .listing import registry_of
 from .options import name_completer
 from .output import Output, one_of
@@ -52,17 +53,22 @@ def verify(
     from ..claims.exhaustive.stored import with_stored_searches
     from ..claims.stored_kills import with_kills_provenance
     from ..harness.campaigns.store import Store
+    from ..histories.errors import UsageError
     from ..reports.overview import overview
     from ..reports.summaries import render_verify
     from ..reports.text import unwrapped
 
     one_of("--variant", variant, (*VARIANTS, "all"))
     registry = registry_of(names or ())
+    variants = VARIANTS if variant == "all" else (variant,)
+    for name in names or ():
+        if not any(registry.is_about(claim, each) for claim in registry.select([name]) for each in variants):
+            raise UsageError(f"no claim of {name} applies to the variant {variant}; see `upheld list claims`")
     with output.progress("verifying") as line:
-        variants = VARIANTS if variant == "all" else (variant,)
         try:
             settings = options.to_options(output, line, runs=runs)
-            results, status = verification.verify(registry.select(names or ()), registry, settings, variants), None
+            claims = applicable_claims(registry.select(names or ()), registry, settings)
+            results, status = verification.verify(claims, registry, settings, variants), None
         except verification.Interrupted as stopped:
             results, status = stopped.results, Status.INTERRUPTED
     results = with_kills_provenance(with_stored_searches(results, registry, Store(options.store)), registry)

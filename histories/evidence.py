@@ -14,7 +14,9 @@ class Evidence(msgspec.Struct, frozen=True):
     Attributes:
         history: The events of the clients and the nemesis.
         trace: The notes recorded by the nodes; empty if only a history was recorded.
+        exceptions: A description of each exception that a handler of a node or client raised in a simulated run.
     """
 
     history: History
     trace: Trace = Trace()
+    exceptions: tuple[str, ...] = ()

@@ -73,7 +73,7 @@ def render_run(result: SystemResult, *, has_details: bool = False) -> Renderable
         return Group(
             _head(first, result),
             indented([f"Claim: {first.statement}"]),
-            *_explanation(first),
+            *render_failure(first),
             *_failure_kinds(first),
             *_render_other_refutations(sorted(others, key=failure_rank)),
             Text(SHOW_HINT + ("\n" if has_details else DETAILS_HINT), style="dim"),
@@ -106,7 +106,7 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
     for row in sorted(replayed.results, key=lambda row: row.verdict != "refuted"):
         parts.append(Headed(_verdict_heading(row), about))
         if row.verdict == "refuted":
-            parts += [indented([f"Claim: {row.statement}"]), *_explanation(row)]
+            parts += [indented([f"Claim: {row.statement}"]), *render_failure(row)]
         elif row.id in plan.expect.anomaly:
             parts.append(indented([f"This failure no longer occurs{_format_divergence(replayed)}."]))
         if row.verdict == "undecided" and row.reason:
@@ -169,7 +169,8 @@ def explanation_lines(explanation: Sequence[str]) -> list[str]:
     return lines
 
 
-def _explanation(row: ClaimResult | FailureResult) -> Iterator[RenderableType]:
+def render_failure(row: ClaimResult | FailureResult) -> Iterator[RenderableType]:
+    """Yield the explanation of a failure and its replay command."""
     if lines := explanation_lines(row.story):
         yield indented(lines)
     if replay := replay_command(row):
@@ -232,7 +233,7 @@ def _summary(results: Sequence[ClaimResult]) -> Iterator[Text]:
 def _render_failures(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     for row in rows:
         yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id}: {row.statement}")
-        yield from _explanation(row) if row.story else [indented([row.reason])]
+        yield from render_failure(row) if row.story else [indented([row.reason])]
 
 
 def _render_undecided(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[RenderableType]:

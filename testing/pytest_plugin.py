@@ -11,6 +11,9 @@
     def test_threads_may_share_it(stress) -> None:
         stress(MyQueue, "queue")
 
+    def test_my_raft(conform) -> None:
+        conform("raft", MyRaft)
+
 Every pytest run loads this module if upheld is installed, so it imports the rest of upheld lazily.
 """
 
@@ -30,10 +33,12 @@ import pytest
 if TYPE_CHECKING:
     from ..claims.results import ClaimResult
     from .campaign import MarkerArguments
+    from .conforming import Conform
     from .fixtures import CheckHistory, RecordHistory, Simulate, Stress
 
 __all__ = [
     "check_history",
+    "conform",
     "pytest_addoption",
     "pytest_configure",
     "pytest_runtest_call",
@@ -217,6 +222,14 @@ def stress(request: pytest.FixtureRequest) -> Stress:
     from .fixtures import Stress
 
     return Stress(_folder(request.node), _seed(request.config), _runs(request.config))
+
+
+@pytest.fixture
+def conform(request: pytest.FixtureRequest) -> Conform:
+    """Run a conformance suite: `conform("raft", MyRaft)`. See `upheld.testing.conforming.Conform`."""
+    from .conforming import Conform
+
+    return Conform(request.module, _folder(request.node), _seed(request.config), _runs(request.config))
 
 
 def _absolute_node_id(item: pytest.Item) -> str:

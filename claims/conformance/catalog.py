@@ -7,7 +7,7 @@ from functools import cache
 from importlib import import_module
 from typing import Final
 
-from ...histories.errors import no_such
+from ...histories.errors import UsageError, no_such
 from .suite import Suite
 
 MODULES: Final[tuple[str, ...]] = (
@@ -28,6 +28,10 @@ def suite_named(name: str) -> Suite:
     Raises:
         UsageError: There is no such suite. The message suggests similar names.
     """
+    if name.endswith(".py") or ".py:" in name:
+        raise UsageError(
+            f"name a suite before the file, as in `upheld conform raft {name}`; the suites are {', '.join(all_suites())}"
+        )
     if name not in all_suites():
         raise no_such("suite", name, all_suites())
     return all_suites()[name]

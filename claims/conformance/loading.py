@@ -8,19 +8,27 @@ from __future__ import annotations
 from functools import cache
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import Any, Final
 
 from ...harness.modules import display_path, import_plugin, is_module, load_object, origin_of_file, split_origin
 from ...histories.errors import UsageError
 from .catalog import suite_named
+from .exceptions import with_exception_claim
 from .implementation import Implementation
 from .suite import Suite
+
+PACKAGE: Final = __name__.partition(".")[0]
 
 
 def suite_origin(suite: Suite, source: str, folder: Path = Path()) -> str:
     """Return the origin for a suite and a file or module, which may be followed by `:Name`."""
     origin = f"{source}@{suite.name}"
     return origin_of_file(origin, folder) or origin
+
+
+def skeleton_hint(suite: Suite) -> str:
+    """Return where to find a file to start from."""
+    return f"`upheld examples` writes a skeleton to examples/suites/{suite.page.replace('-', '_')}.py"
 
 
 @cache
@@ -40,22 +48,22 @@ def suite_module(origin: str) -> ModuleType:
     name = ".".join(filter(None, (stem, attribute)))
     system, claims = suite.build(f"{name}-as-{suite.name}", suite.prepare(target))
     module = ModuleType(origin)
-    vars(module).update(SYSTEM=system, CLAIMS=tuple(claims))
+    vars(module).update(SYSTEM=system, CLAIMS=with_exception_claim(claims))
     return module
 
 
 def _only_implementation(suite: Suite, source: str) -> Any:
-    """Return the module's `Implementation`, or else the only class that it defines and the suite can test."""
+    """Return the module's `Implementation`, or else the only suitable class that it defines, or else imports."""
     module = import_plugin(source)
     found = {name: value for name, value in vars(module).items() if suite.is_implementation(value)}
     described = {name: value for name, value in found.items() if isinstance(value, Implementation)}
     defined = {name: value for name, value in found.items() if getattr(value, "__module__", "") == module.__name__}
-    candidates = described or defined
+    imported = {name: value for name, value in found.items() if value.__module__.partition(".")[0] != PACKAGE}
+    candidates = described or defined or imported
     file = display_path(source)
     if not candidates:
         raise UsageError(
-            f"{file} defines no implementation; the suite {suite.name} takes {suite.takes}. "
-            f"`upheld examples` writes a skeleton to examples/suites/{suite.page.replace('-', '_')}.py"
+            f"{file} defines no implementation; the suite {suite.name} takes {suite.takes}; {skeleton_hint(suite)}"
         )
     if len(set(map(id, candidates.values()))) > 1:
         raise UsageError(

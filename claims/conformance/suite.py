@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Final
 
 from ...harness.system import Budget, ClientFactory, System, Variant, Workload
 from ...histories.errors import UsageError, no_such
 from ...impl.sequential import SequentialNode
 from ..claim import Claim
 from .implementation import Implementation
+
+TIERS: Final = ("black-box", "white-box")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -26,6 +28,11 @@ class SuiteClaim(Claim):
     variants: tuple[str, ...] = ("reference",)
     notes: tuple[str, ...] = ()
     not_applicable: str = ""
+
+
+def tier_of(claim: Claim) -> str:
+    """Return the tier of a claim."""
+    return TIERS[isinstance(claim, SuiteClaim) and bool(claim.notes)]
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -178,7 +178,9 @@ class Simulator(PlanRunner[Plan, Run]):
             with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
                 simulation.run()
         header = header_of(msgspec.structs.replace(plan, settings=kernel.settings))
-        evidence = Evidence(kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids))
+        evidence = Evidence(
+            kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids), tuple(kernel.findings)
+        )
         return Run(
             plan=plan,
             evidence=evidence,

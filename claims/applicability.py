@@ -1,0 +1,98 @@
+"""Which claims of a conformance suite apply to an implementation.
+
+A claim that needs a feature says so itself. Whether the nodes record the notes that a claim needs is found by running
+them before the campaign, so that a checker never sees a trace that lacks a kind of note.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from functools import partial
+from typing import Final
+
+import msgspec
+
+from ..harness.campaigns.executors import Job
+from ..harness.campaigns.options import Options
+from ..harness.campaigns.run_group import RunGroup
+from ..histories.trace import LIFECYCLE
+from .claim import Claim
+from .conformance.suite import SuiteClaim, tier_of
+from .groups import run_groups
+from .registry import Registry
+
+PROBE_ROUNDS: Final = (range(4), range(4, 20))
+"""The seeds of the runs that look for notes. They do not depend on `--seed`. Nodes that record no note at all in the
+first round are not run again."""
+
+
+class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
+    """A claim that was not tested.
+
+    Attributes:
+        id: The id of the claim.
+        statement: The claim, in one sentence.
+        tier: `black-box` or `white-box`.
+        reason: What would enable it.
+        missing_notes: The kinds of note that it needs and that no node recorded.
+    """
+
+    id: str
+    statement: str
+    tier: str
+    reason: str
+    missing_notes: tuple[str, ...] = ()
+
+
+def split_applicable(
+    claims: Sequence[Claim], registry: Registry, options: Options
+) -> tuple[list[Claim], list[NotApplicable]]:
+    """Return the claims that apply, and the others with their reasons. Claims outside a suite always apply."""
+    of_suites = [claim for claim in claims if isinstance(claim, SuiteClaim)]
+    recorded = _recorded_kinds(
+        [each for each in of_suites if each.notes and not each.not_applicable], registry, options
+    )
+    others: dict[str, NotApplicable] = {}
+    for claim in of_suites:
+        missing = () if claim.not_applicable else tuple(kind for kind in claim.notes if kind not in recorded)
+        if reason := claim.not_applicable or describe_missing(missing):
+            others[claim.id] = NotApplicable(
+                id=claim.id, statement=claim.statement, tier=tier_of(claim), reason=reason, missing_notes=missing
+            )
+    return [claim for claim in claims if claim.id not in others], list(others.values())
+
+
+def describe_missing(kinds: Iterable[str]) -> str:
+    """Return the remedy for missing notes, or "" if none is missing."""
+    names = [f"`{kind}`" for kind in dict.fromkeys(kinds)]
+    return f"record the note{'s' * (len(names) > 1)} {', '.join(names)}" if names else ""
+
+
+def _recorded_kinds(claims: Sequence[SuiteClaim], registry: Registry, options: Options) -> set[str]:
+    """Run the groups of these claims until every note that they need has appeared, and return the kinds recorded.
+
+    A run that kills its worker ends the search. The campaign reports such runs.
+    """
+    recorded: set[str] = set()
+    groups = run_groups(claims, registry, options)
+    try:
+        for seeds in PROBE_ROUNDS:
+            for group in groups:
+                needed = {kind for claim in claims if claim.id in group.claims for kind in claim.notes}
+                for seed in seeds:
+                    if needed <= recorded:
+                        break
+                    options.engine.submit(Job(f"looking for notes in {group.name}", partial(_kinds, group), (seed,)))
+                    for done in options.engine.completed():
+                        if done.lost:
+                            return recorded
+                        recorded.update(done.result)
+            if recorded <= set(LIFECYCLE):
+                break
+    finally:
+        options.engine.cancel()
+    return recorded
+
+
+def _kinds(group: RunGroup, seed: int) -> list[str]:
+    return sorted({note.kind for note in group.run(group.plan(seed)).evidence.trace})

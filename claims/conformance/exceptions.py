@@ -1,0 +1,37 @@
+"""The claim that every suite has: no handler raises an exception."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict
+from ...histories.evidence import Evidence
+from ..claim import Trials
+from .suite import SuiteClaim
+
+NO_EXCEPTIONS: Final = "no_exceptions"
+"""The last part of the claim's id."""
+
+
+def check_no_exceptions(evidence: Evidence) -> Verdict:
+    """Check that no node or client raised an exception. The anomaly is the first one."""
+    operations = len(evidence.history.operations)
+    if not evidence.exceptions:
+        return Upheld(checker="no exceptions", operations=operations)
+    first = evidence.exceptions[0]
+    explanation = (f"A handler raised an exception: {first}", "The simulator treats an exception as a crash.")
+    return Refuted(Anomaly(kind="exception", explanation=explanation), checker="no exceptions", operations=operations)
+
+
+def with_exception_claim(claims: Sequence[SuiteClaim]) -> tuple[SuiteClaim, ...]:
+    """Return the claims, followed by the claim about exceptions. It shares the runs of the first applicable claim."""
+    first = next(claim for claim in claims if not claim.not_applicable and isinstance(claim.by, Trials))
+    assert isinstance(first.by, Trials)
+    added = SuiteClaim(
+        id=f"{first.id.rpartition('.')[0]}.{NO_EXCEPTIONS}",
+        statement="No handler of a node or client raises an exception.",
+        by=replace(first.by, checker=check_no_exceptions, blames=frozenset()),
+    )
+    return *claims, added

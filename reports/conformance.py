@@ -1,0 +1,75 @@
+"""The output of `upheld conform`: the verdict, the easiest failure, and the claims of each tier."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from rich.console import Group, RenderableType
+from rich.text import Text
+
+from ..claims.applicability import NotApplicable, describe_missing
+from ..claims.conformance.suite import TIERS
+from ..claims.results import ClaimResult
+from ..claims.suite_runs import SuiteResult
+from ..harness.modules import display_path
+from .findings import group_by_reason
+from .summaries import format_names, render_failure, replay_command
+from .text import SIGNS, STYLES, Headed, counted, indented, plain, tally, verdict_word
+
+
+def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableType:
+    """Render the result of a suite. `has_hints` adds a line with the commands that show more."""
+    first = next((row for row in result.claims if row.verdict == "refuted"), None)
+    counts = tally(row.verdict for row in result.claims) if result.claims else "no claim tested"
+    counts += f", {len(result.not_applicable)} not applicable" if result.not_applicable else ""
+    head = Text.assemble(verdict_word(result.verdict), "  ", (plain(display_path(result.implementation)), "bold"))
+    parts: list[RenderableType] = [Headed(head, f"suite {result.suite}: {counts}")]
+    if first is not None:
+        parts += [indented([f"{first.id}: {first.statement}"]), *render_failure(first), Text()]
+    for tier in TIERS:
+        parts += _tier(tier, result, first)
+    for reason, rows in group_by_reason([row for row in result.claims if row.verdict == "undecided"]).items():
+        parts.append(_line("undecided", f"{format_names(row.id for row in rows)}: {reason}"))
+    if result.skipped:
+        parts.append(Text(f"skipped: {format_names(result.skipped)}", style="dim"))
+    if faults := sorted({kind for row in result.claims for kind, count in row.faults.items() if count}):
+        parts.append(Text(f"faults injected: {', '.join(faults)}", style="dim"))
+    if has_hints:
+        show = f"`{replay_command(first).replace('replay', 'show', 1)}` draws the run; " if first and first.plan else ""
+        parts.append(Text(plain(f"next: {show}--details shows the evidence for each claim"), style="dim"))
+    return Group(*parts)
+
+
+def _tier(tier: str, result: SuiteResult, shown: ClaimResult | None) -> Iterator[RenderableType]:
+    rows = [row for row in result.claims if result.tiers[row.id] == tier]
+    others = [each for each in result.not_applicable if each.tier == tier]
+    if rows or others:
+        yield Text(f"{tier} tier", style="bold")
+    for row in rows:
+        if row.verdict == "refuted":
+            detail = "above" if row is shown else replay_command(row) or row.reason
+            yield _line("refuted", f"{row.id}: {detail}", indent=2, is_whole=True)
+    if upheld := [row for row in rows if row.verdict == "upheld"]:
+        runs = min((row.runs for row in upheld if row.runs and row.kind != "sometimes"), default=0)
+        evidence = f" (at least {counted(runs, 'run')} each)" if runs else ""
+        yield _line("upheld", ", ".join(row.id for row in upheld) + evidence, indent=2)
+    if undecided := [row.id for row in rows if row.verdict == "undecided"]:
+        yield _line("undecided", ", ".join(undecided), indent=2)
+    yield from _not_applicable(others, has_rows=bool(rows))
+
+
+def _not_applicable(claims: Sequence[NotApplicable], *, has_rows: bool) -> Iterator[Text]:
+    """Yield one line for each reason. If no claim of the tier applies, all missing notes are one reason."""
+    all_missing = "" if has_rows else describe_missing(kind for each in claims for kind in each.missing_notes)
+    by_reason: dict[str, list[str]] = {}
+    for each in claims:
+        by_reason.setdefault((each.missing_notes and all_missing) or each.reason, []).append(each.id)
+    for reason, names in by_reason.items():
+        yield Text(plain(f"  - {', '.join(names)}: not applicable; {reason}"))
+
+
+def _line(verdict: str, text: str, *, indent: int = 0, is_whole: bool = False) -> Text:
+    sign = (SIGNS[verdict], STYLES[verdict])
+    return Text.assemble(
+        " " * indent, sign, f" {plain(text)}", no_wrap=is_whole or None, overflow="ignore" if is_whole else None
+    )
