@@ -25,7 +25,7 @@ from .assessment import Assessment, Question
 from .assumptions import allow_for_omissions
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import make_self_contained
-from .coverage import coverage_of
+from .coverage import coverage_of, decide_operations
 from .inference import InferenceResult, infer
 from .initial_state import (
     account_for_start,
@@ -181,7 +181,9 @@ class _Assessor:
             return
         is_usable = not self.inferred.problem and not self.history.header.initial_by_key
         if question.consistency is None and self.inferred.checker is not None and is_usable:
-            workload_verdict = allow_for_omissions(self.inferred.checker.check(self.history), question.outside)
+            workload_verdict = allow_for_omissions(
+                decide_operations(self.inferred.checker, self.history), question.outside
+            )
             if self.inferred.model is None or isinstance(workload_verdict, Refuted):
                 notes = (*workload_verdict.notes, *self.inferred.notes)
                 self.assessment.own = replace(workload_verdict, notes=tuple(dict.fromkeys(notes)))
@@ -260,7 +262,7 @@ class _Assessor:
                 return
         if (invariant := implied_invariant(self.inferred.model)) is not None and self._history_defines_initial_state():
             with suppress(MalformedHistory):  # the search will report the malformed result
-                invariant_verdict = allow_for_omissions(invariant.check(self.history), self.question.outside)
+                invariant_verdict = allow_for_omissions(invariant.decide(self.history), self.question.outside)
                 if isinstance(invariant_verdict, Refuted) and _size(invariant_verdict) <= _size(verdict):
                     self.models.found[LINEARIZABLE] = self._with_notes(invariant_verdict)
         cheaper_models = weaker(LINEARIZABLE)

@@ -14,7 +14,7 @@ from ..histories.coverage import ACCEPT_ALL, Coverage, CoverageEntry, OutcomeCou
 from ..histories.event import Kind
 from ..histories.fields import account_for_fields
 from ..histories.history import History
-from .verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, finding_fields
+from .verdict import Anomaly, Checker, Refuted, Undecided, Upheld, Verdict, finding_fields
 
 NAMED_ENTRIES_MAX: Final = 5
 """The number of unchecked entries that the reason of an undecided verdict describes."""
@@ -66,6 +66,21 @@ def with_coverage(verdict: Verdict, coverage: Coverage, *, accept: Collection[st
             )
             return Undecided(_describe(opening, entries), **finding_fields(verdict, coverage=coverage))
     return replace(verdict, coverage=coverage)
+
+
+def account_for_input(verdict: Verdict, history: History, *, accept: Collection[str] = ()) -> Verdict:
+    """Return the verdict of a checker that was called directly, with the coverage of the history.
+
+    A history that comes straight from the simulator has nothing that a checker could overlook.
+    """
+    is_simulated = history.header.system is not None and history.path is None
+    return verdict if is_simulated else with_coverage(verdict, coverage_of(history), accept=accept)
+
+
+def decide_operations(checker: Checker, history: History) -> Verdict:
+    """Return a built-in checker's verdict on the operations alone, for a caller that accounts for the other input."""
+    verdict: Verdict = getattr(checker, "decide", checker.check)(history)
+    return verdict
 
 
 def add_entries(verdict: Verdict, entries: Iterable[CoverageEntry], *, accept: Collection[str] = ()) -> Verdict:

@@ -62,7 +62,9 @@ _READ_MODES: Final = vocabulary(
     "readmode readpreference readconcern writeconcern readlevel followerread localread quorum quorumread asof snapshot "
     "atrevision atversion"
 )
-_CONDITIONS: Final = vocabulary("if expected expect condition conditions conditional precondition compare cas nx xx")
+_CONDITIONS: Final = vocabulary(
+    "if unless only guard overwrite expected expect condition conditions conditional precondition compare cas nx xx"
+)
 _CONDITION_NAMES: Final = vocabulary("ifmatch ifnonematch createonly previndex old oldvalue current currentvalue")
 _VERSIONS: Final = vocabulary("version ver revision rev etag generation")
 _VERSION_NAMES: Final = vocabulary("modifyindex modifiedindex versionid versionnumber zxid mzxid casid casunique")

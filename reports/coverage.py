@@ -9,7 +9,9 @@ from typing import Any, Final
 import msgspec
 
 from ..histories.coverage import Coverage, Treatment
-from .text import Prose, counted, indented
+from ..histories.field_names import may_hold_data
+from ..histories.tally import ignored_field
+from .text import Prose, counted, indented, truncate
 
 _HEADINGS: Final[Mapping[Treatment, str]] = {
     "unchecked": "not checked",
@@ -28,6 +30,9 @@ _PROMINENT: Final = ("unchecked", "accepted")
 """The treatments that are named without `--details`."""
 
 PROMINENT_ENTRIES_MAX: Final = 5
+
+UNUSED_WIDTH_MAX: Final = 60
+"""The width of the list of fields that no check uses. They are named so that a user can notice one that matters."""
 
 
 def _coverage(verdict: Mapping[str, Any]) -> Coverage:
@@ -54,7 +59,11 @@ def summarize_coverage(verdict: Mapping[str, Any], hint: str = "") -> list[str]:
     prominent = [each for each in coverage if each.treatment in _PROMINENT and str(each) not in verdict["reason"]]
     lines = [f"{_HEADINGS[entry.treatment]}: {entry}" for entry in prominent[:PROMINENT_ENTRIES_MAX]]
     counts = Counter(entry.treatment for entry in coverage)
-    parts = [_COUNTED[each](counts[each]) for each in _COUNTED if counts[each]]
+    unused = [
+        each.name for each in coverage if each.reason == ignored_field(each.name).reason and may_hold_data(each.name)
+    ]
+    names = {"ignored": f" ({truncate(', '.join(unused), UNUSED_WIDTH_MAX)})"} if unused else {}
+    parts = [_COUNTED[each](counts[each]) + names.get(each, "") for each in _COUNTED if counts[each]]
     total = sum(msgspec.structs.astuple(coverage.totals))
     totals = f"{counted(total, 'operation')} ({coverage.totals})" if total else ""
     others = f"{', '.join(parts)}{hint and f' ({hint})'}" if parts else ""

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import dataclasses
 import shlex
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -21,13 +21,15 @@ import pytest
 
 from ..checkers.assess import assess
 from ..checkers.consistency import LINEARIZABLE
+from ..checkers.coverage import account_for_input
+from ..checkers.invariants import Invariant
 from ..checkers.verdict import Checker, Upheld, Verdict, describe
 from ..harness.campaigns.store import Store
 from ..harness.plan import Expectation, Plan, read_plan
 from ..harness.simulator.run import Run, run_plan
 from ..harness.swarm import generate_plan
 from ..harness.threads import stress
-from ..histories.errors import UpheldError
+from ..histories.errors import UpheldError, UsageError
 from ..histories.files import read_history, write_history
 from ..histories.history import History
 from ..histories.recorder import Recorder, record
@@ -148,7 +150,9 @@ class CheckHistory:
         """
         try:
             loaded, path = _load_history(history)
-            verdicts = [by.check(loaded)] if by else list(_verdicts(loaded, model, consistency, **options))
+            verdicts = (
+                [_verdict_by(by, loaded, **options)] if by else list(_verdicts(loaded, model, consistency, **options))
+            )
         except UpheldError as error:
             raise pytest.fail.Exception(f"upheld: {error}") from None
         failed = [verdict for verdict in verdicts if not isinstance(verdict, Upheld)]
@@ -177,6 +181,15 @@ def _load_history(history: History | Run | Recorder | Path | str) -> tuple[Histo
         case Recorder():
             return read_history(history.path), history.path
     return read_history(history), Path(history).absolute()
+
+
+def _verdict_by(checker: Checker, history: History, accept: Collection[str] = (), **others: Any) -> Verdict:
+    if others:
+        raise UsageError(f"{min(others)} does not apply together with `by`")
+    verdict = (
+        checker.check(history, accept=accept) if accept and isinstance(checker, Invariant) else checker.check(history)
+    )
+    return account_for_input(verdict, history, accept=accept)
 
 
 def _verdicts(history: History, model: Model[Any] | str | None, consistency: str, **options: Any) -> Sequence[Verdict]:

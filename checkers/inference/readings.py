@@ -6,11 +6,11 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ...histories.coverage import ACCEPT_ALL
 from ...histories.errors import UpheldError
 from ...histories.event import MISSING
 from ...histories.history import History
 from ...specs.model import Model
+from ..coverage import decide_operations
 from ..linearizability import Linearizable
 from ..linearizability.portfolio import quick_step_limit
 from ..verdict import Checker, Refuted, Undecided, Upheld, Verdict
@@ -80,7 +80,7 @@ class WithStrongerReading:
     stronger: StrongerReading
 
     def check(self, history: History, /) -> Verdict:
-        verdict = self.checker.check(history)
+        verdict = decide_operations(self.checker, history)
         if not isinstance(verdict, Upheld):
             return verdict
         return replace(verdict, notes=(*verdict.notes, *describe_reading(self.stronger, history)))
@@ -102,13 +102,13 @@ def describe_reading(reading: StrongerReading, history: History) -> tuple[str, .
 
 
 def _linearizable(model: Model[Any], history: History, *, explains: bool) -> Checker:
-    return Linearizable(model, steps_max=quick_step_limit(history), explains=explains, accept=[ACCEPT_ALL])
+    return Linearizable(model, steps_max=quick_step_limit(history), explains=explains)
 
 
 def _check_quickly(checker: Checker, history: History) -> Verdict | None:
     """Return the verdict, or None if the history is invalid for this checker."""
     with suppress(UpheldError):
-        return checker.check(history)
+        return decide_operations(checker, history)
     return None
 
 

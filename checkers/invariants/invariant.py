@@ -19,6 +19,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
+from ..coverage import account_for_input
 from ..minimal import minimal_history, with_non_client_events
 from ..operation_table import find_table_rows, format_operation_table, format_places
 from ..verdict import Anomaly, Undecided, Verdict, conclude
@@ -99,12 +100,20 @@ class Invariant(ABC):
         """Whether the rule depends on real-time order."""
         return True
 
-    def check(self, history: History, /) -> Verdict:
-        """Check `history` and return the verdict, which is deterministic.
+    def check(self, history: History, /, *, accept: Collection[str] = ()) -> Verdict:
+        """Check `history` and return the verdict with its coverage. It is deterministic.
+
+        Args:
+            history: The history.
+            accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
 
         Raises:
             MalformedHistory: An operation's argument or result does not have the form that its action requires.
         """
+        return account_for_input(self.decide(history), history, accept=accept)
+
+    def decide(self, history: History, /) -> Verdict:
+        """Return the verdict on the operations alone, for a caller that accounts for the rest of the input."""
         details: dict[str, Any] = {"checker": self.name, "method": "one pass", "notes": history.remarks}
         if self.needs_real_time and not history.header.has_real_time:
             reason = (

@@ -86,14 +86,14 @@ class SetInvariant(Invariant):
 
     requires: ClassVar[str] = "completed read"
 
-    def check(self, history: History, /) -> Verdict:
+    def decide(self, history: History, /) -> Verdict:
         """Check `history`, and record in the verdict's coverage what the final reads do not cover.
 
         Raises:
             MalformedHistory: A read did not return an array.
         """
         history = with_final_actions(history)
-        verdict = super().check(history)
+        verdict = super().decide(history)
         reads = [each for each in history.operations if each.action == self.read]
         adds = [each for each in history.operations if each.action in self.adds]
         entries = account_for_final_reads(history, reads, adds, needs_all=False)

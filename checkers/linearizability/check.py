@@ -15,7 +15,7 @@ from ...histories.values import to_json
 from ...specs.model import Model, get_with_initial, model_name
 from ...specs.objects import CasRegister, KeyValue, Register
 from ...specs.objects.registry import guess_model, model_named
-from ..coverage import coverage_of, with_coverage
+from ..coverage import account_for_input
 from ..minimal import on_keys_of
 from ..reads_from.relation import Outside
 from ..reads_from.session_order import confirm_session_order
@@ -66,9 +66,7 @@ class Linearizable:
             UsageError: The model lacks an action, the model does not exist, or the backend is unavailable.
             MalformedHistory: The history is invalid, or an operation lacks a required value.
         """
-        verdict = self.decide(history)
-        is_simulated = history.header.system is not None and history.path is None
-        return verdict if is_simulated else with_coverage(verdict, coverage_of(history), accept=self.accept)
+        return account_for_input(self.decide(history), history, accept=self.accept)
 
     def decide(self, history: History, /) -> Verdict:
         """Return the verdict on the operations alone, for a caller that accounts for the rest of the input."""

@@ -74,7 +74,7 @@ MISUSES = {
     "a command that is none": (["chekc", "stale.txt"], "No such command"),
     "nothing to check": (["check"], "Missing argument"),
     "a matrix of systems": (["list", "systems", "--matrix"], "--matrix applies only to mutants, not to systems"),
-    "a list of nothing": (["list", "heroes"], "it has systems, claims, models"),
+    "a list of nothing": (["list", "heroes"], "it has systems, claims, suites, models"),
     "a plan that is not there": (["replay", "plan.json"], "plan.json: cannot read the plan"),
     "a plan that is none": (["replay", "stale.txt"], "not a plan"),
     "a time that is none": (["show", "stale.txt", "--time", "noon"], "use a value such as 80ms..1.5s, 2s.. or ..90ms"),

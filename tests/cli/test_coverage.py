@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from upheld import KeyValue, Linearizable, Refuted, Undecided, Upheld, check_linearizability, read_history
+from upheld.checkers.invariants import Set
 from upheld.testing.fixtures import CheckHistory
 
 
@@ -28,6 +29,7 @@ def _in_an_empty_directory(tmp_path, monkeypatch):
     [
         pytest.param(1, "region", (), Upheld, id="an ignored column"),
         pytest.param(1, "ttl", (), Undecided, id="an unchecked column"),
+        pytest.param(1, "only_when", (), Undecided, id="a condition"),
         pytest.param(1, "ttl", ["ttl"], Upheld, id="accepted by name"),
         pytest.param(1, "ttl", ["all"], Upheld, id="all accepted"),
         pytest.param(1, "ttl", ["other"], Undecided, id="another name accepted"),
@@ -86,3 +88,17 @@ def test_converting_warns_of_fields_that_the_new_format_loses(upheld):
     assert "omits fields that could change a verdict: ttl" in upheld("convert", table(), "out.csv").err
     assert upheld("convert", table(), "out.jsonl").err == ""
     assert upheld("check", "out.jsonl").status == 3
+
+
+def test_a_checker_that_is_called_directly_accounts_for_its_input(tmp_path):
+    Path("set.csv").write_text("client,op,value,result,start,end,ttl\nA,add,1,,1,2,60\nA,read,,[1],3,4,\n")
+    history = read_history("set.csv")
+    assert isinstance(Set().check(history), Undecided)
+    assert isinstance(Set().check(history, accept=["ttl"]), Upheld)
+    CheckHistory(tmp_path)(history, by=Set(), accept=["ttl"])
+    with pytest.raises(pytest.fail.Exception, match="field ttl"):
+        CheckHistory(tmp_path)(history, by=Set())
+
+
+def test_the_first_screen_names_an_ignored_column_of_unknown_meaning(upheld):
+    assert "ignored (mood)" in upheld("check", table(column="mood")).out
