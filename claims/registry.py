@@ -13,7 +13,7 @@ from functools import cached_property
 from importlib.metadata import EntryPoint, entry_points
 from typing import Final
 
-from ..harness.modules import display_path, import_plugin, is_module, origin_of_file
+from ..harness.modules import display_path, import_plugin, is_module, origin_of_file, split_origin
 from ..harness.system import AS_STATED, System
 from ..histories.errors import UsageError, no_such
 from .cap.classes import cap_claims
@@ -169,10 +169,14 @@ class Registry:
         """Return the claims selected by these ids, systems, chapters and modules, each once. No names select all.
 
         Raises:
-            UsageError: A name is unknown; the message suggests similar names.
+            UsageError: A name is unknown, or selects no claim.
         """
-        chosen = [claim for name in names for claim in self._resolve(name)]
-        return tuple({claim.id: claim for claim in chosen or self.claims.values()}.values())
+        chosen: dict[str, Claim] = {}
+        for name in names:
+            if not (claims := self._resolve(name)):
+                raise UsageError(f"{display_path(name)} has no claims; define CLAIMS, or {suite_hint(name)}")
+            chosen |= {claim.id: claim for claim in claims}
+        return tuple((chosen or self.claims).values())
 
     def knows(self, name: str) -> bool:
         """Return whether `name` is a registered claim, system, chapter or module."""
@@ -196,6 +200,12 @@ class Registry:
         raise no_such("claim, system, chapter or module", name, names)
 
 
+def suite_hint(name: str) -> str:
+    """Return the advice for a file that may hold an implementation of a standard protocol."""
+    file = display_path(name) if name.endswith(".py") else "FILE"
+    return f"run a conformance suite on it with `upheld conform SUITE {file}` (see `upheld list suites`)"
+
+
 def variant_to_run(variant: str) -> str:
     """Return the variant to run. `as-stated` has no code of its own, so it runs the reference."""
     return "reference" if variant == AS_STATED else variant
@@ -207,11 +217,16 @@ def open_registry(names: Iterable[str] = ()) -> Registry:
     A name that is not a claim, system or chapter is treated as a file path or a dotted module name. A broken plug-in is
     skipped and listed in `Registry.problems`, so that it does not affect unrelated commands.
 
+    If a name selects a conformance suite, the registry has only the named modules, because the claims of a suite have
+    the same ids as the built-in claims about its reference.
+
     Raises:
         UsageError: A named module cannot be imported, or exports neither SYSTEM nor CLAIMS.
     """
-    registry = Registry(tuple(load(origin) for origin in BUILT_IN))
-    for point in _plugins():
+    names = tuple(names)
+    has_suite = any(split_origin(name)[1] for name in names)
+    registry = Registry(() if has_suite else tuple(load(origin) for origin in BUILT_IN))
+    for point in () if has_suite else _plugins():
         try:
             registry = Registry((*registry.modules, load(point.module)), registry.problems)
         except UsageError as problem:
@@ -233,7 +248,9 @@ def load(origin: str) -> Module:
     module = import_plugin(origin)
     system, claims = getattr(module, "SYSTEM", None), getattr(module, "CLAIMS", ())
     if system is None and not claims:
-        raise UsageError(f"{display_path(origin)}: exports neither SYSTEM nor CLAIMS")
+        raise UsageError(
+            f"{display_path(origin)}: exports neither SYSTEM nor CLAIMS; define them, or {suite_hint(origin)}"
+        )
     if system is not None and not isinstance(system, System):
         raise UsageError(
             f"{display_path(origin)}: SYSTEM has type {type(system).__name__}; it must be an upheld.System"
