@@ -310,8 +310,12 @@ def finding_fields(verdict: Verdict, **changes: Any) -> dict[str, Any]:
 
 
 def undecided_on(history: History, reason: str, **about: Any) -> Undecided:
-    """Return an undecided verdict that carries the history's operation count and remarks."""
-    return Undecided(reason, operations=len(history.pairing), notes=history.remarks, **about)
+    """Return an undecided verdict that carries the history's operation count and remarks.
+
+    It is vacuous if the history has no operations.
+    """
+    operations = len(history.pairing)
+    return Undecided(reason, operations=operations, notes=history.remarks, **{"is_vacuous": not operations, **about})
 
 
 def most_severe(verdicts: Iterable[Verdict], upheld: Upheld) -> Verdict:

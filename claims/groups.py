@@ -14,6 +14,7 @@ from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import Property, RunGroup
 from ..harness.guards.user_code import blaming
 from ..harness.plan import Plan, read_plan
+from ..harness.simulator.checks import check_definition
 from ..harness.system import System
 from .claim import Claim, Examination, Trials
 from .registry import Registry, load
@@ -43,6 +44,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
     origins = tuple((registry.origin_of_claim(claim), claim) for claim in claims)
     loader = partial(_load_group, origin, origins, tuple(options.mutants))
     system, properties = loader()
+    check_definition(system, options.variant)
     return RunGroup(
         system=system,
         properties=properties,

@@ -77,7 +77,7 @@ def render_run(result: SystemResult, *, has_details: bool = False) -> Renderable
             *render_failure(first),
             *_failure_kinds(first),
             *_render_other_refutations(sorted(others, key=failure_rank)),
-            *_caveats(result.claims),
+            *(Text(plain(line), "yellow") for line in first_screen_lines(result.claims)),
             Text(SHOW_HINT + ("\n" if has_details else DETAILS_HINT), style="dim"),
         )
     runs = f"{counted(sum(group.runs for group in result.groups), 'run')}"

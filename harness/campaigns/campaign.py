@@ -123,7 +123,7 @@ class Campaign:
         unproven: The number of runs that count for no claim, by reason. Includes lost runs.
         search: The coverage-guided search, which tracks the specification states that the runs visited.
         taken: The number of results consumed.
-        first_digest: The digest of the first seed's run.
+        first_digest: The digest of the first seed's run, or "" if it was killed.
         is_over: Whether further results are ignored.
     """
 
@@ -225,7 +225,7 @@ class Campaign:
         return {seed: variation for seed, variation in self.group.varied.items() if seed in failed}
 
     def _count(self, seed: int, result: RunResult, lost: str) -> Iterator[tuple[str, str]]:
-        self.first_digest = self.first_digest or result.digest
+        self.first_digest = result.digest if self.taken == 1 else self.first_digest
         self.fired.update(result.fired)
         if result.course:
             self.search.add(result.course)

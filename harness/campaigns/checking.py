@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from numbers import Integral
 from traceback import walk_tb
@@ -68,7 +68,17 @@ def require_verdict(verdict: object, subject: str = "it") -> Verdict:
         raise UsageError(
             f'{subject} returned a malformed refutation; write Refuted(Anomaly("kind", ("a line of text",)))'
         )
+    if not isinstance(verdict.evidence, Mapping) or (isinstance(verdict, Refuted) and not _is_json(verdict.evidence)):
+        raise UsageError(f"{subject} returned evidence={verdict.evidence!r:.60}; use a dictionary of JSON values")
     return verdict
+
+
+def _is_json(value: object) -> bool:
+    try:
+        to_json(value)
+    except (TypeError, NotImplementedError):
+        return False
+    return True
 
 
 def _is_well_formed(anomaly: object) -> bool:

@@ -54,6 +54,7 @@ class Runner:
         self._deadline = None if options.time_limit_s is None else time.time() + options.time_limit_s
         self._callbacks: dict[str, Callable[[Any], None]] = {}
         self._required_jobs: set[str] = set()
+        self._expendable_jobs: set[str] = set()
         self._progress = CampaignProgress(0, 0, "")
         self._announced: set[str] = set()
         self._activities: dict[str, str] = {}
@@ -81,8 +82,11 @@ class Runner:
         *,
         timeout_factor: int = 1,
         is_needed: bool = True,
+        may_be_lost: bool = False,
     ) -> None:
         """Submit an auxiliary job ahead of all others, in the current or next round. `on_result` receives its result.
+
+        If the verdicts do not depend on the job, or if it `may_be_lost`, its loss is only announced.
 
         Raises (from the round):
             UsageError: The verdicts depend on this job, and it killed its worker or took `timeout_factor` times the
@@ -91,20 +95,22 @@ class Runner:
         """
         self._callbacks[key] = on_result
         self._required_jobs |= {key} if is_needed else set()
+        self._expendable_jobs |= {key} if may_be_lost or not is_needed else set()
         self._executor.submit(Job(key, work, (number,), timeout_factor), first=True)
 
     def check_determinism(self, groups: Sequence[RunGroup]) -> dict[str, str]:
         """Submit jobs that check that the first seed of each group gives the same run every time.
 
         Returns:
-            A dictionary that receives the digests of these runs by group name when the jobs finish.
+            A dictionary that receives the digests of these runs by group name when the jobs finish. A run that is killed
+            has none; its campaign counts that run.
         """
         digests: dict[str, str] = {}
         for at in range(0, len(groups), GROUPS_PER_CHECK):
             batch = tuple(groups[at : at + GROUPS_PER_CHECK])
             key = f"checking the determinism of {batch[0].name}"
             self._activities[key] = "checking determinism"
-            self.submit(key, partial(_check_determinism, batch), self.options.seed, digests.update)
+            self.submit(key, partial(_check_determinism, batch), self.options.seed, digests.update, may_be_lost=True)
         return digests
 
     def run(self, campaigns: Sequence[Campaign]) -> None:
@@ -196,7 +202,7 @@ class Runner:
         for line in journal.read():
             _distribute(campaigns, line.seed, line.runs, line.lost)
         for campaign in campaigns:
-            if campaign.first_digest not in {"", digests[campaign.group.name]}:
+            if campaign.first_digest not in {"", digests.get(campaign.group.name, campaign.first_digest)}:
                 raise UsageError(
                     f"{journal.path}: written for another system (the first run of {campaign.group.name} differs); "
                     "use another file, or remove this one"
@@ -264,13 +270,13 @@ class Runner:
 
     def _finish_job(self, seed_result: SeedResult) -> None:
         key, on_result = seed_result.key, self._callbacks.pop(seed_result.key)
+        self._required_jobs.discard(key)
         if not seed_result.lost:
-            self._required_jobs.discard(key)
             on_result(seed_result.result)
-        elif key in self._required_jobs:
-            raise UsageError(f"{key}: {seed_result.lost}. Check whether a node loops forever or exits the process")
-        else:  # the refutation stands, although it is not shrunk
+        elif key in self._expendable_jobs:
             self._report(msgspec.structs.replace(self._progress, news=f"stopped {key}: {seed_result.lost}"))
+        else:
+            raise UsageError(f"{key}: {seed_result.lost}. Check whether a node loops forever or exits the process")
 
     def _check_time_limit(self, active: Iterable[str]) -> None:
         if self._deadline is not None and time.time() > self._deadline and not self.cut_short:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ...histories.errors import MalformedHistory, UsageError, no_such
@@ -11,7 +11,7 @@ from ...histories.values import freeze
 from ..faults import FAULTS
 from ..faults.membership import needs_operator
 from ..plan import LEADER, Fault, Plan
-from ..system import System
+from ..system import Budget, System
 from .node_incarnation import EFFECTS, INPUTS
 
 NODE: Final = re.compile(r"n[1-9]\d*")
@@ -51,6 +51,31 @@ def check_plan(plan: Plan, system: System) -> None:
         _check_fault(plan, fault)
     _check_links(plan, tuple(system.variant(plan.variant).services))
     _check_membership(plan, system)
+
+
+def check_definition(system: System, name: str) -> None:
+    """Raise `UsageError` if a field of the system or of its variant `name` is invalid."""
+    variant, budget = system.variant(name), system.budget
+    is_budget = isinstance(budget, Budget) and not isinstance(budget.faults, str)
+    rules = {
+        "`nodes` and `client` must be classes or functions that take a context": all(
+            map(callable, (variant.nodes, variant.client))
+        ),
+        "`runs` must be an int from 1": isinstance(variant.runs, int) and variant.runs > 0,
+        "`budget` must be like Budget(faults=frozenset({'crash'}))": is_budget,
+        **{
+            f"`{field}` must be a dictionary by name": isinstance(getattr(variant, field), Mapping)
+            for field in ("workloads", "settings", "ranges", "services")
+        },
+    }
+    if problem := next((rule for rule, holds in rules.items() if not holds), ""):
+        raise UsageError(f"{system.name} {name}: {problem}")
+    for workload, definition in variant.workloads.items():
+        minimum = getattr(definition, "minimum", {})
+        if not (isinstance(minimum, Mapping) and all(isinstance(count, int) for count in minimum.values())):
+            raise UsageError(f"the workload {workload} of {system.name}: `minimum` must be like {{'get': 2}}")
+    if unknown := sorted(set(budget.faults) - set(FAULTS)):
+        raise UsageError(f"the budget of {system.name}: {no_such('fault', unknown[0], FAULTS)}")
 
 
 def check_generated(plan: Plan) -> None:

@@ -58,7 +58,7 @@ class NodeError(msgspec.Struct, frozen=True):
 def describe_error(address: str, error: BaseException, factory: Any) -> NodeError:
     """Return the record of `error`. If no line of the user's raised it, it is located at the user's `factory`."""
     message = message_of(error)[:MESSAGE_MAX].encode(errors="backslashreplace").decode()
-    line = find_user_line(error)
+    line = find_user_line(error) or find_user_line(error.__cause__ or error)  # a coroutine wraps StopIteration
     if line is None:
         frame, number = list(walk_tb(error.__traceback__))[-1]
         line = frame.f_code.co_filename, number

@@ -8,6 +8,7 @@ from typing import ClassVar, Final, TypeAlias
 
 import msgspec
 
+from ...histories.errors import UsageError
 from ...impl.node import SECOND
 from ..plan import Fault, Link
 from ..randomness import delays
@@ -78,7 +79,12 @@ class Bandwidth(LinkRule):
 
     def _start_transmission(self, queue: deque[tuple[int, InFlight]]) -> None:
         flight = queue[0][1]
-        lasts_ns = len(SIZES.encode(flight.message)) * SECOND // self._bytes_per_s
+        try:
+            lasts_ns = len(SIZES.encode(flight.message)) * SECOND // self._bytes_per_s
+        except (TypeError, ValueError) as error:
+            raise UsageError(
+                f"the message {flight.message!r:.200} holds a value that is not of its field's type"
+            ) from error
         self._kernel.at(self._kernel.now + lasts_ns, self._finish_transmission, queue, flight)
 
     def _finish_transmission(self, queue: deque[tuple[int, InFlight]], flight: InFlight) -> None:
