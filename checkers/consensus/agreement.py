@@ -138,7 +138,7 @@ class OneAnswer:
         """Return Refuted for the first result that differs or was not proposed, or Undecided if all results are null."""
         responses = list(_responses(history))
         if not responses:
-            return Undecided("nothing to check: no operation returned a value", checker=self.name)
+            return Undecided("nothing to check: no operation returned a value", is_vacuous=True, checker=self.name)
         proposed = self._proposed(history)
         first = responses[0]
         for response in responses:

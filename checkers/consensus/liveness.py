@@ -31,7 +31,7 @@ class Reelection(BoundedLiveness):
         """Return the most severe verdict among the leader crashes."""
         crashes = _leader_crashes(evidence.trace)
         if not crashes:
-            return Undecided("nothing to check: no leader crashed", checker=self.name, method=METHOD)
+            return Undecided("nothing to check: no leader crashed", is_vacuous=True, checker=self.name, method=METHOD)
         verdicts = [self._check_crash(evidence, leads, crash) for leads, crash in crashes]
         took_ns = max(verdict.evidence.get("took_ns", 0) for verdict in verdicts)
         stats = {"leader_crashes": len(crashes), "took_ns": took_ns}
@@ -75,10 +75,12 @@ class Decides(BoundedLiveness):
         """Return Refuted if the decision is late or stuck, and Undecided if the run ended too early."""
         heal_ns = Timeline(evidence).heal_ns
         if heal_ns is None:
-            return Undecided("nothing to check: the history has no heal phase", checker=self.name)
+            return Undecided("nothing to check: the history has no heal phase", is_vacuous=True, checker=self.name)
         request_ns = heal_ns if self.asks is None else _first_request(evidence.history, self.asks, after_ns=heal_ns)
         if request_ns is None:
-            return Undecided("nothing to check: no client requested a decision after the heal", checker=self.name)
+            return Undecided(
+                "nothing to check: no client requested a decision after the heal", is_vacuous=True, checker=self.name
+            )
         return self.deadline(evidence, request_ns).noted(
             "a new decision", _first_new_decision(evidence, after_ns=heal_ns)
         )
@@ -139,7 +141,7 @@ class CatchesUp(BoundedLiveness):
         heal_ns = Timeline(evidence).heal_ns
         highest_commit = None if heal_ns is None else last_commit(evidence.trace, heal_ns)
         if heal_ns is None or highest_commit is None:
-            return Undecided("nothing was committed before the heal", checker=self.name)
+            return Undecided("nothing was committed before the heal", is_vacuous=True, checker=self.name)
         since, members = _membership(evidence.trace)
         index = number(highest_commit, "index")
         verdicts = []
@@ -148,7 +150,7 @@ class CatchesUp(BoundedLiveness):
             what = f"a commit of index {index} at {each.node}"
             verdicts.append(self.deadline(evidence, since_ns).noted(what, each.commit_note, highest_commit))
         if not verdicts:
-            return Undecided("no member is up at the end", checker=self.name)
+            return Undecided("no member is up at the end", is_vacuous=True, checker=self.name)
         return most_severe(verdicts, Upheld(checker=self.name, method=METHOD, evidence={"members": len(verdicts)}))
 
 

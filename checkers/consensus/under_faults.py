@@ -66,7 +66,7 @@ class StableLeaderInPartitions:
         ]
         if not eligible:
             reason = "nothing to check: no partition lasted long enough and left a majority connected"
-            return Undecided(reason, checker=self.name)
+            return Undecided(reason, is_vacuous=True, checker=self.name)
         tenures = list(_tenures(evidence.trace, timeline.ended_ns))
         for partition, majority in eligible:
             connected = [tenure for tenure in tenures if partition.reaches_majority(tenure.leads.node, nodes)]
@@ -143,13 +143,19 @@ class DecidesUnderDelays:
         begin_ns = min((time for time in times if time is not None), default=None)
         if end_ns is None or begin_ns is None or end_ns - begin_ns < nanoseconds(self.bound, evidence):
             return Undecided(
-                "nothing to check: no client requested a decision long enough before the heal", checker=self.name
+                "nothing to check: no client requested a decision long enough before the heal",
+                is_vacuous=True,
+                checker=self.name,
             )
         lossy = sorted({fault.kind for fault in timeline.faults} & LOSSY_FAULTS)
         if lossy:
-            return Undecided(f"nothing to check: messages may be lost to {', '.join(lossy)}", checker=self.name)
+            return Undecided(
+                f"nothing to check: messages may be lost to {', '.join(lossy)}", is_vacuous=True, checker=self.name
+            )
         if timeline.most_down(end_ns) > 1:
-            return Undecided("nothing to check: more than one node was down at a time", checker=self.name)
+            return Undecided(
+                "nothing to check: more than one node was down at a time", is_vacuous=True, checker=self.name
+            )
         decided = [
             note
             for note in evidence.trace.of_kind("committed", "decided", "applied")
@@ -198,12 +204,16 @@ class DecidesWithDuelingProposers:
                 ballots_by_node.setdefault(note.node, {}).setdefault(ballot, note)
         stats = {"ballots": {node: len(ballots) for node, ballots in ballots_by_node.items()}}
         if len(ballots_by_node) < 2:
-            return Undecided("nothing to check: fewer than two nodes proposed", checker=self.name, evidence=stats)
+            return Undecided(
+                "nothing to check: fewer than two nodes proposed", is_vacuous=True, checker=self.name, evidence=stats
+            )
         if trace.of_kind("decided"):
             return Upheld(checker=self.name, evidence=stats)
         proposers = {node: ballots for node, ballots in ballots_by_node.items() if len(ballots) >= ROUNDS_MIN}
         if len(proposers) < 2:
-            return Undecided(f"no two nodes started {ROUNDS_MIN} ballots", checker=self.name, evidence=stats)
+            return Undecided(
+                f"no two nodes started {ROUNDS_MIN} ballots", is_vacuous=True, checker=self.name, evidence=stats
+            )
         return Refuted(_explain_duel(proposers, trace), checker=self.name, evidence=stats)
 
 

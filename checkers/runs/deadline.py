@@ -2,6 +2,8 @@
 
 A run that misses its deadline is extended. If the event then happens, the run is refuted as late. If all nodes become
 idle without it, the run is refuted as stuck. Otherwise the verdict is undecided.
+
+A bound covers the timeouts of the system. The checkers add the time that the run's network and disks take.
 """
 
 from __future__ import annotations
@@ -14,6 +16,7 @@ from ...histories.event import Operation
 from ...histories.evidence import Evidence
 from ...histories.trace import Note
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
+from .delays import delays_of
 from .notes import milliseconds, quote
 from .timeline import Timeline
 
@@ -114,20 +117,26 @@ class BoundedLiveness:
     """The base class of liveness checkers that require an event within a bound.
 
     Attributes:
-        bound: The time allowed. See `Deadline`.
+        bound: The time allowed if messages and syncs took no time. See `Deadline`.
         period: The idle period for detecting a stuck run, or None to use the bound. See `Deadline`.
+        round_trips: How many slow round trips are added to the bound, besides the delays that outlast the heal.
     """
 
     name: ClassVar[str]
 
     bound: Bound
     period: Bound | None = None
+    round_trips: int = 10
+
+    def bound_ns(self, evidence: Evidence) -> int:
+        """Return the time allowed in this run, including the delays of its network and disks."""
+        return nanoseconds(self.bound, evidence) + delays_of(evidence).allowance_ns(self.round_trips)
 
     def deadline(self, evidence: Evidence, since_ns: int) -> Deadline:
         """Return the deadline for a wait that began at `since_ns`."""
-        bound_ns = nanoseconds(self.bound, evidence)
-        period_ns = bound_ns if self.period is None else nanoseconds(self.period, evidence)
-        return Deadline(self.name, since_ns, bound_ns, period_ns, Timeline(evidence))
+        period_ns = nanoseconds(self.bound if self.period is None else self.period, evidence)
+        period_ns += delays_of(evidence).round_trip_ns
+        return Deadline(self.name, since_ns, self.bound_ns(evidence), period_ns, Timeline(evidence))
 
 
 def nanoseconds(bound: Bound, evidence: Evidence) -> int:

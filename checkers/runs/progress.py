@@ -9,7 +9,7 @@ from typing import ClassVar, NamedTuple
 from ...histories.event import Kind, Operation, Process
 from ...histories.evidence import Evidence
 from ..verdict import Undecided, Upheld, Verdict
-from .deadline import METHOD, BoundedLiveness, nanoseconds
+from .deadline import METHOD, BoundedLiveness
 from .notes import milliseconds
 from .timeline import FOREVER, Timeline, is_during
 
@@ -47,10 +47,12 @@ class Progress(BoundedLiveness):
         timeline = Timeline(evidence)
         heal_ns = timeline.heal_ns
         if heal_ns is None:
-            return Undecided("nothing to check: the history has no heal phase", checker=self.name, method=METHOD)
+            return Undecided(
+                "nothing to check: the history has no heal phase", is_vacuous=True, checker=self.name, method=METHOD
+            )
         required = self._required(evidence, heal_ns)
         succeeded = [operation for operation in required if operation.outcome is Kind.OK]
-        bound_ns = nanoseconds(self.bound, evidence)
+        bound_ns = self.bound_ns(evidence)
         outages = list(_outages(required))
         lengths_ns = [_length_ns(outage, timeline.ended_ns) for outage in outages]
         too_long = [outage for outage, length_ns in zip(outages, lengths_ns, strict=True) if length_ns > bound_ns]
@@ -58,7 +60,7 @@ class Progress(BoundedLiveness):
             return self._check_outage(next((outage for outage in too_long if outage.recovered), too_long[0]), evidence)
         if not succeeded:
             reason = "nothing to check: no operation invoked after the heal succeeded, and none waited past the bound"
-            return Undecided(reason, checker=self.name, method=METHOD)
+            return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
         measured = {"bound_ns": bound_ns, "answered": len(succeeded), "took_ns": max(lengths_ns)}
         return Upheld(checker=self.name, method=METHOD, operations=len(required), evidence=measured)
 

@@ -62,6 +62,7 @@ class KeyValueClient:
 
     It follows redirects, and sends a `Get` to the next node after `retry_ns` without a reply. An unanswered write is
     sent again only if `retries_writes` is set, because a node that does not detect duplicates would execute it twice.
+    In that case an `Error` never makes a write fail definitely, because another copy of the request may still arrive.
     """
 
     def __init__(self, context: Context, *, retries_writes: bool = False) -> None:
@@ -72,19 +73,17 @@ class KeyValueClient:
         self._invocation: Invocation | None = None
         self._msg_id = 0
         self._redirects = 0
-        self._is_uncertain = False
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox, /) -> None:
         """Send the request to the invocation's node, or else to the last target."""
         self._invocation, self._target = invocation, invocation.node or self._target
         self._msg_id += 1
-        self._redirects, self._is_uncertain = 0, False
+        self._redirects = 0
         self._send(invocation, out)
 
-    def on_timer(self, name: str, out: ClientOutbox, /) -> None:
+    def on_timer(self, _name: str, out: ClientOutbox, /) -> None:
         """Try the next node."""
         if self._invocation is not None:
-            self._is_uncertain |= name == "silence" and self._invocation.action != "get"
             known = self._nodes.index(self._target) if self._target in self._nodes else -1
             self._target, self._redirects = self._nodes[(known + 1) % len(self._nodes)], 0
             self._send(self._invocation, out)
@@ -104,7 +103,8 @@ class KeyValueClient:
         if isinstance(message, Result):
             out.complete("ok", message.value if invocation.action in {"get", "cas"} else None)
         elif isinstance(message, Error):
-            out.complete("fail" if message.definite and not self._is_uncertain else "info", message.text)
+            may_have_copy = self._retries_writes and invocation.action != "get"
+            out.complete("fail" if message.definite and not may_have_copy else "info", message.text)
         else:
             raise TypeError(f"{sender} replied with {type(message).__name__}; expected Result, Redirect or Error")
 
