@@ -43,7 +43,7 @@ class Outcomes:
         registry: The registry of the claims.
         campaigns: The campaigns, in the order in which they ran.
         examined: The verdicts of examinations, by claim and variant.
-        share_min, accepts_undecided, command: See `Options`.
+        share_min, accepts_undecided: See `Options`.
         cut_short: Why testing stopped early, or "" if it did not.
     """
 
@@ -53,7 +53,6 @@ class Outcomes:
     share_min: float = 0.0
     cut_short: str = ""
     accepts_undecided: bool = False
-    command: Sequence[str] = ()
 
     def result(self, claim: Claim, variant: str) -> ClaimResult:
         """Return the result of a claim for a variant."""
@@ -105,7 +104,6 @@ class Outcomes:
             corpus=[each for each in campaigns if each is not campaign and each.group.saved_plans],
             registry=self.registry,
             accepts_undecided=self.accepts_undecided,
-            command=self.command,
         )
         outcome, reason = self._decide(claim, campaign, account)
         failures = failures_of(claim.id, campaign, self.registry.command_line_origin(system))

@@ -29,7 +29,6 @@ class RunAccount:
         corpus: The campaigns over saved plans that ran before it.
         registry: The registry of the claim.
         accepts_undecided: Whether the user accepts undecided and killed runs.
-        command: See `Options.command`.
     """
 
     claim: Claim
@@ -37,7 +36,6 @@ class RunAccount:
     corpus: Sequence[Campaign]
     registry: Registry
     accepts_undecided: bool
-    command: Sequence[str]
 
     @property
     def unresolved(self) -> int:
@@ -69,16 +67,25 @@ class RunAccount:
         return "\n".join((*lines, ACCEPT_ADVICE)) if lines else ""
 
     def _unresolved_entries(self) -> Iterator[CoverageEntry]:
+        """Yield the entries for killed and undecided runs.
+
+        A corpus plan was shrunk to the least on which other code fails, so it often lacks what a verdict on this code
+        needs. It is an addition to the seeds, and only its being killed counts against the claim.
+        """
         treatment = self._treatment(is_accepted=self.accepts_undecided)
         for campaign in (self.campaign, *self.corpus):
             tally = campaign.tallies[self.claim.id]
-            for name, count in (("killed", tally.killed), ("undecided", tally.undecided)):
-                if campaign.group.saved_plans:
-                    yield _runs_entry(f"corpus-{name}", treatment, count.runs, f"a corpus plan: {count.reason}")
-                elif count.runs:
-                    reason = count.reason if name == "killed" else f"seed {count.seed}: {count.reason}"
-                    command = self._rerun_command(count, is_for_claim=name == "undecided")
-                    yield _runs_entry(name, treatment, count.runs, reason, command)
+            killed, undecided = tally.killed, tally.undecided
+            if campaign.group.saved_plans:
+                yield _runs_entry("corpus-killed", treatment, killed.runs, f"in the corpus, {killed.reason}")
+                yield _runs_entry("corpus-undecided", "ignored", undecided.runs, undecided.reason)
+                continue
+            if killed.runs:
+                command = self._rerun_command(killed, is_for_claim=False)
+                yield _runs_entry("killed", treatment, killed.runs, killed.reason, command)
+            if undecided.runs:
+                reason, command = f"seed {undecided.seed}: {undecided.reason}", self._rerun_command(undecided)
+                yield _runs_entry("undecided", treatment, undecided.runs, reason, command)
 
     def _treatment(self, *, is_accepted: bool) -> Treatment:
         """Return the treatment of something that could hide a failure. Nothing can hide one that was found."""
@@ -95,7 +102,7 @@ class RunAccount:
                     kind="fault", name=kind, treatment=treatment, reason="never had an effect", remedy="raise --runs"
                 )
 
-    def _rerun_command(self, count: RunCount, *, is_for_claim: bool) -> str:
+    def _rerun_command(self, count: RunCount, *, is_for_claim: bool = True) -> str:
         """Return the command that repeats the first of these runs. A varied plan needs all the seeds before it."""
         group, by = self.campaign.group, self.claim.by
         assert isinstance(by, Trials), f"{self.claim.id} must be tested by runs"
@@ -112,8 +119,6 @@ class RunAccount:
         words = [word for option, value in options.items() if value for word in (option, value)]
         words += ["--beyond-budget"] if group.beyond_budget else []
         seeds = ["--seed", str(first), "--runs", str(count.seed - first + 1)]
-        if self.command:
-            return shlex.join([*self.command, *seeds])
         origin, claim_origin = (
             self.registry.command_line_origin(by.system),
             self.registry.origin_of_claim(self.claim.id),

@@ -119,7 +119,6 @@ def verify(
         examined=examined,
         cut_short=runner.cut_short,
         accepts_undecided=options.accepts_undecided,
-        command=options.command,
     )
     results = [
         outcomes.result(claim, variant) for claim in claims for variant in variants if registry.is_about(claim, variant)
@@ -208,7 +207,6 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
         share_min=options.share_min,
         cut_short=runner.cut_short,
         accepts_undecided=options.accepts_undecided,
-        command=options.command,
     )
     result = SystemResult(
         claims=[outcomes.result(claim, options.variant) for claim in checked],

@@ -60,8 +60,6 @@ class Options:
         is_guided: Whether to use coverage-guided search, which mutates the plans that reach new states.
         accepts_undecided: Whether a claim may be upheld although some runs were undecided or killed. The bound on the
             failure rate then counts them as failures.
-        command: The command line that started the campaign, without `--seed` and `--runs`, for messages that say how to
-            rerun a seed. By default they name `upheld run`.
     """
 
     variant: str = "reference"
@@ -84,4 +82,3 @@ class Options:
     counts_states: bool = False
     is_guided: bool = False
     accepts_undecided: bool = False
-    command: Sequence[str] = ()

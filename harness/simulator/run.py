@@ -188,9 +188,8 @@ class Simulator(PlanRunner[Plan, Run]):
             with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
                 simulation.run()
         header = header_of(msgspec.structs.replace(plan, settings=kernel.settings))
-        evidence = Evidence(
-            kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids), tuple(kernel.findings)
-        )
+        exceptions = tuple(kernel.findings[:-1] if kernel.is_cut_off else kernel.findings)
+        evidence = Evidence(kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids), exceptions)
         return Run(
             plan=plan,
             evidence=evidence,

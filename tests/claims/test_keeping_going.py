@@ -198,7 +198,7 @@ def test_seeds_that_end_their_worker_are_named_and_nothing_else_is_lost(registry
     }
     assert [line["seed"] for line in lines(path)[1:]] == list(range(24))
     (row,) = found.claims
-    assert (row.runs, row.runs_undecided) == (22, 2)
+    assert (row.verdict, row.runs, row.runs_undecided) == ("undecided", 22, 2)
     assert found.groups[0].unproven == dict.fromkeys(sorted(lost.values()), 1)
 
 

@@ -113,10 +113,10 @@ def test_a_bug_of_ours_is_no_verdict(
     upheld: Callable[..., Any], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     (tmp_path / "stale.txt").write_text(STALE)
-    monkeypatch.setattr("upheld.checkers.linearizability.Linearizable.decide", lambda *_: 1 / 0)
+    monkeypatch.setattr("upheld.checkers.linearizability.Linearizable.decide", None)  # no frame of the user
     result = upheld("check", "stale.txt")
     assert result.status == 70
-    assert "ZeroDivisionError" in result.err
+    assert "TypeError" in result.err
     assert "this is a bug in upheld, and there is no verdict" in result.err
 
 

@@ -23,7 +23,7 @@ ROW = {
     "id", "chapter", "system", "variant", "kind", "statement", "verdict", "reason", "runs", "runs_undecided", "runs_vacuous",
     "operations", "faults", "failure_rate_below", "mutants_killed", "anomaly", "story", "seed", "plan_operations",
     "plan_faults", "history", "plan", "digest", "replay", "required", "failures",
-    "series", "source", "vagueness",
+    "series", "source", "vagueness", "coverage",
 }  # fmt: skip
 FAILURE = {
     "anomaly", "runs", "seed", "story", "plan_operations", "plan_faults", "history", "plan", "digest", "replay",

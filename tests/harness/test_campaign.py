@@ -83,7 +83,7 @@ def test_runs_that_prove_nothing_are_counted_apart(run: SeedResult, counted: tup
     group = campaign()
     list(group.take(run))
     tally = group.tallies["a"]
-    assert (tally.runs, tally.undecided, tally.vacuous) == counted
+    assert (tally.runs, tally.undecided.runs + tally.killed.runs, tally.vacuous.runs) == counted
 
 
 def test_it_goes_on_until_every_kind_of_fault_has_fired() -> None:
@@ -112,7 +112,7 @@ def test_one_that_keeps_going_counts_every_seed_and_tells_the_first_of_each_kind
     assert group.is_over
     tally = group.tallies["a"]
     assert (tally.failures, tally.refuted) == ({"x": 0, "y": 2}, {"x": 2, "y": 1})
-    assert (tally.runs, tally.vacuous, tally.undecided) == (3, 1, 1)
+    assert (tally.runs, tally.vacuous.runs, tally.killed.runs) == (3, 1, 1)
 
 
 def test_what_proves_nothing_is_told_with_its_reasons_and_the_rest_completed_its_minimum() -> None:
