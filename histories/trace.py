@@ -68,6 +68,10 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "updated": ("update", "action", "key", "argument", "timestamp"),
     "merged": ("updates",),
     "state": ("digest", "fields"),
+    # CRDT libraries behind an adapter
+    "edited": ("update", "action", "key", "argument"),
+    "received": ("updates", "maybe"),
+    "value": ("value",),
 }
 """The names of each note kind's facts. A test checks the notes of every system against this table.
 
@@ -129,6 +133,14 @@ Replicated data types:
   merging another state. IDs may be repeated, and a restarting replica lists those that it recovered.
 - `state`: the current state, as a digest that is equal for equal states (a small state may be its own digest), and any
   named fields for display. The field `value` is what a read returns.
+
+CRDT libraries behind an adapter:
+
+- `edited`: the replica applied a request locally, as the update with this unique ID. It is not durable yet.
+- `received`: the IDs of the updates given to the replica, singly or inside a state or a delta, and of those that may
+  have been inside. IDs may be repeated, and a restarting replica lists those in its saved data, including its own. The
+  library may hold an update back until its dependencies arrive.
+- `value`: what a read returns, after each start, edit and receipt.
 """
 
 
