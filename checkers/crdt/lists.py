@@ -9,7 +9,6 @@ Source: Attiya et al., "Specification and Complexity of Collaborative Text Editi
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Container, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
@@ -18,6 +17,7 @@ from typing import NamedTuple, TypeAlias
 from ...histories.values import Value, identity, to_json
 from ..graphs import Edge, topological_sort
 from ..verdict import Anomaly, CheckResult, Refuted, Undecided, Verdict, finding_fields
+from .cycles import shortest_cycle
 from .execution import CrdtExecution, LocalOperation
 from .list_order import Before, Position, SearchLimitReached, find_order, minimal_core
 from .specification import CrdtSpecification, elements_of, not_a_collection_reason
@@ -198,29 +198,9 @@ def _edges(lists: Sequence[LocalOperation]) -> Edges:
     return edges
 
 
-def _shortest_cycle(edges: Edges) -> list[Hashable]:
-    """Return a shortest cycle through the first element that is on a cycle, or [] if there is none."""
-    _, cyclic = topological_sort(edges)
-    for start in cyclic:
-        parent: dict[Hashable, Hashable] = {}
-        queue = deque([start])
-        while queue and start not in parent:
-            element = queue.popleft()
-            for other in edges[element]:
-                if other not in parent:
-                    parent[other] = element
-                    queue.append(other)
-        if start in parent:
-            cycle = [start]
-            while parent[cycle[-1]] != start:
-                cycle.append(parent[cycle[-1]])
-            return [start, *reversed(cycle[1:])]
-    return []
-
-
 def _check_acyclic(edges: Edges) -> Anomaly | None:
     """Return an anomaly if the reads order the elements cyclically."""
-    cycle = _shortest_cycle(edges)
+    cycle = shortest_cycle(edges)
     if not cycle:
         return None
     steps = []

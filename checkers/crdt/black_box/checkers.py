@@ -1,0 +1,213 @@
+"""The run checkers for a CRDT library. Each is refuted, upheld or vacuous, and takes no search."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import ClassVar, Final, NamedTuple
+
+from ....histories.errors import UsageError
+from ....histories.evidence import Evidence
+from ...runs.notes import malformed_note
+from ...verdict import Anomaly, Verdict, conclude
+from .counters import Counter
+from .explain import explain, show
+from .interleaving import Runs
+from .kind import Kind
+from .lists import List, Text
+from .registers import MultiValueMap, MultiValueRegister, Register, RegisterMap
+from .run import Read, Run, read_run
+from .sets import Set
+
+_KINDS: Final[Mapping[str, type[Kind]]] = {
+    "counter": Counter,
+    "set": Set,
+    "register": Register,
+    "mv-register": MultiValueRegister,
+    "map": RegisterMap,
+    "mv-map": MultiValueMap,
+    "list": List,
+    "text": Text,
+}
+
+KINDS: Final = tuple(_KINDS)
+"""The names of the kinds of CRDT."""
+
+POLICIES: Final[Mapping[str, tuple[str, ...]]] = {name: kind.policies for name, kind in _KINDS.items()}
+"""The policies that each kind accepts, besides the default."""
+
+
+class _Result(NamedTuple):
+    """An anomaly or None, and the number of checks that could have failed."""
+
+    anomaly: Anomaly | None
+    checks: int
+
+
+@dataclass(frozen=True)
+class _KindChecker:
+    """The base class of the checkers that apply to any kind.
+
+    Attributes:
+        kind: One of `KINDS`.
+        policy: One of `POLICIES[kind]`, or "" for the default.
+
+    Raises:
+        UsageError: If the kind or the policy is unknown.
+    """
+
+    kind: str
+    policy: str = ""
+    name: ClassVar[str]
+    method: ClassVar[str]
+    vacuous: ClassVar[str] = "no replica showed a value after an edit"
+
+    def __post_init__(self) -> None:
+        if self.kind not in KINDS:
+            raise UsageError(f"unknown kind of CRDT {self.kind!r}; use one of {', '.join(KINDS)}")
+        if self.policy and self.policy not in POLICIES[self.kind]:
+            choices = f"use one of {', '.join(POLICIES[self.kind])}, or omit it" if POLICIES[self.kind] else "omit it"
+            raise UsageError(f"a {self.kind} has no policy {self.policy!r}; {choices}")
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        """Check the run.
+
+        Raises:
+            MalformedHistory: If the notes do not describe edits of this kind.
+        """
+        run, kind = read_run(evidence.trace), _KINDS[self.kind]
+        anomaly = _check_types(run, kind)
+        result = _Result(anomaly, 1) if anomaly else self._check(kind(run, self.policy))
+        return _verdict(run, result, checker=self.name, model=self.kind, method=self.method, vacuous=self.vacuous)
+
+    def _check(self, kind: Kind) -> _Result:
+        raise NotImplementedError
+
+
+class Converges(_KindChecker):
+    """Checks that replicas that have received the same updates show the same value.
+
+    Values are compared if no update can be held back, and at the end if all replicas have received the same updates.
+    """
+
+    name = "crdt-converges"
+    method = "values compared for each causally closed set of updates, and at the end"
+    vacuous = "no two values were shown after the same updates"
+
+    def _check(self, kind: Kind) -> _Result:
+        checks = 0
+        for one, other in _comparable(kind.run):
+            checks += bool(one.received)
+            if kind.canonical(one.value) != kind.canonical(other.value):
+                return _Result(_diverged(kind.run, one, other), checks)
+        return _Result(None, checks)
+
+
+class ExactlyOnce(_KindChecker):
+    """Checks that each update that must be visible took effect exactly once, and that nothing else is shown."""
+
+    name = "crdt-exactly-once"
+    method = "each value checked against bounds on its visible updates"
+
+    def _check(self, kind: Kind) -> _Result:
+        return _Result(kind.check_exactly_once(), _count_reads(kind.run))
+
+
+class LocalEffect(_KindChecker):
+    """Checks that an edit changes the value at its replica as the sequential type would."""
+
+    name = "crdt-local-effect"
+    method = "the values before and after each edit compared"
+
+    def _check(self, kind: Kind) -> _Result:
+        return _Result(kind.check_local_effects(), sum(edit.after is not None for edit in kind.run.edits))
+
+
+class MatchesKind(_KindChecker):
+    """Checks each value against the specification of the kind, including how it resolves conflicts."""
+
+    name = "crdt-matches-kind"
+    method = "each value checked against bounds on its visible updates, with one resolution of conflicts"
+
+    def _check(self, kind: Kind) -> _Result:
+        return _Result(kind.check_exactly_once() or kind.check_conflicts(), _count_reads(kind.run))
+
+
+@dataclass(frozen=True, kw_only=True)
+class NoInterleaving:
+    """Checks that nothing is inserted concurrently into a run that was typed forward in a list or a text.
+
+    Attributes:
+        backward: Whether to also check runs in which each insertion goes before the previous one.
+    """
+
+    backward: bool = False
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        """Check the run. It is vacuous unless a value shows a run next to a concurrent insertion."""
+        run = read_run(evidence.trace)
+        kind = Text if any(isinstance(edit.argument, str) for edit in run.edits) else List
+        result = _Result(None, 0)
+        if run.with_action("insert"):
+            if anomaly := _check_types(run, kind):
+                result = _Result(anomaly, 1)
+            else:
+                runs = Runs(kind(run), backward=self.backward)
+                result = _Result(runs.check(), runs.count_meetings())
+        method = "the elements between those of each run checked in each value"
+        vacuous = "no run was typed at the same place as a concurrent insertion"
+        return _verdict(run, result, checker="crdt-no-interleaving", method=method, vacuous=vacuous)
+
+
+def _verdict(run: Run, result: _Result, *, vacuous: str, **about: str) -> Verdict:
+    evidence = {
+        "values": len(run.reads),
+        "exact_values": sum(read.lower == read.upper for read in run.reads),
+        "checks": result.checks,
+    }
+    return conclude(
+        result.anomaly,
+        undecided_reason="",
+        vacuous="" if result.checks else vacuous,
+        operations=len(run.edits),
+        evidence=evidence,
+        **about,
+    )
+
+
+def _check_types(run: Run, kind: type[Kind]) -> Anomaly | None:
+    """Return the anomaly of the first value that has the wrong type for the kind."""
+    for edit in run.edits:
+        if edit.action not in kind.actions:
+            raise malformed_note(run.trace[edit.at], "action", f"is not {' or '.join(kind.actions)}")
+    for read in run.reads:
+        if not kind.is_value(read.value):
+            headline = f"{read.node} must show {kind.type_name}; it shows {show(read.value)}."
+            return explain(run, "wrong-type", headline, [read], read.upper, "Check what the adapter's `value` returns.")
+    return None
+
+
+def _count_reads(run: Run) -> int:
+    return sum(bool(read.upper) for read in run.reads)
+
+
+def _comparable(run: Run) -> Iterator[tuple[Read, Read]]:
+    """Yield pairs of reads that must have the same value."""
+    first: dict[int, Read] = {}
+    for read in run.reads:
+        if read.lower == read.upper and first.setdefault(read.lower, read) is not read:
+            yield first[read.lower], read
+    if len({(read.received, read.upper) for read in run.final}) == 1 and _is_complete(run):
+        yield from ((run.final[0], read) for read in run.final[1:] if read.uncertain)
+
+
+def _is_complete(run: Run) -> bool:
+    """Return whether every replica is running at the end, so that the updates that none has received are lost."""
+    return len(run.final) == len({*run.trace.nodes, *(read.node for read in run.reads)})
+
+
+def _diverged(run: Run, one: Read, other: Read) -> Anomaly:
+    earlier = "it showed" if one.node == other.node else f"{one.node} shows"
+    headline = f"{other.node} shows {show(other.value)}, but {earlier} {show(one.value)} after the same updates."
+    because = "The value must depend only on which updates were received, not on their order or on repeats."
+    return explain(run, "diverged", headline, [one, other], one.received, because)

@@ -1,0 +1,89 @@
+"""Counters: the value is the sum of the visible increments."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable
+from operator import add
+from typing import Any, Final
+
+from ....histories.values import Value
+from ...runs.notes import malformed_note
+from ...verdict import Anomaly
+from ..counters import subset_sums
+from .explain import explain, show
+from .kind import Kind
+from .run import Edit, Fold, Read, Run, indices
+
+SPAN_MAX: Final = 1 << 20
+"""The widest range of subset sums that is kept as a bit set."""
+
+
+class Counter(Kind):
+    """A counter of integers. A library may show them as floats."""
+
+    types = (int, float)
+    type_name = "a number"
+    actions = ("add",)
+
+    def __init__(self, run: Run, policy: str = "") -> None:
+        super().__init__(run, policy)
+        self._amounts: list[int] = []
+        for edit in run.edits:
+            if type(edit.argument) is not int:
+                raise malformed_note(run.trace[edit.at], "argument", "is not an integer")
+            self._amounts.append(edit.argument)
+
+    def canonical(self, value: Any) -> Hashable:
+        """Return the number itself, so that 1 equals 1.0."""
+        number: float = value
+        return number
+
+    def apply(self, value: Any, edit: Edit) -> Value:
+        """Return the sum."""
+        total: float = value + edit.argument
+        return total
+
+    def may_differ(self, edit: Edit, expected: Any, found: Any) -> bool:
+        """Return whether the difference is a sum of increments that may have been held back."""
+        return self._is_subset_sum(found - expected, edit.before.uncertain)
+
+    def check_exactly_once(self) -> Anomaly | None:
+        """Check that each value is the sum of the lower bound and any of the uncertain increments."""
+        sums = Fold(self._amounts, add)
+        previous: dict[int, Read] = {}
+        for read in self.run.reads:
+            total = sums.over(read, read.lower)
+            value: Any = read.value
+            if not self._is_subset_sum(value - total, read.uncertain):
+                return self._wrong_sum(read, total, previous.get(read.start))
+            previous[read.start] = read
+        return None
+
+    def check_conflicts(self) -> None:
+        """Return None, because increments commute."""
+
+    def _is_subset_sum(self, target: float, updates: int) -> bool:
+        """Return whether some of the increments add up to `target`. With too many sums, only their range is checked."""
+        if not target:
+            return True
+        amounts = [self._amounts[index] for index in indices(updates)]
+        low, span = sum(amount for amount in amounts if amount < 0), sum(map(abs, amounts))
+        if target != int(target) or not low <= target <= low + span:
+            return False
+        if span > SPAN_MAX:
+            sums = subset_sums(amounts)
+            return sums is None or target in sums
+        reachable = 1  # bit i stands for the sum low + i; leaving out a decrement adds its magnitude
+        for amount in amounts:
+            reachable |= reachable << abs(amount)
+        return bool(reachable >> (int(target) - low) & 1)
+
+    def _wrong_sum(self, read: Read, total: int, previous: Read | None) -> Anomaly:
+        optional = [self._amounts[index] for index in indices(read.uncertain)]
+        expected = f"{total} plus any of {show(tuple(optional))}" if optional else f"{total}"
+        headline = f"{read.node} must show {expected}; it shows {show(read.value)}."
+        because = [f"The increments that it has received, with all that they could depend on, add up to {total}."]
+        if optional:
+            because.append("The others may be held back.")
+        reads = [previous, read] if previous else [read]
+        return explain(self.run, "wrong-sum", headline, reads, read.upper, " ".join(because))
