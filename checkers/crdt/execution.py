@@ -120,6 +120,23 @@ class CrdtExecution:
             self._by_actions[actions] = tuple(each for each in self.operations if each.action in actions)
         return self._by_actions[actions]
 
+    def maybe_held_back(self, operation: LocalOperation, *actions: str) -> frozenset[Hashable]:
+        """Return the updates with these actions that `operation` saw without all such updates that they depend on."""
+        bits, pasts = self._causal_pasts
+        updates = self.updates(*actions)
+        missing = sum(bits[each.id] for each in updates if each.id not in operation.visible)
+        return frozenset(each.id for each in updates if each.id in operation.visible and pasts[each.id] & missing)
+
+    @cached_property
+    def _causal_pasts(self) -> tuple[dict[Hashable, int], dict[Hashable, int]]:
+        """A bit for each operation, and the transitive closure of its `visible` as a bit set."""
+        bits = {name: 1 << number for number, name in enumerate(self.by_id)}
+        pasts = dict.fromkeys(bits, 0)
+        for name in reversed(topological_sort({each.id: each.visible for each in self.operations})[0]):
+            for seen in self.by_id[name].visible:
+                pasts[name] |= bits[seen] | pasts[seen]
+        return bits, pasts
+
     @cached_property
     def _by_actions(self) -> dict[tuple[str, ...], tuple[LocalOperation, ...]]:
         return {}

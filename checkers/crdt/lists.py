@@ -18,7 +18,7 @@ from ...histories.values import Value, identity, to_json
 from ..graphs import Edge, topological_sort
 from ..verdict import Anomaly, CheckResult, Refuted, Undecided, Verdict, finding_fields
 from .cycles import shortest_cycle
-from .execution import CrdtExecution, LocalOperation
+from .execution import NOTHING, CrdtExecution, LocalOperation
 from .list_order import Before, Position, SearchLimitReached, find_order, minimal_core
 from .specification import CrdtSpecification, elements_of, not_a_collection_reason
 
@@ -42,10 +42,13 @@ class StrongList(CrdtSpecification):
         insert: The action name of insertions. The argument is the element, and the key is its zero-based index. A key
             that is not a non-negative integer leaves the position unconstrained.
         delete: The action name of deletions. The argument is the element.
+        may_hold_back: Whether a replica may hold a delivered update back until its dependencies arrive. If so, an update
+            in `visible` counts as pending unless everything that it saw, directly or indirectly, is in `visible` too.
     """
 
     insert: str = "insert"
     delete: str = "delete"
+    may_hold_back: bool = True
     name = "strong-list"
 
     def inapplicable_reason(self, execution: CrdtExecution) -> str:
@@ -122,15 +125,28 @@ class StrongList(CrdtSpecification):
         self, execution: CrdtExecution, read: LocalOperation
     ) -> tuple[Mapping[Hashable, LocalOperation], Mapping[Hashable, LocalOperation]]:
         """Return the visible insertions and deletions by element, preferring a deletion that is not pending."""
-        inserted = {identity(each.argument): each for each in execution.seen_by(read, self.insert)}
-        deletions = sorted(execution.seen_by(read, self.delete), key=lambda each: not each.is_pending)
+        held_back = self._maybe_held_back(execution, read)
+        updates = [
+            replace(each, is_pending=True) if each.id in held_back else each
+            for each in execution.seen_by(read, self.insert, self.delete)
+        ]
+        inserted = {identity(each.argument): each for each in updates if each.action == self.insert}
+        deletions = sorted(
+            (each for each in updates if each.action == self.delete), key=lambda each: not each.is_pending
+        )
         return inserted, {identity(each.argument): each for each in deletions}
+
+    def _maybe_held_back(self, execution: CrdtExecution, operation: LocalOperation) -> frozenset[Hashable]:
+        """Return the visible updates that the replica may be holding back. It never holds back the operation itself."""
+        if not self.may_hold_back:
+            return NOTHING
+        return execution.maybe_held_back(operation, self.insert, self.delete) - {operation.id}
 
     def _indexed_insertions(
         self, execution: CrdtExecution, lists: Sequence[LocalOperation]
     ) -> Iterator[_IndexedInsertion]:
         """Yield the insertions that specify an index."""
-        by_visible = {each.visible: each for each in reversed(lists)}
+        by_visible = {each.visible: each for each in reversed(lists) if not self._maybe_held_back(execution, each)}
         for insertion in execution.updates(self.insert):
             if type(insertion.key) is int and insertion.key >= 0:
                 yield _IndexedInsertion(insertion, insertion.key, _list_after(insertion, by_visible, execution))

@@ -3,8 +3,8 @@
 Source: Weidner and Kleppmann, "The Art of the Fugue: Minimizing Interleaving in Collaborative Text Editing" (2023).
 
 A run is a chain of links. Two elements are linked if they are adjacent in one insertion, or if a replica inserted the
-second right after the first (forward) or right before it (backward) in consecutive edits. An element may separate two
-linked ones only if it is not concurrent with both.
+second right after the first (forward), or at the same place right before it (backward), in consecutive edits. No
+element that is concurrent with both may separate them.
 
 A deleted element is invisible but may still have a place, and a library may insert on either side of it. So there is no
 link between two edits if a deletion may have arrived in between.
@@ -12,11 +12,12 @@ link between two edits if a deletion may have arrived in between.
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Hashable, Iterator
 from itertools import pairwise
-from typing import Any, TypeAlias
+from operator import itemgetter
+from typing import Any, TypeAlias, cast
 
+from ...grouping import group_by
 from ...verdict import Anomaly
 from .explain import explain, name, show
 from .lists import List
@@ -52,8 +53,12 @@ class Runs:
             shown, typed = keys_of(edit.before.value), keys_of(previous.argument)
             if 0 < index <= len(shown) and shown[index - 1] == typed[-1]:
                 yield typed[-1], keys[0]
-            elif backward and index < len(shown) and shown[index] == typed[0]:
+            elif backward and index < len(shown) and shown[index] == typed[0] and self._is_same_place(previous, edit):
                 yield keys[-1], typed[0]
+
+    def _is_same_place(self, *insertions: Edit) -> bool:
+        """Return whether the insertions were all made after the same element, or all at the start."""
+        return len({self._sequence.keys(each.before.value)[: cast("int", each.key)][-1:] for each in insertions}) == 1
 
     def count_meetings(self) -> int:
         """Return the number of places at which a value shows a run next to a concurrent insertion."""
@@ -68,8 +73,8 @@ class Runs:
 
     def check(self) -> Anomaly | None:
         """Return the first value in which a concurrent element separates two linked ones."""
-        followers = Counter(one for one, _ in self._sequence.neighbors)
-        links = [link for link in self._links if followers[link[0]] > (link in self._sequence.neighbors)]
+        followers = group_by(self._sequence.neighbors, itemgetter(0))
+        links = [link for link in self._links if any(pair != link for pair in followers.get(link[0], ()))]
         for keys, read in self._sequence.distinct.items() if links else ():
             places = dict(zip(keys, range(len(keys)), strict=True))
             for link in links:

@@ -14,8 +14,8 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
 from functools import cached_property
-from itertools import pairwise
-from typing import Any, ClassVar
+from itertools import chain, pairwise
+from typing import Any, ClassVar, cast
 
 from ....histories.values import Value, identities
 from ...runs.notes import malformed_note
@@ -51,7 +51,7 @@ class List(Kind):
 
     def _number_elements(self, edit: Edit) -> int:
         elements: Any = edit.argument
-        if type(edit.key) is not int or not isinstance(elements, self.types):
+        if type(edit.key) is not int or not self.is_value(elements):
             raise malformed_note(self.run.trace[edit.at], "key and argument", f"are not an index and {self.type_name}")
         first = len(self.values)
         for key, value in zip(self.keys(elements), elements, strict=True):
@@ -80,12 +80,9 @@ class List(Kind):
     def apply(self, value: Any, edit: Edit) -> Value:
         """Return the list with a range inserted or deleted."""
         index: Any = edit.key
-        result: Value
         if edit.action == "insert":
-            result = value[:index] + edit.argument + value[index:]
-        else:
-            result = value[:index] + value[index + edit.argument :]
-        return result
+            return cast("Value", value[:index] + edit.argument + value[index:])
+        return cast("Value", value[:index] + value[index + edit.argument :])
 
     def may_differ(self, edit: Edit, expected: Any, found: Any) -> bool:
         """Return whether the lists differ only by insertions and deletions that may have been held back."""
@@ -112,12 +109,11 @@ class List(Kind):
         return first
 
     @cached_property
-    def neighbors(self) -> dict[tuple[Hashable, Hashable], None]:
-        """The pairs of elements that are adjacent in some value."""
-        pairs: dict[tuple[Hashable, Hashable], None] = {}
-        for keys in self.distinct:
-            pairs.update(dict.fromkeys(pairwise(keys)))
-        return pairs
+    def neighbors(self) -> Sequence[tuple[Hashable, Hashable]]:
+        """The pairs of inserted elements that are adjacent in some value, sorted by their numbers."""
+        pairs = frozenset(chain.from_iterable(map(pairwise, self.distinct)))
+        known = (pair for pair in pairs if pair[0] in self.numbers and pair[1] in self.numbers)
+        return sorted(known, key=lambda pair: (self.numbers[pair[0]], self.numbers[pair[1]]))
 
     def check_exactly_once(self) -> Anomaly | None:
         """Check the elements of each value. Once shown, an element stays until it is deleted, and never returns."""

@@ -156,10 +156,13 @@ class _Incarnation:
 
     def receive(self, updates: int, maybe: int, edits: Sequence[Edit]) -> None:
         self.current = self.editing = None
+        first_time = updates & ~self.received
         self.received |= updates
         while new := (updates | maybe) & ~self.upper:
             latest = edits[new.bit_length() - 1]
             self.upper |= latest.bit | latest.before.upper
+        if all(edits[index].before.upper & ~self.lower for index in indices(first_time)):
+            return
         for index in indices(self.received & ~self.lower):  # an update comes after its past, so one pass is enough
             if not edits[index].before.upper & ~self.lower:
                 self.lower |= 1 << index

@@ -67,14 +67,22 @@ def _possibly_seen(edits: Sequence[Edit], among: int) -> int:
     return seen
 
 
-def _add_wins(element: Element, *, ignores_redundant: bool = False) -> Sequence[Membership]:
-    """Present if a visible add was seen by no visible remove. Some libraries ignore the add of a present element."""
-    adds = bits(element.adds) & ~(element.redundant if ignores_redundant else 0)
+def _add_wins(element: Element, *, excuses_redundant: bool = False) -> Sequence[Membership]:
+    """Present if a visible add was seen by no visible remove.
+
+    With `excuses_redundant`, the add of a present element need not win. A library may ignore it, or, as Automerge does,
+    only discard all but one of the adds that it saw.
+    """
+    adds = bits(element.adds)
+    redundant = element.redundant if excuses_redundant else 0
     for read in element.reads:
         if read.is_present:
             is_allowed = bool(adds & read.upper & ~certainly_seen(element.removes, read.lower))
         else:
-            is_allowed = not adds & read.lower & ~_possibly_seen(element.removes, read.upper)
+            canceled = _possibly_seen(element.removes, read.upper) | _possibly_seen(
+                element.adds, read.upper & redundant
+            )
+            is_allowed = not adds & read.lower & ~redundant & ~canceled
         if not is_allowed:
             return [read]
     return ()
@@ -155,6 +163,6 @@ RULES: Final[Mapping[str, Sequence[Rule]]] = {
 
 DEFAULT_RULES: Final[Mapping[str, Sequence[Rule]]] = {
     **RULES,
-    "add-wins": (_add_wins, partial(_add_wins, ignores_redundant=True)),
+    "add-wins": (partial(_add_wins, excuses_redundant=True),),
 }
 """The rules that a set may follow if it names no policy."""

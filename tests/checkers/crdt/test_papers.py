@@ -8,6 +8,7 @@ specifications are those of Shapiro and others (2011).
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
 from itertools import chain, combinations, permutations
 from random import Random
 
@@ -213,8 +214,22 @@ def list_after(step, world, order):
     return [element for element in order if element in inserted - deleted]
 
 
-def may_return(step, updates, order):
+def has_dependencies(update, step, updates):
+    """Whether everything that an update saw, directly or indirectly, was delivered to the replica of `step`."""
+    return all(
+        (each.id in step.visible or each is step) and has_dependencies(each, step, updates)
+        for each in updates
+        if each.id in update.visible
+    )
+
+
+def may_return(step, updates, order, may_hold_back):
     """The lists that an operation may return, given the list order: clause 1c is about those of insertions."""
+    if may_hold_back:
+        updates = [
+            each if each is step or has_dependencies(each, step, updates) else replace(each, is_pending=True)
+            for each in updates
+        ]
     for world in worlds(updates):
         if step in world or step not in updates:
             after = list_after(step, world, order)
@@ -222,7 +237,7 @@ def may_return(step, updates, order):
                 yield tuple(after)
 
 
-def is_a_strong_list(steps):
+def is_a_strong_list(steps, may_hold_back):
     """Clause 2: some total order of all elements suits every operation."""
     updates = [step for step in steps if step.action != "read"]
     shown = {element for step in steps if isinstance(step.result, tuple) for element in step.result}
@@ -230,7 +245,10 @@ def is_a_strong_list(steps):
 
     def suits(order):
         return all(
-            any(not isinstance(step.result, tuple) or step.result == each for each in may_return(step, updates, order))
+            any(
+                not isinstance(step.result, tuple) or step.result == each
+                for each in may_return(step, updates, order, may_hold_back)
+            )
             for step in effective
         )
 
@@ -282,12 +300,13 @@ def some_list(rng):
     return steps
 
 
-def test_the_checker_of_lists_says_what_its_paper_says():
+@pytest.mark.parametrize("may_hold_back", [False, True])
+def test_the_checker_of_lists_says_what_its_paper_says(may_hold_back):
     rng, found = Random("lists"), Counter()
     for _ in range(EXECUTIONS):
         steps = some_list(rng)
-        verdict = StrongList().check(CrdtExecution(tuple(steps)))
-        assert verdict_name(verdict) == ("upheld" if is_a_strong_list(steps) else "refuted"), steps
+        verdict = StrongList(may_hold_back=may_hold_back).check(CrdtExecution(tuple(steps)))
+        assert verdict_name(verdict) == ("upheld" if is_a_strong_list(steps, may_hold_back) else "refuted"), steps
         found[verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)] += 1
     assert min(found[kind] for kind in ("upheld", "misplaced-element", "cyclic-order")) > EXECUTIONS // 50
 

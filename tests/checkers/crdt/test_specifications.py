@@ -382,6 +382,15 @@ PLACES: dict[str, tuple[tuple[LocalOperation, ...], str]] = {
         (insert("x", 0), insert("y", 0), insert("z", 1, "xy"), insert("w", 0), text("wxyz", "wxyz")),
         "misplaced-element",
     ),
+    "held back until its dependency arrives": ((insert("x", 0), insert("y", 1, "x"), text("", "y")), "upheld"),
+    "held back although its dependency arrived": (
+        (insert("x", 0), insert("y", 1, "x"), text("x", "xy")),
+        "missing-element",
+    ),
+    "inserted while another was held back": (
+        (insert("x", 0), insert("y", 0, "x"), insert("z", 0), insert("w", 1, "yz"), text("yxzw", "xyzw")),
+        "upheld",
+    ),
     "never shown, and crashed": ((insert("x", 0), insert("y", 0, "x", is_pending=True), text("x", "xy")), "upheld"),
     "shown elsewhere, and crashed": (
         (insert("x", 0), insert("y", 0, "x", is_pending=True), text("xy", "xy")),
