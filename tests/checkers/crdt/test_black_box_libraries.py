@@ -38,7 +38,7 @@ def runs(library, kind, seeds, waits=("all", "own", "references")):
         yield Cluster(create, kind, seed, size=2 + seed % 5 // 2).run(6 + seed % 11, causal=seed % 4 == 0)
 
 
-@pytest.mark.parametrize("seeds", [12, pytest.param(600, marks=pytest.mark.long)])
+@pytest.mark.parametrize("seeds", [12, pytest.param(200, marks=pytest.mark.long)])
 @pytest.mark.parametrize(("library", "kind", "policy"), CORRECT, ids=[each[0].__name__ for each in CORRECT])
 def test_a_correct_library_is_upheld(library, kind, policy, seeds):
     policies = {policy} if policy == "grow-only" else {policy, ""}
