@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from typing import Final
 
 from ..histories.errors import no_such
+from .step_limits import scaled_limit
 
 DEFAULTS: Final[Mapping[str, int]] = {
     "write-pairs": 4_000_000,  # pairs of concurrent writes that the session guarantees examine
@@ -26,7 +27,7 @@ _current: Final = dict(DEFAULTS)
 
 def search_limit(name: str) -> int:
     """Return the current value of the limit with this name."""
-    return _current[name]
+    return _current[name] if name == "clock-entries" else scaled_limit(_current[name])  # that one limits memory
 
 
 @contextmanager

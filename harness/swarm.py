@@ -173,7 +173,7 @@ def _draw_operations(workload: Workload, stage: Stage, seed: int, *, pinned: boo
 
     Actions in `workload.minimum` are never omitted, because the run would be vacuous without them.
     """
-    planned = workload.operations(stage, SeededRng(stream(seed, "swarm", "operations")))
+    planned = list(workload.operations(stage, SeededRng(stream(seed, "swarm", "operations"))))
     rng = SeededRng(stream(seed, "swarm", "actions"))
     actions = dict.fromkeys(operation.action for operation in planned if operation.at_ns < stage.heal_ns)
     disabled = {action for action in actions if action not in workload.minimum and rng.happens(1, 4)}

@@ -13,6 +13,7 @@ from ..claims.results import ClaimResult
 from ..claims.suite_runs import SuiteResult
 from ..harness.modules import display_path
 from .findings import group_by_reason
+from .run_coverage import first_screen_lines
 from .summaries import format_names, render_failure, replay_command
 from .text import SIGNS, STYLES, Headed, counted, indented, plain, tally, verdict_word
 
@@ -29,7 +30,10 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
     for tier in TIERS:
         parts += _tier(tier, result, first)
     for reason, rows in group_by_reason([row for row in result.claims if row.verdict == "undecided"]).items():
-        parts.append(_line("undecided", f"{format_names(row.id for row in rows)}: {reason}"))
+        opening, *rest = reason.split("\n")
+        parts.append(_line("undecided", f"{format_names(row.id for row in rows)}: {opening}"))
+        parts += [indented(rest)] if rest else []
+    parts += [Text(plain(line), style="yellow") for line in first_screen_lines(result.claims)]
     if result.skipped:
         parts.append(Text(f"skipped: {format_names(result.skipped)}", style="dim"))
     if faults := sorted({kind for row in result.claims for kind, count in row.faults.items() if count}):

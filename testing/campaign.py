@@ -59,7 +59,8 @@ class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
         jobs: The number of worker processes. With 1, runs use the test's process, so a seed that hangs also hangs the
             test.
         fences: The determinism guard mode. Use `virtual` for nodes that call the system clock or RNG.
-        undecided: Whether an undecided verdict makes the test `fail` or `skip`. It never passes.
+        undecided: Whether an undecided verdict makes the test `fail` or `skip`. It never passes. With
+            `accept`, a claim may be upheld although some of its runs were undecided or killed.
     """
 
     system: str = ""
@@ -70,7 +71,7 @@ class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
     runs: int = 200
     jobs: int = 1
     fences: Fences = "strict"
-    undecided: Literal["fail", "skip"] = "fail"
+    undecided: Literal["fail", "skip", "accept"] = "fail"
 
 
 def parse_markers(marks: Sequence[pytest.Mark], file: Path, runs: int | None) -> MarkerArguments:
@@ -137,6 +138,7 @@ def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> list[
         engine=create_executor("inline" if arguments.jobs == 1 else "local", jobs=arguments.jobs),
         seed=seed,
         fences=arguments.fences,
+        accepts_undecided=arguments.undecided == "accept",
         store=Store(store),
     )
     rows = verify(registry.select(requested or [arguments.system]), registry, options, (arguments.variant,))

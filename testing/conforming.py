@@ -52,6 +52,7 @@ class Conform:
         determinism: Fences = "strict",
         jobs: int = 1,
         expect: str = "upheld",
+        undecided: str = "fail",
     ) -> SuiteResult:
         """Run a suite, and fail the test unless its verdict is the expected one.
 
@@ -69,6 +70,7 @@ class Conform:
             determinism: `strict`, or `virtual` for code that calls the system clock or RNG.
             jobs: The number of worker processes. With 1, runs use the test's process.
             expect: `upheld`, or `refuted` to show that the suite catches a bug.
+            undecided: `accept` lets a claim be upheld although some of its runs were undecided or killed.
 
         Returns:
             The result, which has the fields of `upheld conform --json`.
@@ -77,6 +79,8 @@ class Conform:
         try:
             if expect not in {"upheld", "refuted"}:
                 raise UsageError(f"expect must be 'upheld' or 'refuted', got {expect!r}")  # one message format
+            if undecided not in {"fail", "accept"}:
+                raise UsageError(f"undecided must be 'fail' or 'accept', got {undecided!r}")
             folder = Path(self._module.__file__ or "").parent
             origin = suite_origin(suite_named(suite), self._source_of(implementation), folder)
             options = Options(
@@ -86,6 +90,7 @@ class Conform:
                 runs=self._runs or runs,
                 seed=self._seed,
                 fences=determinism,
+                accepts_undecided=undecided == "accept",
                 engine=create_executor("inline" if jobs == 1 else "local", jobs=jobs),
                 store=Store(self._store),
             )

@@ -21,6 +21,7 @@ from ..reads_from.explain import not_applicable, unless_vacuous, verdict_metadat
 from ..reads_from.inference import reads_from
 from ..reads_from.relation import INITIAL, NotApplicable, Outside, ReadsFrom
 from ..reads_from.shrinking import shrunk_anomaly
+from ..step_limits import scaled_limit
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .explain_deadlocks import explain_deadlock, involved_rows
 from .scheduling import Deadlock, Transaction, schedule
@@ -87,7 +88,9 @@ def decide(
         if len(relation.keys) == 1 and isinstance(other, Upheld):  # with one key, both models have the same orders
             verdicts[name] = replace(other, witness=replace(other.witness, per_key=name == PER_KEY), consistency=name)
         else:
-            verdicts[name] = _verdict(relation, name, outside, steps_max or 1_000_000 + 50 * len(relation))
+            verdicts[name] = _verdict(
+                relation, name, outside, scaled_limit(steps_max or 1_000_000 + 50 * len(relation))
+            )
     return verdicts
 
 

@@ -12,6 +12,7 @@ import numpy as np
 
 from ...histories.values import Value
 from ..reads_from.relation import OUTSIDE, Numbers, ReadsFrom
+from ..step_limits import scaled_limit
 from .k_atomicity import NoOrder, Search, StepLimitReached, lower_bound, upper_bound
 from .registers import Clusters, Spans, cluster_ids
 from .witness import Entries, access_of, observed
@@ -105,7 +106,7 @@ def _strongest_proof(register_bounds: Sequence[_RegisterBounds]) -> LowerBoundPr
 
 
 def _search_least_k(spans: Spans, register: Clusters, steps_max: int | None) -> _RegisterBounds:
-    step_limit = steps_max if steps_max is not None else max(STEPS_MAX, 8 * len(register))
+    step_limit = scaled_limit(steps_max if steps_max is not None else max(STEPS_MAX, 8 * len(register)))
     bounds = _bounds(spans, register)
     k = bounds.lower
     while bounds.lower < bounds.upper:

@@ -16,6 +16,7 @@ from ...specs.consistency.lattice import Contradiction
 from ...specs.objects.versioned_kv import FIRST_REVISION, VersionedKeyValue
 from ..linearizability.witness import Witness, find_witness_error
 from ..reads_from.relation import Outside
+from ..step_limits import scaled_limit
 from ..verdict import Refuted, Undecided, Upheld, Verdict
 from .dead_end import explain_dead_end
 from .operations import NEVER, StoreOperation, parse_operations
@@ -76,7 +77,8 @@ class RevisionChecker:
         timeline = Timeline(operations)
         if violation := next(find_violations(operations, timeline), None):
             return self._refute(violation, history, about)
-        search = Search(operations, timeline, self.steps_max or STEPS_BASE + STEPS_PER_OPERATION * len(operations))
+        steps_max = scaled_limit(self.steps_max or STEPS_BASE + STEPS_PER_OPERATION * len(operations))
+        search = Search(operations, timeline, steps_max)
         try:
             for first in _first_revisions(model, operations, timeline):
                 if found := search.run(first):

@@ -14,6 +14,7 @@ from ...histories.event import Event
 from ...histories.trace import Note
 from ...histories.values import freeze
 from ...impl.node import SECOND, Context, Effect, Message, RecordingOutbox
+from ..guards.user_code import is_stop
 from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..simulator.kernel import locate_error
@@ -121,7 +122,7 @@ class Actor(ABC):
         )
         try:
             self._instance = factory(context)
-        except Exception as error:  # noqa: BLE001  # any exception in a factory is a finding
+        except BaseException as error:  # noqa: BLE001  # any exception in a factory is a finding
             self._note("crash", self._record_finding(error))
 
     def _handle(self, move: Move | None, handler: str, *arguments: Any) -> None:
@@ -131,7 +132,7 @@ class Actor(ABC):
         out, reason, crash_at_sync = self._out, "", move.crash_in_sync if move else 0
         try:
             getattr(self._instance, handler)(*arguments, out)
-        except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
+        except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
             reason, crash_at_sync = self._record_finding(error), 1
         effects, out.effects = out.effects, []
         syncs = [index for index, effect in enumerate(effects) if effect.name == "sync"]
@@ -162,8 +163,8 @@ class Actor(ABC):
     def _note(self, kind: str, *facts: Any) -> None:
         self._reaction.observations.append(Note(0, self.address, kind, tuple(map(freeze, facts))))
 
-    def _record_finding(self, error: Exception) -> str:
-        if isinstance(error, UpheldError | MemoryError):
+    def _record_finding(self, error: BaseException) -> str:
+        if isinstance(error, UpheldError) or is_stop(error):
             raise error
         self._reaction.findings.append(f"{type(error).__name__}: {error} ({locate_error(error)})")
         return f"{type(error).__name__} at {locate_error(error)}"

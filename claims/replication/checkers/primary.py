@@ -122,7 +122,14 @@ class ConvergesToPrimary(BoundedLiveness):
             return Undecided("nothing to check: the history has no heal phase", checker=self.name)
         primary, states = last_states(evidence.trace)
         if primary is None or primary not in states:
-            return Undecided("nothing to check: there is no primary at the end of the run", checker=self.name)
+            # A run may end during an election. A primary that stays missing could be the reason for a failure.
+            deadline = self.deadline(evidence, heal_ns)
+            begin_ns = deadline.timeline.ended_ns - deadline.bound_ns
+            is_recent = last_states(evidence.trace, begin_ns)[0] is not None or any(
+                note.time >= begin_ns for note in evidence.trace.of_kind("leads")
+            )
+            reason = "nothing to check: there is no primary at the end of the run"
+            return Undecided(reason, is_vacuous=primary is None and is_recent, checker=self.name)
         primary_state = states[primary]
         since_ns = max(heal_ns, primary_state.since_ns)
         deadline = self.deadline(evidence, since_ns)
