@@ -262,7 +262,9 @@ class _Assessor:
                 return
         if (invariant := implied_invariant(self.inferred.model)) is not None and self._history_defines_initial_state():
             with suppress(MalformedHistory):  # the search will report the malformed result
-                invariant_verdict = allow_for_omissions(invariant.decide(self.history), self.question.outside)
+                invariant_verdict = allow_for_omissions(
+                    decide_operations(invariant, self.history), self.question.outside
+                )
                 if isinstance(invariant_verdict, Refuted) and _size(invariant_verdict) <= _size(verdict):
                     self.models.found[LINEARIZABLE] = self._with_notes(invariant_verdict)
         cheaper_models = weaker(LINEARIZABLE)

@@ -37,6 +37,7 @@ TABLES: Final[Mapping[str, tuple[str, Sequence[str]]]] = {
 
 API_MODULES: Final = (
     "upheld",
+    "upheld.conformance",
     "upheld.specs.model",
     "upheld.impl.node",
     "upheld.harness.plan",
@@ -48,6 +49,7 @@ API_MODULES: Final = (
     "upheld.checkers.invariants",
     "upheld.checkers.exploration",
     "upheld.specs.protocols",
+    "upheld.testing.conforming",
     "upheld.testing.contracts",
     "upheld.testing.fixtures",
     "upheld.testing.strategies",

@@ -58,7 +58,7 @@ def steps(page: str) -> list[Step]:
 
 PAGES = sorted(
     page
-    for page in (*ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md"))
+    for page in (*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"))
     if page.name != "extending.md"  # it changes the package; see test_extending.py
     and any(step.command for step in steps(page.read_text()))
 )
