@@ -27,6 +27,7 @@ from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import make_self_contained
 from .coverage import coverage_of
 from .inference import InferenceResult, infer
+from .inference.result import UNCLEAR
 from .initial_state import (
     account_for_start,
     describe_start,
@@ -39,7 +40,7 @@ from .linearizability.conditions import check_condition
 from .linearizability.portfolio import implied_invariant, invariant_may_be_shorter, quick_step_limit
 from .reads_from.relation import Outside
 from .time_limit import TimeUp, time_limit
-from .verdict import Refuted, Undecided, Verdict, undecided_on
+from .verdict import Refuted, Undecided, Upheld, Verdict, undecided_on
 
 MODELS_RECHECKED_MAX: Final = 8
 """The number of requested models whose verdicts are checked again with another initial state."""
@@ -60,7 +61,41 @@ def assess(history: History, question: Question | None = None, /, **asked: Any) 
         UsageError: No event belongs to a client, or the model does not exist.
         MalformedHistory: The history is invalid, or an operation lacks a required value.
     """
-    return _Assessor(history, question or Question(**asked)).run()
+    question = question or Question(**asked)
+    others = [name for name in question.ids if not _is_convergence(name)]
+    is_mixed = 0 < len(others) < len(question.ids)
+    assessor = _Assessor(history, replace(question, consistency=",".join(others)) if is_mixed else question)
+    assessment = assessor.run()
+    if not assessment.interrupted and not assessment.contradiction and assessment.own is None:
+        assessment.question = question
+        _complete_convergence(assessment, history, assessor.recorded)
+    return assessment
+
+
+def _is_convergence(name: str) -> bool:
+    return name.startswith("eventual.")
+
+
+def _complete_convergence(assessment: Assessment, history: History, marked: History) -> None:
+    """Add what needs a check of its own for convergence. `marked` is the history with its final reads marked."""
+    question = assessment.question
+    asked = [*map(_is_convergence, question.ids)]
+    may_have_finals = bool(marked.columns.extras) or PHASES in marked.columns.processes
+    is_open = question.consistency is None and may_have_finals and not isinstance(assessment.verdict, Upheld)
+    if not any(asked) and not is_open:
+        return
+    from .convergence import advice  # noqa: PLC0415  # most checks are not about convergence
+
+    def assess_again(other: Question) -> Assessment:
+        return _Assessor(history, other).run()
+
+    if is_open:
+        advice.advise_on_convergence(assessment, marked, assess_again)
+        return
+    if not all(asked):
+        advice.add_convergence(assessment, assess_again)
+    advice.advise_on_final_reads(assessment, assess_again)
+    advice.narrow_family(assessment)
 
 
 def check_linearizability(history: History, model: Model[Any] | str | None = None, **options: Any) -> Verdict:
@@ -110,7 +145,9 @@ class _Assessor:
             history = _with_final_marks(history, question)
         self.question, self.recorded, self.is_part = question, history, is_part
         self.is_start_in_doubt = False
-        self.inferred = inferred or infer(history, question.model, actions=question.actions)
+        self.inferred = inferred or infer(
+            history, question.model, actions=question.actions, for_convergence=all(map(_is_convergence, question.ids))
+        )
         self.history = (
             self.inferred.history if self.inferred.history is history else _with_inference_notes(self.inferred)
         )
@@ -145,7 +182,6 @@ class _Assessor:
                 self._decide()
                 self._account_for_initial_state()
                 self._confirm_counterexamples()
-                self._note_convergence()
                 self._find_weakest_violated()
         except TimeUp:
             self._mark_undecided(f"the time limit of {self.question.timeout_s:g} s ran out; raise it with --timeout")
@@ -179,6 +215,8 @@ class _Assessor:
         if question.condition is not None:
             self.assessment.own = self._linearizable(self.history)  # the lattice has no implications for a variant
             return
+        if self.inferred.edits or self.inferred.name == UNCLEAR:
+            self._decide_convergence()
         is_usable = not self.inferred.problem and not self.history.header.initial_by_key
         if question.consistency is None and self.inferred.checker is not None and is_usable:
             workload_verdict = allow_for_omissions(self.inferred.checker.check(self.history), question.outside)
@@ -193,6 +231,17 @@ class _Assessor:
         if question.consistency is None and self.assessment.includes_frontier and not self.assessment.is_in_doubt:
             self.models.decide_all()
         self.models.conclusions()  # raises if two checkers contradict each other
+
+    def _decide_convergence(self) -> None:
+        """Decide the convergence of a list or map that the checker cannot tell from the operations alone."""
+        from .convergence.decision import decide  # noqa: PLC0415  # most checks are not about convergence
+
+        ids, edits = family("eventual"), self.inferred.edits
+        if self.inferred.problem:
+            unclear = undecided_on(self.history, self.inferred.problem, checker="convergence")
+            self.models.found.update(dict.fromkeys(ids, unclear))
+        else:
+            self.models.found.update(decide(self.history, ids, outside=self.question.outside, edits=edits))
 
     def _confirm_counterexamples(self) -> None:
         """Ensure that each counterexample is refuted when it is checked by itself with the same options."""
@@ -211,18 +260,6 @@ class _Assessor:
                 self.models.found[conclusion.because] = make_self_contained(
                     self.recorded, refuted, check_part, by_any_kind=is_implied
                 )
-
-    def _note_convergence(self) -> None:
-        """If the default check refutes linearizability, say whether marked final reads show eventual consistency."""
-        question, assessment = self.question, self.assessment
-        if question.consistency is not None or assessment.own is not None or not self.history.columns.extras:
-            return
-        conclusion = self.models.conclusions().get(LINEARIZABLE)
-        if conclusion is not None and isinstance(refuted := self.models.found[conclusion.because], Refuted):
-            from .weakest import note_convergence  # noqa: PLC0415  # only for a refutation
-
-            notes = note_convergence(self.models, assessment.coverage, question.accept)
-            self.models.found[conclusion.because] = replace(refuted, notes=(*notes, *refuted.notes))
 
     def _find_weakest_violated(self) -> None:
         question, assessment = self.question, self.assessment

@@ -18,20 +18,18 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from ..histories.columnar.columns import ABSENT, CODES
-from ..histories.coverage import Coverage
 from ..histories.errors import MalformedHistory
 from ..histories.event import Kind, Operation
 from ..histories.history import History
 from ..specs.consistency.lattice import weaker
 from ..specs.consistency.models import MODELS
 from .consistency import LINEARIZABLE, ConsistencyCheck, actions_of
-from .coverage import with_coverage
 from .minimal import on_keys_of, only_numbers, operation_numbers
 from .reads_from.inference import reads_from
 from .reads_from.relation import INITIAL, READS, NotApplicable, Outside
-from .verdict import Refuted, Upheld
+from .verdict import Refuted
 
-__all__ = ["ViolatedModel", "find_weakest_violated", "note_convergence", "weakest_known_violated"]
+__all__ = ["ViolatedModel", "find_weakest_violated", "weakest_known_violated"]
 
 WHOLE_OPERATIONS_MAX: Final = 1_000
 """A history with at most this many operations is checked in full."""
@@ -44,11 +42,6 @@ CLOSURE_ROUNDS_MAX: Final = 64
 SEARCH_STEPS_MAX: Final = 20_000
 """The step limit of the search for a sequential order."""
 
-_VISIBILITY: Final = "eventual.visibility"
-_CONVERGES: Final = (
-    "the history is not linearizable, but its final reads converge; if the system promises only eventual consistency, "
-    f"pass --consistency {_VISIBILITY}, which is upheld"
-)
 _NO_CIRCULARITY: Final = "causal.no-circularity"
 _EASIEST_TO_READ: Final = (
     _NO_CIRCULARITY,  # a read of a value that nobody wrote violates every model, and only this one describes it well
@@ -153,27 +146,6 @@ def find_weakest_violated(models: ConsistencyCheck, refuted: Refuted) -> Violate
         if excerpt is not None and (violated := _first_violated(models, excerpt, names)) is not None:
             return violated
     return weakest_known_violated(models, [LINEARIZABLE])
-
-
-def note_convergence(models: ConsistencyCheck, coverage: Coverage, accept: Collection[str]) -> tuple[str, ...]:
-    """Return a note if a history that is not linearizable has marked final reads, and they converge. O(n log n).
-
-    Marked reads suggest a test of an eventually consistent system, such as Maelstrom's counter workloads.
-    """
-    history = models.history
-    if not history.columns.extras or history.header.initial_by_key:
-        return ()
-    from .convergence.final_reads import FinalReads  # noqa: PLC0415  # most histories have no extra fields
-
-    if not FinalReads(history).has_marks:
-        return ()
-    from .convergence.decision import decide  # noqa: PLC0415  # most histories have no marked reads
-
-    with suppress(MalformedHistory):
-        verdict = models.found.get(_VISIBILITY) or decide(history, [_VISIBILITY], outside=models.outside)[_VISIBILITY]
-        if isinstance(with_coverage(verdict, coverage, accept=accept), Upheld):
-            return (_CONVERGES,)
-    return ()
 
 
 def _first_violated(whole: ConsistencyCheck, part: History, names: Sequence[str]) -> ViolatedModel | None:

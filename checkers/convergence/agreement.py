@@ -4,10 +4,9 @@ Both apply only if the history has final reads, and any declared phases hold. Fi
 that is updated after the first of them began.
 
 For an element that was both added and removed, only what all replicated set semantics (add-wins, remove-wins,
-last-writer-wins) agree on is required. An update *covers* another if it was invoked after the other was acknowledged at
-the same replica, and so must have observed it. A remove also covers an element's only add if an earlier read at its
-replica returned the element. An acknowledged add must be visible if it covers every remove of its element, and an
-acknowledged remove if it covers every add. All other elements are *contested*: replicas only have to agree on them.
+last-writer-wins) agree on is required (see `covering.py`). An element must be present if an acknowledged add covers
+every remove of it, and absent if every add of it is covered by an acknowledged remove. All other elements are
+*contested*: replicas only have to agree on them.
 """
 
 from __future__ import annotations
@@ -22,6 +21,7 @@ from ..verdict import Anomaly, CheckResult
 from .anomalies import build_anomaly, explain_loss, format_extent, format_place, format_share
 from .base import CollectionChecker
 from .collection import CollectionHistory, CollectionRead, format_count, replica_of
+from .covering import covers, last_by_replica, prove_removal
 from .final_reads import NO_FINAL_READ
 from .last_reads import LastReads
 from .losses import Extent, RequiredUpdate, Requirements
@@ -153,39 +153,48 @@ def required_updates(record: CollectionHistory) -> Iterator[RequiredUpdate]:
     initial = {identity(element) for element in record.initial}
     for add in record.adds:
         removals = record.removals.get(element_of(add), [])
-        if add.outcome is Kind.OK and all(_covers(add, remove) for remove in removals):
+        if add.outcome is Kind.OK and all(covers(add, remove) for remove in removals):
             yield RequiredUpdate(add, True, tuple(removals))
     first_reads = _first_reads(record) if record.removes else {}
+    removed = set()
     for remove in record.removes:
         key, element = element_of(remove)
         adds = record.additions.get((key, element), [])
         if remove.outcome is not Kind.OK or not (adds or element in initial):
             continue
-        observing_read = first_reads.get((key, replica_of(remove), element))
-        if all(_covers(remove, add) for add in adds):
+        observing_read = first_reads.get((key, element), {}).get(replica_of(remove))
+        if all(covers(remove, add) for add in adds):
             yield RequiredUpdate(remove, False, tuple(adds))
         elif (
             len(adds) == 1 and element not in initial and observing_read is not None and observing_read.precedes(remove)
         ):
             yield RequiredUpdate(remove, False, (adds[0], observing_read))
+        else:
+            continue
+        removed.add((key, element))
+    for pair, removes in record.removals.items():  # several removes may cover the adds together
+        adds, sightings = record.additions.get(pair, []), first_reads.get(pair, {}).values()
+        proof = (
+            []
+            if pair in removed
+            else prove_removal(adds, last_by_replica(removes), () if pair[1] in initial else sightings)
+        )
+        if proof:
+            last = max(proof, key=lambda each: each.ended or 0)
+            yield RequiredUpdate(last, False, (*adds, *(each for each in proof if each is not last)))
 
 
-def _first_reads(record: CollectionHistory) -> dict[tuple[Hashable, Hashable, Hashable], Operation]:
-    """Return the first read to complete that returned each removed element, by (collection, replica, element)."""
+def _first_reads(record: CollectionHistory) -> dict[tuple[Hashable, Hashable], dict[Hashable, Operation]]:
+    """Return the first read to complete that returned each removed element, by (collection, element) and replica."""
     removed: dict[Hashable, set[Hashable]] = {}
     for key, element in record.removals:
         removed.setdefault(key, set()).add(element)
-    first_reads: dict[tuple[Hashable, Hashable, Hashable], Operation] = {}
+    first_reads: dict[tuple[Hashable, Hashable], dict[Hashable, Operation]] = {}
     for key, replica, reads in record.by_replica():
         for read in reads:
             for element in removed.get(key, set()) & read.shown:
-                first_reads.setdefault((key, replica, element), read.operation)
+                first_reads.setdefault((key, element), {}).setdefault(replica, read.operation)
     return first_reads
-
-
-def _covers(later: Operation, earlier: Operation) -> bool:
-    """Return whether `later` must have observed `earlier` under any replication semantics."""
-    return earlier.outcome is Kind.OK and earlier.precedes(later) and replica_of(earlier) == replica_of(later)
 
 
 def count_contested(record: CollectionHistory) -> int:

@@ -18,12 +18,15 @@ from .collection import CollectionHistory, is_broadcast
 from .columns import check_converged
 from .counter_reads import CounterReads
 from .counters import COUNTER_UPDATES, find_counter_violation
+from .edits import Edits
 from .elements import DuplicateFree, KeepsInitial, KeepsUnknownInitial, PhantomFree
 from .final_reads import with_final_actions
 from .latency import visibility_latencies
+from .map_reads import is_map
 from .observed import NOTHING_ADDED, NOTHING_UPDATED
-from .registers import RegisterRecord
-from .uncovered import account_for_duplicates, account_for_reads, cover_final_reads
+from .registers import RegisterRecord, note_overwritten
+from .replicas import STICKY
+from .uncovered import UNKNOWN_START, account_for_duplicates, account_for_reads, cover_final_reads
 from .witness import FinalState
 
 ADDS: Final = ("add", "broadcast")
@@ -32,16 +35,18 @@ READ: Final = "read"
 FINAL_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (Lossless, Convergent, KeepsObserved)
 _METHOD: Final = "final reads after quiescence, and every read checked against the adds"
 EVERY_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (DuplicateFree, PhantomFree, KeepsInitial)
-_UNKNOWN_START: Final = "not examined for values that were never written, because the initial state is unknown"
 
 
-def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing") -> dict[str, Verdict]:
+def decide(
+    history: History, ids: Sequence[str], *, outside: Outside = "nothing", edits: Sequence[Edits] = ()
+) -> dict[str, Verdict]:
     """Return the verdict for each model in `ids`: `eventual.visibility` or `eventual.strong`.
 
     A collection has eventual visibility if, after quiescence, the final reads agree and reflect every update that was
     acknowledged or observed, and no read has a phantom or duplicate element or lacks an initial one. A register has it
     if the final reads agree, and return a written value if any write was acknowledged or observed. A counter has it if
     they agree and count every such addition. No read of either may return a value that the updates cannot produce.
+    Maps and lists are described in `maps.py` and `lists.py`. A history of lists needs the readings of its `edits`.
 
     A violation also refutes strong convergence. Upholding that requires knowing which updates each replica had when it
     was read. Only a collection without removes reveals this, because a read of it lists the updates.
@@ -50,36 +55,43 @@ def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing"
         MalformedHistory: The events cannot be paired.
     """
     history = with_final_actions(history)
-    visibility = _visibility(history, outside)
+    visibility = _visibility(history, outside, edits)
     return {name: visibility if name == "eventual.visibility" else _strong(visibility) for name in ids}
 
 
-def _visibility(history: History, outside: Outside) -> Verdict:
+def _visibility(history: History, outside: Outside, edits: Sequence[Edits]) -> Verdict:
     metadata: dict[str, Any] = {
         "checker": "convergence",
         "consistency": "eventual.visibility",
         "operations": len(history.pairing),
         "notes": history.remarks,
     }
-    if outside == "nothing" and (converged := check_converged(history, adds=ADDS, read=READ)) is not None:
+    if outside == "nothing" and not edits and (converged := check_converged(history, adds=ADDS, read=READ)) is not None:
         evidence = {**converged.counts, **converged.times.evidence()}
         return Upheld(**metadata, method=_METHOD, evidence=evidence, witness=_witness(converged.shown))
     actions = {operation.action for operation in history.operations}
     if outside == "anything":
         reason = "not applicable: an excerpt may lack updates and does not establish quiescence"
         return Undecided(reason, **metadata)
+    if edits or is_map(history, actions):
+        from .verdicts import check_lists, check_map  # noqa: PLC0415  # most histories are of other objects
+
+        return check_lists(history, edits, outside, metadata) if edits else check_map(history, outside, metadata)
     if actions <= {*ADDS, *REMOVES, READ} and not any(map(_is_scalar_read, history.operations)):
         return _check_collections(history, outside, metadata)
     if actions <= {*WRITES, *READS}:
         return _check_registers(history, outside, metadata)
     if actions <= {*COUNTER_UPDATES, READ} and all(map(_is_counter_operation, history.operations)):
         return _check_counters(history, outside, metadata)
+    known = max(({READ, *ADDS, *REMOVES}, {*READS, *WRITES, "delete"}), key=lambda each: len(each & actions))
     unsupported = next(
-        each for each in history.operations if each.action not in {READ, *ADDS, *REMOVES} or _is_scalar_read(each)
+        each for each in history.operations if each.action not in known or ("add" in known and _is_scalar_read(each))
     )
-    return Undecided(
-        f"not applicable: {unsupported} is not an operation on a collection, register or counter", **metadata
+    reason = (
+        f"not applicable: {unsupported} is not an operation on a set, map, list, register or counter like the others; "
+        "map its action with --actions NAME=ACTION, or NAME=ignore if it changes nothing"
     )
+    return Undecided(reason, **metadata)
 
 
 def _check_collections(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
@@ -102,7 +114,7 @@ def _check_collections(history: History, outside: Outside, metadata: dict[str, A
         reason = reason or result or ""
     entries = account_for_duplicates(record.read_operations, history) if ignores_duplicates else []
     if outside == "start":
-        entries += account_for_reads("reads", [each.operation for each in record.reads], _UNKNOWN_START, history)
+        entries += account_for_reads("reads", [each.operation for each in record.reads], UNKNOWN_START, history)
     metadata["coverage"] = cover_final_reads(history, record.read_operations, record.updates, None).with_entries(
         entries
     )
@@ -137,9 +149,12 @@ def _check_registers(history: History, outside: Outside, metadata: dict[str, Any
     if outside == "start":
         earlier = [each for each in registers.successful_reads if not registers.quiescence.is_final(each)]
         metadata["coverage"] = metadata["coverage"].with_entries(
-            account_for_reads("earlier-reads", earlier, _UNKNOWN_START, history)
+            account_for_reads("earlier-reads", earlier, UNKNOWN_START, history)
         )
     if result is None and registers.has_effective_write:
+        results = ((reads[0], reads[0].result) for reads in registers.finals.values())
+        settled = ((read, value) for read, value in results if not isinstance(value, Missing))
+        metadata["notes"] = (*metadata["notes"], *note_overwritten(settled, registers.writes))
         return Upheld(**metadata, witness=registers.final_values)
     if isinstance(result, Anomaly):
         metadata["evidence"] |= extent_of(result)
@@ -176,7 +191,7 @@ def _strong(visibility: Verdict) -> Verdict:
     ):
         reason = (
             "not applicable: needs replica states, which a trace records but a history does not; "
-            "pass --consistency eventual.visibility to check only that the final reads converge"
+            "pass --consistency eventual to check only that the final reads converge"
         )
         visibility = Undecided(reason, **finding_fields(visibility, evidence={}))
     return replace(visibility, consistency="eventual.strong")
@@ -197,7 +212,7 @@ def _assumption_notes(record: CollectionHistory, outside: Outside) -> tuple[str,
     notes = []
     nodeless = record.removes and any(each.node is None for each in record.updates)
     if nodeless:
-        notes.append("a session without a named node is assumed to stay with one replica")
+        notes.append(STICKY)
     if outside == "start":
         initial = {identity(element) for element in record.initial}
         unknown = {

@@ -59,6 +59,13 @@ _READ_WORDS: Final = frozenset(
         "select",
         "query",
         "smembers",
+        "text",
+        "values",
+        "items",
+        "entries",
+        "state",
+        "snapshot",
+        "to",
     }
 )
 _SETTLE: Final = ("run", "settle")

@@ -18,6 +18,7 @@ from .faults import Faults, position_of
 from .final_reads import FinalReads
 
 __all__ = [
+    "UNKNOWN_START",
     "account_for_duplicates",
     "account_for_faults",
     "account_for_final_reads",
@@ -27,6 +28,8 @@ __all__ = [
 
 NAMES_MAX: Final = 3
 """The number of keys or replicas that an entry names."""
+
+UNKNOWN_START: Final = "not examined for values that were never written, because the initial state is unknown"
 
 _REFUTED_AT_ANY_TIME: Final = frozenset({"phantom", "duplicate", "lost-initial", "impossible-sum"})
 

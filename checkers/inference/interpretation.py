@@ -8,15 +8,16 @@ rarer objects are imported when they are needed.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any, Final
 
 import msgspec
 
 from ...histories.event import MISSING, Missing
 from ...histories.history import History
-from ...histories.values import to_json
+from ...histories.values import Map, to_json
 from ...specs.model import Model, model_name
 from ...specs.objects.bank import Bank
 from ...specs.objects.base import BuiltinModel
@@ -42,7 +43,7 @@ from .requests import (
     restore_read_offsets,
     take_values_from_completions,
 )
-from .result import InferenceResult
+from .result import UNCLEAR, InferenceResult
 from .results import interpret_acknowledgements, interpret_cas, set_aside_results, unwrap_ids
 from .transactions import TRANSACTION, interpret_transactions
 from .values import interpret_values
@@ -58,7 +59,11 @@ EXAMINED_EVENTS_MAX: Final = 2000
 
 
 def infer(
-    history: History, model: Model[Any] | str | None = None, *, actions: Mapping[str, str] | None = None
+    history: History,
+    model: Model[Any] | str | None = None,
+    *,
+    actions: Mapping[str, str] | None = None,
+    for_convergence: bool = False,
 ) -> InferenceResult:
     """Determine the model or workload of a history, and interpret the history for its checkers.
 
@@ -67,6 +72,7 @@ def infer(
         model: The model, if the user chose one; otherwise the header or the operations determine it. A user's own
             model receives the history unchanged, except for `actions`.
         actions: The standard name of each recorded action that the user has mapped, or `ignore` to set it aside.
+        for_convergence: Whether only convergence will be checked. Replicated lists and maps then need no model.
 
     Raises:
         UsageError: There is no model with the given name, or `actions` maps to an unknown action.
@@ -87,7 +93,15 @@ def infer(
         return InferenceResult(
             history=view.history(), model=resolved, name=model_name(resolved), coverage=view.coverage()
         )
+    if for_convergence:
+        view, replicated = _interpret_replicated(partial(_view_of, history, resolved, actions or {}), resolved)
+        if replicated is not None:
+            return _result(view, replicated, is_guess=resolved is None)
     workload = _weigh(view, _interpret(view, resolved), resolved)
+    if resolved is None and not for_convergence and (workload.problem or _may_have_positions(view)):
+        own_view, replicated = _interpret_replicated(partial(_view_of, history, None, actions or {}), None)
+        if replicated is not None and replicated.note and (replicated.edits or workload.problem):
+            return _refer_to_convergence(own_view if replicated.edits else view, replicated)
     if workload.is_unrecognized:
         from .queues import suggest_containers
 
@@ -97,6 +111,44 @@ def infer(
         # The weaker consistency models need no model, so they still apply.
         return replace(_result(view, workload, is_guess=False), problem=_find_unknown_actions(view, workload.model))
     return _result(view, workload, is_guess=resolved is None)
+
+
+def _interpret_replicated(
+    new_view: Callable[[], OperationView], model: Model[Any] | None
+) -> tuple[OperationView, KnownWorkload | None]:
+    """Return the operations as the convergence checkers take them, and the workload if it is a list or a map."""
+    from .lists import interpret_list
+    from .maps import interpret_map, may_be_map
+    from .replicated import prepare_for_convergence
+
+    view = prepare_for_convergence(new_view(), model)
+    try:
+        if model is None and (workload := interpret_list(view)) is not None:
+            return view, workload
+        if not may_be_map(view) or not (model is None or model.actions <= REGISTER_ACTIONS | {"append", INITIAL_READ}):
+            return view, None
+        if (workload := interpret_map(view, model)) is not None:
+            return view, workload
+    except Unclear as unclear:
+        return view, KnownWorkload(UNCLEAR, problem=str(unclear))
+    return prepare_for_convergence(new_view(), model), None
+
+
+def _may_have_positions(view: OperationView) -> bool:
+    """Return whether what looks like a set may be a list, because its adds may have a position."""
+    if "add" not in view.actions or tuple not in view.results("read"):
+        return False
+    has_own_keys = view.has_keys and not view.has_value(view.key[view.has_action("read")]).any()
+    return has_own_keys or not view.arguments("add").isdisjoint({tuple, Map}) or bool(view.recorded.columns.extras)
+
+
+def _refer_to_convergence(view: OperationView, replicated: KnownWorkload) -> InferenceResult:
+    """Return the result for a list or map that has no model, but can be checked for convergence."""
+    problem = (
+        f"{replicated.note}. No model of linearizability has such operations; "
+        "to check that the replicas converge, pass --consistency eventual"
+    )
+    return replace(_result(view, KnownWorkload(replicated.name, problem=problem), is_guess=True), is_replicated=True)
 
 
 def _find_unknown_actions(view: OperationView, model: Model[Any]) -> str:
@@ -145,6 +197,7 @@ def _result(view: OperationView, workload: KnownWorkload, *, is_guess: bool) -> 
         notes=(*filter(None, (note,)), *view.notes),
         coverage=view.coverage(),
         problem=workload.problem,
+        edits=workload.edits,
         is_register_history=(workload.checker is None or is_transactional)
         and view.actions <= REGISTER_ACTIONS
         and not workload.problem,

@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any, Final
 
 from ...histories.coverage import CoverageEntry
 from ...histories.history import History
 from ...specs.model import Model
 from ..verdict import Checker
+
+if TYPE_CHECKING:
+    from ..convergence.edits import Edits
+
+UNCLEAR: Final = "replicated object"
+"""The name of a list or map whose operations cannot be interpreted for convergence."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -24,6 +30,8 @@ class InferenceResult:
         coverage: Each decision, and each part of the input that the interpretation used or set aside.
         problem: Why the history cannot be checked and what to do, or "". A problem makes the verdict undecided.
         is_register_history: Whether it only reads and writes registers, as the weaker consistency models require.
+        is_replicated: Whether it is a list or map in a form that has no model, but can be checked for convergence.
+        edits: The plausible readings of the edits of a list, if it was interpreted for convergence.
     """
 
     history: History
@@ -34,6 +42,8 @@ class InferenceResult:
     coverage: tuple[CoverageEntry, ...] = ()
     problem: str = ""
     is_register_history: bool = False
+    is_replicated: bool = False
+    edits: tuple[Edits, ...] = ()
 
     @property
     def is_ambiguous(self) -> bool:

@@ -7,7 +7,7 @@ The invariant checkers are slow to import and rarely needed, so each workload im
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from ...histories.values import identity
 from ...specs.model import Model, model_name
@@ -21,6 +21,9 @@ from .decisions import Decision
 from .grammar import READ_ACTIONS
 from .names import action_sets
 from .view import NOTHING, OperationView
+
+if TYPE_CHECKING:
+    from ..convergence.edits import Edits
 
 
 class StrongerReading(NamedTuple):
@@ -68,6 +71,7 @@ class KnownWorkload(NamedTuple):
         stronger: A reading that promises more, or None.
         alternative: Another plausible reading, or None.
         is_unrecognized: Whether the problem is that no model has all of the actions.
+        edits: The plausible readings of the edits, if the object is a replicated list.
     """
 
     name: str
@@ -78,6 +82,7 @@ class KnownWorkload(NamedTuple):
     stronger: StrongerReading | None = None
     alternative: Alternative | None = None
     is_unrecognized: bool = False
+    edits: tuple[Edits, ...] = ()
 
 
 _AMBIGUOUS_ARRAYS: Final = (

@@ -278,4 +278,4 @@ def record_all(directory: Path, first_seed: int = 0) -> list[Path]:
 
 
 if __name__ == "__main__":
-    print(f"recorded {len(record_all(Path(sys.argv[1])))} histories")
+    record_all(Path(sys.argv[1]))

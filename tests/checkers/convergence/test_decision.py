@@ -107,7 +107,7 @@ def test_eventual_visibility(text: str, expected: str) -> None:
 def test_what_is_neither_a_collection_nor_a_register_names_the_operation(text: str, operation: str) -> None:
     verdict = visibility(text)
     assert isinstance(verdict, Undecided)
-    assert verdict.reason == f"not applicable: {operation} is not an operation on a collection, register or counter"
+    assert verdict.reason.startswith(f"not applicable: {operation} is not an operation on a set, map, list, register")
 
 
 def test_strong_convergence_is_refuted_with_visibility_and_upheld_only_if_reads_list_the_updates() -> None:

@@ -1,0 +1,125 @@
+"""Interpretation of the histories of replicated objects, for the convergence checkers.
+
+Convergence is about the state that reads return. Operations that only exchange state between replicas, and results
+that describe one replica at the time of an update, are set aside.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+from typing import Any, Final
+
+from ...histories.event import MISSING
+from ...histories.values import Map, Value
+from ...specs.model import Model
+from ...specs.objects.counter import Counter
+from .counters import parse_counter_action
+from .decisions import Decision, ignored, interpreted
+from .names import plain_name
+from .view import NOTHING, OperationView
+
+READ_NAMES: Final = frozenset(
+    "read get r load fetch value values list text items entries elements members content contents state snapshot "  # noqa: SIM905
+    "dump view render json str string all get-all read-all get-text get-state get-list get-map to-list to-array "
+    "to-string to-str to-json to-py to-dict to-vec get-deep read-list read-text read-map hgetall smembers".split()
+)
+"""The names of the actions that return a whole object, or the value of one key."""
+
+DELETE_NAMES: Final = frozenset(
+    {"delete", "del", "remove", "rm", "erase", "discard", "unset", "hdel", "srem", "delitem"}
+)
+
+_SYNC_NAMES: Final = frozenset(
+    "sync synchronize sync-all full-sync merge gossip replicate anti-entropy pull import export apply-update deliver".split()  # noqa: SIM905
+)
+
+_EXAMINED_VALUES_MAX: Final = 100
+"""The number of results, and of parts of each, that are examined for floating-point numbers."""
+
+
+def actions_named(view: OperationView, names: frozenset[str]) -> list[str]:
+    """Return the actions whose plain name is among `names`."""
+    return [action for action in sorted(view.actions) if plain_name(action) in names]
+
+
+def rename(view: OperationView, actions: list[str], name: str) -> None:
+    """Give `actions` a standard name."""
+    for action in (each for each in actions if each != name):
+        remedy = f"to override, pass --actions {action}=ACTION"
+        decision = Decision("action", action, "interpreted", f"treated as {name}", remedy)
+        view.apply(decision, view.has_action(action), action=name)
+
+
+def _set_aside_syncs(view: OperationView) -> None:
+    """Remove the operations that exchange state between replicas. One with a key may be an update, and stays."""
+    for action in actions_named(view, _SYNC_NAMES):
+        rows = view.has_action(action)
+        if not rows.all() and not view.has_value(view.key[rows]).any():
+            reason = "treated as an exchange between replicas, which is no update"
+            view.apply(Decision("action", action, "ignored", reason), rows, action=MISSING)
+
+
+def prepare_for_convergence(view: OperationView, model: Model[Any] | None) -> OperationView:
+    """Bring numbers, counters and sets into the form that the convergence checkers take, and return the view."""
+    _set_aside_syncs(view)
+    _interpret_whole_numbers(view)
+    if model is None or isinstance(model, Counter):
+        _rename_counter_actions(view)
+    _take_elements_from_keys(view)
+    return view
+
+
+def _interpret_whole_numbers(view: OperationView) -> None:
+    """Treat 2.0 as 2 if reads return such numbers. Libraries that follow JavaScript store every number as a float."""
+    reads = view.result[
+        view.has_action(*actions_named(view, READ_NAMES)) & view.has_type(view.result, float, tuple, Map)
+    ]
+    if not any(map(_has_float, view.distinct(reads[-_EXAMINED_VALUES_MAX:]).values())):
+        return
+    for part in ("argument", "result"):
+        codes = getattr(view, part)
+        whole = view.translate(codes, {code: _whole(each) for code, each in view.distinct(codes).items()})
+        view.apply(interpreted(part, "a number such as 2.0 is treated as 2"), whole != codes, **{part: whole})
+
+
+def _has_float(value: Value) -> bool:
+    parts = value.values() if isinstance(value, Map) else value if isinstance(value, tuple) else ()
+    return type(value) is float or any(map(_has_float, islice(parts, _EXAMINED_VALUES_MAX)))
+
+
+def _whole(value: Value) -> Value:
+    if isinstance(value, Map):
+        return Map({name: _whole(each) for name, each in value.items()})
+    if isinstance(value, tuple):
+        return tuple(map(_whole, value))
+    return int(value) if type(value) is float and value.is_integer() else value
+
+
+def _rename_counter_actions(view: OperationView) -> None:
+    meanings = {action: parse_counter_action(plain_name(action)) for action in sorted(view.actions)}
+    signs = {action: meaning.sign for action, meaning in meanings.items() if meaning is not None}
+    reads, increments, decrements = ([each for each in signs if signs[each] == sign] for sign in (0, 1, -1))
+    results = view.results(*reads)
+    is_named = any(plain_name(each) != "add" for each in (*increments, *decrements))
+    is_counter = (int in results or is_named) and results <= NOTHING | {int, str}
+    if len(signs) < len(meanings) or not (increments or decrements) or not is_counter:
+        return
+    sums = view.has_action(*increments, *decrements) & view.has_type(view.result, int) & (view.result != view.argument)
+    view.apply(ignored("result", "it is the sum at one replica, before convergence"), sums, result=MISSING)
+    amounts = view.distinct_arguments(*decrements)
+    is_signed = bool(amounts) and all(type(each) is int and each < 0 for each in amounts)  # dec(-3) subtracts 3
+    rename(view, reads, "read")
+    rename(view, [each for each in increments if each != "add"], "increment")
+    rename(view, decrements, "increment" if is_signed else "decrement")
+
+
+def _take_elements_from_keys(view: OperationView) -> None:
+    """Interpret a set whose updates have their element as the key, and whose reads have no key."""
+    names, reads = frozenset({"add", "sadd", *DELETE_NAMES}), actions_named(view, READ_NAMES)
+    updates = actions_named(view, names)
+    if view.actions != {*updates, *reads} or tuple not in view.results(*reads) or not view.has_keys:
+        return
+    rows = view.has_action(*updates)
+    is_bare = ~view.has_value(view.argument) | (view.argument == view.key)
+    if (view.has_value(view.key) == rows).all() and is_bare[rows].all():
+        view.apply(interpreted("key", "treated as the element"), rows, key=MISSING, argument=view.key)
