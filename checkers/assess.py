@@ -27,7 +27,6 @@ from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import make_self_contained
 from .coverage import coverage_of
 from .inference import InferenceResult, infer
-from .inference.result import UNCLEAR
 from .initial_state import (
     account_for_start,
     describe_start,
@@ -66,8 +65,8 @@ def assess(history: History, question: Question | None = None, /, **asked: Any) 
     is_mixed = 0 < len(others) < len(question.ids)
     assessor = _Assessor(history, replace(question, consistency=",".join(others)) if is_mixed else question)
     assessment = assessor.run()
+    assessment.question = question
     if not assessment.interrupted and not assessment.contradiction and assessment.own is None:
-        assessment.question = question
         _complete_convergence(assessment, history, assessor.recorded)
     return assessment
 
@@ -148,9 +147,8 @@ class _Assessor:
         self.inferred = inferred or infer(
             history, question.model, actions=question.actions, for_convergence=all(map(_is_convergence, question.ids))
         )
-        self.history = (
-            self.inferred.history if self.inferred.history is history else _with_inference_notes(self.inferred)
-        )
+        is_as_recorded = self.inferred.history is history and not self.inferred.is_replicated
+        self.history = self.inferred.history if is_as_recorded else _with_inference_notes(self.inferred)
         self.models = ConsistencyCheck(
             history=self.history,
             outside=question.outside,
@@ -215,7 +213,7 @@ class _Assessor:
         if question.condition is not None:
             self.assessment.own = self._linearizable(self.history)  # the lattice has no implications for a variant
             return
-        if self.inferred.edits or self.inferred.name == UNCLEAR:
+        if self.inferred.is_replicated and all(map(_is_convergence, question.ids)):
             self._decide_convergence()
         is_usable = not self.inferred.problem and not self.history.header.initial_by_key
         if question.consistency is None and self.inferred.checker is not None and is_usable:
@@ -233,7 +231,7 @@ class _Assessor:
         self.models.conclusions()  # raises if two checkers contradict each other
 
     def _decide_convergence(self) -> None:
-        """Decide the convergence of a list or map that the checker cannot tell from the operations alone."""
+        """Decide the convergence of a list or map, with what inference found out about it."""
         from .convergence.decision import decide  # noqa: PLC0415  # most checks are not about convergence
 
         ids, edits = family("eventual"), self.inferred.edits

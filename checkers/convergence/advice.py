@@ -6,6 +6,9 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final, TypeAlias
 
+from msgspec import structs
+
+from ...histories.coverage import Coverage
 from ...histories.errors import UpheldError
 from ...histories.history import History
 from ..assessment import Assessment, Question
@@ -46,9 +49,11 @@ def add_convergence(assessment: Assessment, assess: Assess) -> None:
     """Add the verdicts on convergence to those on other models, which may interpret the history differently."""
     question = assessment.question
     own = assess(replace(question, consistency="eventual", frontier=False, weakest=False))
+    unchecked = assessment.coverage.unchecked  # of these, only what the other interpretation also lists applies
+    lifted = Coverage(tuple(structs.replace(each, treatment="checked", reason="", remedy="") for each in unchecked))
     for name in (VISIBILITY, STRONG):
         verdict = own.models.verdict_on(name).verdict
-        coverage = own.coverage.with_entries(verdict.coverage)
+        coverage = lifted.with_entries((*own.coverage, *verdict.coverage))
         assessment.models.found[name] = replace(verdict, coverage=coverage)
 
 

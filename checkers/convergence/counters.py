@@ -10,9 +10,12 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
+from msgspec import structs
+
 from ...histories.event import Kind, Operation
+from ...histories.header import key_name
 from ...histories.history import History
-from ...histories.values import identity
+from ...histories.values import Map, Value, identity
 from ..grouping import by_key
 from ..minimal import with_non_client_events
 from ..verdict import Anomaly, CheckResult
@@ -21,7 +24,7 @@ from .final_reads import NO_FINAL_READ
 from .quiescence import Quiescence
 from .registers import find_divergence
 
-__all__ = ["COUNTER_UPDATES", "find_counter_violation"]
+__all__ = ["COUNTER_UPDATES", "by_counter", "find_counter_violation"]
 
 COUNTER_UPDATES: Final = {"add": 1, "increment": 1, "subtract": -1, "decrement": -1}
 """The sign of each action that changes a counter."""
@@ -57,6 +60,20 @@ class _Sums(NamedTuple):
 
 def _amount(update: Operation) -> int:
     return COUNTER_UPDATES[update.action] * (update.argument if isinstance(update.argument, int) else 1)
+
+
+def by_counter(reads: Sequence[Operation], updates: Sequence[Operation]) -> Sequence[Operation]:
+    """Return the reads, with a read of each counter in place of one that returns an object with all of them."""
+    objects = [each.result for each in reads if isinstance(each.result, Map)]
+    if not objects:
+        return reads
+    keys: dict[str, Value] = {name: name for each in objects for name in each}
+    keys |= {key_name(each.key): each.key for each in updates}
+    return [
+        structs.replace(read, key=key, result=read.result.get(name, 0) if isinstance(read.result, Map) else read.result)
+        for read in reads
+        for name, key in (keys.items() if read.key is None else [("", read.key)])
+    ]
 
 
 def find_counter_violation(history: History, reads: Sequence[Operation], updates: Sequence[Operation]) -> CheckResult:

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.values import Value, identity
+from ...histories.values import Map, Value, identity
 from ..reads_from.relation import READS, WRITES, Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude, finding_fields
 from .agreement import Convergent, KeepsObserved, Lossless, count_contested
@@ -17,7 +17,7 @@ from .base import CollectionChecker, counts
 from .collection import CollectionHistory, is_broadcast
 from .columns import check_converged
 from .counter_reads import CounterReads
-from .counters import COUNTER_UPDATES, find_counter_violation
+from .counters import COUNTER_UPDATES, by_counter, find_counter_violation
 from .edits import Edits
 from .elements import DuplicateFree, KeepsInitial, KeepsUnknownInitial, PhantomFree
 from .final_reads import with_final_actions
@@ -130,6 +130,10 @@ def _check_collections(history: History, outside: Outside, metadata: dict[str, A
     latencies = visibility_latencies(record)
     metadata["evidence"] |= latencies.evidence()
     shown = {key: reads[0].elements for key, reads in record.finals.items()}
+    if not ignores_duplicates and any(len(each.shown) < len(each.elements) for each in record.final_reads):
+        metadata["notes"] += (
+            "a final read has an element several times, which is allowed because it was added as often",
+        )
     has_duplicates = any(entry.name == "duplicates" for entry in entries)
     witness = replace(_witness(shown), unsettled=record.unsettled, ignores_duplicates=has_duplicates)
     return Upheld(**metadata, witness=witness)
@@ -166,8 +170,8 @@ def _check_registers(history: History, outside: Outside, metadata: dict[str, Any
 def _check_counters(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
     if outside == "start":
         return Undecided("not applicable: the final sum of a counter depends on its unknown initial value", **metadata)
-    reads = [each for each in history.operations if each.action == READ]
     updates = [each for each in history.operations if each.action != READ]
+    reads = by_counter([each for each in history.operations if each.action == READ], updates)
     result, sums = find_counter_violation(history, reads, updates), CounterReads(history, reads, updates)
     if not isinstance(result, Anomaly):
         result = sums.find_violation() or result
@@ -199,6 +203,8 @@ def _strong(visibility: Verdict) -> Verdict:
 
 def _is_counter_operation(operation: Operation) -> bool:
     value = operation.result if operation.action == READ else operation.argument
+    if isinstance(value, Map) and operation.action == READ and operation.key is None:
+        return all(type(each) is int for each in value.values())
     return type(value) is int or isinstance(value, Missing | None)
 
 

@@ -6,6 +6,8 @@ import unicodedata
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple, TypeAlias
 
+import msgspec
+
 from ...histories.event import Missing
 from ...histories.values import Value, identities
 
@@ -17,7 +19,7 @@ UNBOUNDED: Final = 2**62
 _JOINER: Final = "\u200d"
 
 
-class Edit(NamedTuple):
+class Edit(msgspec.Struct, frozen=True):
     """What one operation does to a list. It first removes `count` units at `index`, and then inserts there.
 
     Attributes:

@@ -46,10 +46,10 @@ class Surplus(NamedTuple):
 
 
 class _Removal(NamedTuple):
-    """A delete that may have removed up to `count` elements that were inserted before `ended`."""
+    """A delete that may have removed up to `size` elements that were inserted before `ended`."""
 
     ended: int
-    count: int
+    size: int
 
 
 class ListBounds:
@@ -113,10 +113,10 @@ class ListBounds:
         named, anonymous = self._removals()
         unexplained: list[tuple[int, Hashable, Operation]] = []
         for element, count in (required - Counter(self._unit.split(final.result))).items():
-            inserts = [(-1, element, final)] * initial[element]
-            inserts += [(each.began, element, each) for each in self._inserts.get(element, ())[:count]]
+            earliest = [(-1, element, final)] * initial[element]
+            earliest += [(each.began, element, each) for each in self._inserts.get(element, ())[:count]]
             unexplained += _unmatched(
-                inserts[:count], named.get(element, [])
+                earliest[:count], named.get(element, [])
             )  # the earliest are the easiest to explain
         return [(element, insert) for _, element, insert in _unmatched(unexplained, anonymous)]
 
@@ -274,7 +274,7 @@ def _unmatched(
     later, capacity, rest = sorted(removals), 0, []
     for insert in sorted(inserts, key=lambda each: each[0], reverse=True):
         while later and later[-1].ended > insert[0]:
-            capacity += later.pop().count
+            capacity += later.pop().size
         if capacity:
             capacity -= 1
         else:

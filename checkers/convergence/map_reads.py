@@ -78,7 +78,11 @@ class MapOperations:
         self.updates = [each for each in operations if each.action not in READS and each.outcome is not Kind.FAIL]
         self.puts = [each for each in self.updates if each.action != "delete" and each.argument is not None]
         self.deletes = [each for each in self.updates if each.action == "delete" or each.argument is None]
-        self._keys = {self._name(each.key): each.key for each in operations if each.key is not None}
+        self._keys: dict[Hashable, Value] = {
+            self._name(each.key): each.key for each in operations if each.key is not None
+        }
+        if self._is_whole and isinstance(history.header.initial, Map | tuple):
+            self._entries(history.header.initial)
         reads = [*self._by_key([each for each in operations if each.action in READS])]
         self.has_siblings = self._is_set or _has_siblings([*self.puts, *reads])
         self.reads = [replace(each, result=self._values(each.result)) for each in reads]

@@ -16,8 +16,11 @@ from .grammar import payload
 from .names import kebab_case, plain_name
 from .replicated import DELETE_NAMES
 
-Numbers: TypeAlias = Literal["count", "end", "last", "element"]
-"""What the last number of a delete means: a count, an exclusive or an inclusive end, or the removed element."""
+Numbers: TypeAlias = Literal["count", "end", "last", "element", "length"]
+"""What the last number of a delete means: a count, an exclusive or an inclusive end, or the removed element.
+
+With `length`, deletes have no position: a number is a count, and a delete without one may remove everything.
+"""
 
 
 def _table(**names: str) -> Mapping[str, str]:
@@ -44,6 +47,7 @@ _ROLES: Final = _table(
     count="len length n delete-count del-count delete del remove",
     end="to stop",
     value="values v val text char chars ch str string element elements elem item items content insert ins",
+    id="uid op-id element-id elem-id",
     anchor="after before ref parent left right origin",
 )
 FIELD_NAMES: Final = frozenset({"idx", "pos", "position", "offset", "count", "len", "length"})
@@ -57,6 +61,7 @@ class Form(NamedTuple):
         is_text: Whether reads return strings.
         has_characters: Whether reads return arrays of single characters, so that a longer string is several elements.
         has_arrays: Whether elements may be arrays. Otherwise an inserted array is several elements.
+        has_objects: Whether elements may be objects. An object then describes an edit only if it names a place.
         is_index_last: Whether a pair of numbers is an element and then a position.
         numbers: What the last number of a delete means.
     """
@@ -64,6 +69,7 @@ class Form(NamedTuple):
     is_text: bool
     has_characters: bool = False
     has_arrays: bool = False
+    has_objects: bool = False
     is_index_last: bool = False
     numbers: Numbers = "count"
 
@@ -86,7 +92,7 @@ def parse_edit(verb: str, argument: Value, fields: Mapping[str, Value], form: Fo
     if verb in {"move", "clear"}:
         return Edit(is_move=True) if verb == "move" else Edit(index=0, count=UNBOUNDED)
     parts = {_ROLES[name]: value for name, value in fields.items()}
-    found = _named_parts(argument) or _positional_parts(verb, argument, form, has_index="index" in parts)
+    found = _named_parts(argument, form) or _positional_parts(verb, argument, form, has_index="index" in parts)
     if found is None:
         return None
     parts |= found
@@ -110,7 +116,7 @@ def _build(
                 index=index, count=len(content) * (index is not None), removed=content, is_by_value=index is None
             )
         index = {"pop": -1, "shift": 0}.get(verb) if index is None else index
-        return None if index is None else Edit(index=index, count=1 if count is None else count)
+        return Edit(index=index, count=1 if count is None else count)
     if verb == "splice" or (verb == "set" and count is not None):
         return None if index is None else Edit(index=index, count=count or 0, inserted=content)
     if verb == "set":
@@ -121,17 +127,18 @@ def _build(
     return Edit(index=index, inserted=content) if has_value else None
 
 
-def _named_parts(argument: Value) -> dict[str, Value]:
+def _named_parts(argument: Value, form: Form) -> dict[str, Value]:
     """Return the parts of an object that describes an edit, or none if it may be an element."""
     fields = payload({kebab_case(name): each for name, each in argument.items()}) if isinstance(argument, Map) else {}
     parts = {_ROLES.get(name, ""): each for name, each in fields.items()}
     is_edit = "" not in parts and len(parts) == len(fields)
-    return parts if is_edit else {}
+    has_place = "index" in parts or "anchor" in parts
+    return parts if is_edit and (has_place or not form.has_objects) else {}
 
 
 def _positional_parts(verb: str, argument: Value, form: Form, *, has_index: bool) -> dict[str, Value] | None:
     if argument is None:
-        return {}
+        return {"count": UNBOUNDED} if verb == "delete" and form.numbers == "length" else {}
     items: Sequence[Value] = argument if isinstance(argument, tuple) else (argument,)
     if verb in {"delete", "pop", "shift"}:
         return _delete_parts(items, form, has_index=has_index)
@@ -157,8 +164,10 @@ def _delete_parts(items: Sequence[Value], form: Form, *, has_index: bool) -> dic
     if type(last) is not int or form.numbers == "element":
         return parts | {"value": last}
     if not start and not has_index:
-        return {"index": last}
-    return parts | ({"count": last} if form.numbers == "count" else {"end": last + (form.numbers == "last")})
+        return {"count" if form.numbers == "length" else "index": last}
+    return parts | (
+        {"count": last} if form.numbers in {"count", "length"} else {"end": last + (form.numbers == "last")}
+    )
 
 
 def _content(value: Value, form: Form) -> tuple[Value, ...] | str | None:

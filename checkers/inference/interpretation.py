@@ -43,7 +43,7 @@ from .requests import (
     restore_read_offsets,
     take_values_from_completions,
 )
-from .result import UNCLEAR, InferenceResult
+from .result import InferenceResult
 from .results import interpret_acknowledgements, interpret_cas, set_aside_results, unwrap_ids
 from .transactions import TRANSACTION, interpret_transactions
 from .values import interpret_values
@@ -53,6 +53,11 @@ from .workloads import WRITE_SET_NAME, KnownWorkload, guess_workload, match_work
 
 REGISTER_ACTIONS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"})
 """The actions of objects that hold a single value per key."""
+
+_INSERT_AS_ADD: Final = (
+    "an insert without a position adds to a set, so the order of the elements is not compared; "
+    'for a list, record [index, value], because a field "index" is read as the number of the event'
+)
 
 EXAMINED_EVENTS_MAX: Final = 2000
 """The number of events that are examined to recognize a history without some of its actions."""
@@ -87,7 +92,8 @@ def infer(
     resolved = model_named(requested) if isinstance(requested, str) else requested
     view = _view_of(history, resolved, actions or {})
     _drop_guessed_size(view, resolved)
-    if (versioned := infer_versioned(view.history(), resolved)) is not None:
+    versioned = infer_versioned(view.history(), resolved)
+    if versioned is not None and not (for_convergence and resolved is None):
         return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     if resolved is not None and type(resolved) not in MODELS.values():
         return InferenceResult(
@@ -96,12 +102,15 @@ def infer(
     if for_convergence:
         view, replicated = _interpret_replicated(partial(_view_of, history, resolved, actions or {}), resolved)
         if replicated is not None:
-            return _result(view, replicated, is_guess=resolved is None)
+            return replace(_result(view, replicated, is_guess=resolved is None), is_replicated=True)
+    if versioned is not None:
+        return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     workload = _weigh(view, _interpret(view, resolved), resolved)
-    if resolved is None and not for_convergence and (workload.problem or _may_have_positions(view)):
+    if resolved is None and not for_convergence and (workload.problem or _may_be_list(view)):
         own_view, replicated = _interpret_replicated(partial(_view_of, history, None, actions or {}), None)
-        if replicated is not None and replicated.note and (replicated.edits or workload.problem):
-            return _refer_to_convergence(own_view if replicated.edits else view, replicated)
+        if replicated is not None and replicated.note and (workload.problem or replicated.edits):
+            view, workload = (own_view, KnownWorkload(replicated.name)) if replicated.edits else (view, workload)
+            return _refer_to_convergence(view, workload, replicated.note)
     if workload.is_unrecognized:
         from .queues import suggest_containers
 
@@ -125,30 +134,34 @@ def _interpret_replicated(
     try:
         if model is None and (workload := interpret_list(view)) is not None:
             return view, workload
+        if "insert" in view.actions and tuple in view.results(*view.actions) and model is None:
+            view.notes.append(_INSERT_AS_ADD)
         if not may_be_map(view) or not (model is None or model.actions <= REGISTER_ACTIONS | {"append", INITIAL_READ}):
             return view, None
         if (workload := interpret_map(view, model)) is not None:
             return view, workload
     except Unclear as unclear:
-        return view, KnownWorkload(UNCLEAR, problem=str(unclear))
+        return view, KnownWorkload("", problem=str(unclear))
     return prepare_for_convergence(new_view(), model), None
 
 
-def _may_have_positions(view: OperationView) -> bool:
-    """Return whether what looks like a set may be a list, because its adds may have a position."""
-    if "add" not in view.actions or tuple not in view.results("read"):
+def _may_be_list(view: OperationView) -> bool:
+    """Return whether what looks like a set or a store may be a list, because its updates may have positions."""
+    if view.results("read", "get").isdisjoint({tuple, str}):
         return False
-    has_own_keys = view.has_keys and not view.has_value(view.key[view.has_action("read")]).any()
-    return has_own_keys or not view.arguments("add").isdisjoint({tuple, Map}) or bool(view.recorded.columns.extras)
+    if any("insert" in action.lower() for action in view.recorded.columns.actions):
+        return True
+    is_plain = view.arguments("add").isdisjoint({tuple, Map}) and not view.recorded.columns.extras and not view.has_keys
+    return "add" in view.actions and not is_plain
 
 
-def _refer_to_convergence(view: OperationView, replicated: KnownWorkload) -> InferenceResult:
+def _refer_to_convergence(view: OperationView, workload: KnownWorkload, note: str) -> InferenceResult:
     """Return the result for a list or map that has no model, but can be checked for convergence."""
     problem = (
-        f"{replicated.note}. No model of linearizability has such operations; "
+        f"{note}. This check does not apply to such operations; "
         "to check that the replicas converge, pass --consistency eventual"
     )
-    return replace(_result(view, KnownWorkload(replicated.name, problem=problem), is_guess=True), is_replicated=True)
+    return replace(_result(view, workload._replace(problem=problem), is_guess=True), is_replicated=True)
 
 
 def _find_unknown_actions(view: OperationView, model: Model[Any]) -> str:

@@ -21,7 +21,7 @@ from .requests import (
 )
 from .results import set_aside_results
 from .values import interpret_values
-from .view import Mask, OperationView
+from .view import NOTHING, Mask, OperationView
 from .workloads import KnownWorkload
 
 _PUT_NAMES: Final = frozenset(
@@ -40,7 +40,8 @@ def may_be_map(view: OperationView) -> bool:
 
 def _actions(view: OperationView) -> tuple[list[str], list[str], list[str]]:
     gets = actions_named(view, _GET_NAMES)
-    may_insert = tuple not in view.results(*gets)  # otherwise `insert` adds to a set
+    names_key = view.has_keys or Map in view.results(*gets) or not view.arguments(*gets) <= NOTHING
+    may_insert = names_key and tuple not in view.results(*gets)  # otherwise `insert` adds to a set or a list
     puts = actions_named(view, _PUT_NAMES | _INSERT_NAMES if may_insert else _PUT_NAMES)
     return puts, gets, actions_named(view, DELETE_NAMES)
 
@@ -60,6 +61,8 @@ def interpret_map(view: OperationView, model: Model[Any] | None) -> KnownWorkloa
     if not is_whole:
         extract_keys(view)
     take_values_from_completions(view)
+    if not is_whole and Map not in view.arguments("put"):
+        _unwrap_siblings(view)
     if not is_whole and not _has_siblings(view):
         interpret_values(view, model)
     has_siblings = not is_whole and _has_siblings(view)
@@ -76,15 +79,37 @@ def interpret_map(view: OperationView, model: Model[Any] | None) -> KnownWorkloa
     return KnownWorkload("map", "a read without a key is treated as a read of the whole map" * is_whole)
 
 
+def _unwrap_siblings(view: OperationView) -> None:
+    """Turn `{"siblings": [1, 2]}` and `[{"value": 1, "clock": ...}, {"value": 2, "clock": ...}]` into `[1, 2]`."""
+    rows = view.has_action("get") & view.has_type(view.result, Map, tuple)
+    found = {code: _siblings_in(each) for code, each in view.distinct(view.result[rows]).items()}
+    siblings = {code: each for code, each in found.items() if each is not None}
+    if any(len(each) > 1 for each in siblings.values()) or any(map(_is_sibling_list, view.distinct_results("get"))):
+        decision = interpreted("result", "the siblings are taken from it, without their clocks")
+        view.apply(decision, rows & view.among(view.result, siblings), result=view.translate(view.result, siblings))
+
+
+def _is_sibling_list(result: Value) -> bool:
+    return isinstance(result, Map) and isinstance(result.get("siblings"), tuple)
+
+
+def _siblings_in(result: Value) -> tuple[Value, ...] | None:
+    parts = result["siblings"] if isinstance(result, Map) and _is_sibling_list(result) else result
+    if not isinstance(parts, tuple):
+        return None
+    values = tuple(each.get("value", each) if isinstance(each, Map) else each for each in parts)
+    return None if values == result else values
+
+
 def _has_siblings(view: OperationView) -> bool:
-    """Return whether reads return only arrays, and these list written values or are all empty."""
+    """Return whether reads return arrays of written values, or only empty arrays. A single value may be bare."""
     results = [each for each in view.distinct_results("get") if each is not None]
     arrays = [each for each in results if isinstance(each, tuple)]
-    if not arrays or len(arrays) < len(results):
+    if not arrays:
         return False
     written = {*map(identity, view.distinct_arguments("put"))}
     foreign = [each for each in arrays if identity(each) not in written]
-    if tuple not in view.arguments("put") and not any(foreign):
+    if tuple not in view.arguments("put") and not any(results):
         return True
     rows = view.has_action("get") & view.has_type(view.result, tuple)
     pairs = zip(view.values_at(view.key, rows), view.values_at(view.result, rows), strict=True)

@@ -29,6 +29,8 @@ DELETE_NAMES: Final = frozenset(
     {"delete", "del", "remove", "rm", "erase", "discard", "unset", "hdel", "srem", "delitem"}
 )
 
+_ADD_NAMES: Final = frozenset({"add", "sadd"})
+
 _SYNC_NAMES: Final = frozenset(
     "sync synchronize sync-all full-sync merge gossip replicate anti-entropy pull import export apply-update deliver".split()  # noqa: SIM905
 )
@@ -39,7 +41,15 @@ _EXAMINED_VALUES_MAX: Final = 100
 
 def actions_named(view: OperationView, names: frozenset[str]) -> list[str]:
     """Return the actions whose plain name is among `names`."""
-    return [action for action in sorted(view.actions) if plain_name(action) in names]
+    return [
+        action for action in sorted(view.actions) if not names.isdisjoint((plain_name(action), _without_kind(action)))
+    ]
+
+
+def _without_kind(action: str) -> str:
+    """Return `set` for `map_set`."""
+    kind, _, rest = plain_name(action).partition("-")
+    return rest if kind in {"map", "list", "text", "doc", "set", "counter"} else ""
 
 
 def rename(view: OperationView, actions: list[str], name: str) -> None:
@@ -65,7 +75,7 @@ def prepare_for_convergence(view: OperationView, model: Model[Any] | None) -> Op
     _interpret_whole_numbers(view)
     if model is None or isinstance(model, Counter):
         _rename_counter_actions(view)
-    _take_elements_from_keys(view)
+    _interpret_set(view)
     return view
 
 
@@ -76,10 +86,13 @@ def _interpret_whole_numbers(view: OperationView) -> None:
     ]
     if not any(map(_has_float, view.distinct(reads[-_EXAMINED_VALUES_MAX:]).values())):
         return
-    for part in ("argument", "result"):
-        codes = getattr(view, part)
-        whole = view.translate(codes, {code: _whole(each) for code, each in view.distinct(codes).items()})
-        view.apply(interpreted(part, "a number such as 2.0 is treated as 2"), whole != codes, **{part: whole})
+    reason = "a number such as 2.0 is treated as 2"
+    arguments, results = (
+        view.translate(codes, {code: _whole(each) for code, each in view.distinct(codes).items()})
+        for codes in (view.argument, view.result)
+    )
+    view.apply(interpreted("argument", reason), arguments != view.argument, argument=arguments)
+    view.apply(interpreted("result", reason), results != view.result, result=results)
 
 
 def _has_float(value: Value) -> bool:
@@ -101,7 +114,8 @@ def _rename_counter_actions(view: OperationView) -> None:
     reads, increments, decrements = ([each for each in signs if signs[each] == sign] for sign in (0, 1, -1))
     results = view.results(*reads)
     is_named = any(plain_name(each) != "add" for each in (*increments, *decrements))
-    is_counter = (int in results or is_named) and results <= NOTHING | {int, str}
+    is_whole = view.has_keys and results == {Map} and not view.has_value(view.key[view.has_action(*reads)]).any()
+    is_counter = is_whole or ((int in results or is_named) and results <= NOTHING | {int, str})
     if len(signs) < len(meanings) or not (increments or decrements) or not is_counter:
         return
     sums = view.has_action(*increments, *decrements) & view.has_type(view.result, int) & (view.result != view.argument)
@@ -109,17 +123,19 @@ def _rename_counter_actions(view: OperationView) -> None:
     amounts = view.distinct_arguments(*decrements)
     is_signed = bool(amounts) and all(type(each) is int and each < 0 for each in amounts)  # dec(-3) subtracts 3
     rename(view, reads, "read")
-    rename(view, [each for each in increments if each != "add"], "increment")
+    rename(view, [each for each in increments if each != "add" or is_whole], "increment")
     rename(view, decrements, "increment" if is_signed else "decrement")
 
 
-def _take_elements_from_keys(view: OperationView) -> None:
-    """Interpret a set whose updates have their element as the key, and whose reads have no key."""
-    names, reads = frozenset({"add", "sadd", *DELETE_NAMES}), actions_named(view, READ_NAMES)
-    updates = actions_named(view, names)
-    if view.actions != {*updates, *reads} or tuple not in view.results(*reads) or not view.has_keys:
+def _interpret_set(view: OperationView) -> None:
+    """Give the actions of a set their names, and take the elements from the keys if only the updates have any."""
+    adds, removes, reads = (actions_named(view, each) for each in (_ADD_NAMES, DELETE_NAMES, READ_NAMES))
+    if not adds or view.actions != {*adds, *removes, *reads} or tuple not in view.results(*reads):
         return
-    rows = view.has_action(*updates)
+    rows = view.has_action(*adds, *removes)
     is_bare = ~view.has_value(view.argument) | (view.argument == view.key)
     if (view.has_value(view.key) == rows).all() and is_bare[rows].all():
         view.apply(interpreted("key", "treated as the element"), rows, key=MISSING, argument=view.key)
+    if view.arguments(*removes).isdisjoint(NOTHING):
+        for actions, name in ((adds, "add"), (removes, "remove"), (reads, "read")):
+            rename(view, actions, name)

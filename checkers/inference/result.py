@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any
 
 from ...histories.coverage import CoverageEntry
 from ...histories.history import History
@@ -12,9 +12,6 @@ from ..verdict import Checker
 
 if TYPE_CHECKING:
     from ..convergence.edits import Edits
-
-UNCLEAR: Final = "replicated object"
-"""The name of a list or map whose operations cannot be interpreted for convergence."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -30,7 +27,7 @@ class InferenceResult:
         coverage: Each decision, and each part of the input that the interpretation used or set aside.
         problem: Why the history cannot be checked and what to do, or "". A problem makes the verdict undecided.
         is_register_history: Whether it only reads and writes registers, as the weaker consistency models require.
-        is_replicated: Whether it is a list or map in a form that has no model, but can be checked for convergence.
+        is_replicated: Whether it is a list or map that was recognized as a replicated one, which has no model.
         edits: The plausible readings of the edits of a list, if it was interpreted for convergence.
     """
 

@@ -86,6 +86,13 @@ MAPS = {
     "siblings": ("0 put x: 1; 1 put x: 2", "get x: -> [1,2]", "upheld"),
     "siblings of a register": ("0 write 1; 1 write 2; 1 write 3", "read -> [1,3]", "upheld"),
     "siblings that are arrays": ("0 put x: [1]; 1 put x: [2]", "get x: -> [[1],[2]]", "upheld"),
+    "a single sibling is bare": ("0 put x: 1; 0 get x: -> 1; 1 put x: 2", "get x: -> [1,2]", "upheld"),
+    "siblings with clocks": (
+        "0 put x: 1; 1 put x: 2",
+        'get x: -> [{"value":1,"vv":[1]},{"value":2,"vv":[0]}]',
+        "upheld",
+    ),
+    "names with the kind": ("0 map_set x: 1; 0 map_delete x:", "map_get x: -> 1", LOST),
     "no sibling is left": ("0 put x: 1", "get x: -> []", LOST),
     "a deleted sibling": ("0 put x: 1; 1 put x: 2; 0 delete x:", "get x: -> [1,2]", LOST),
     "a foreign sibling": ("0 put x: 1", "get x: -> [1,3]", "phantom"),
@@ -131,12 +138,20 @@ LISTS = {
     "several elements at once": ("0 insert [0,[1,2,3]]; 1 push 4; 0 delete [0,2]", "read -> [3,4]", "upheld"),
     "a replaced element": (AB + '0 set [0,"c"]; 1 set [0,"d"]', 'read -> ["d","b"]', "upheld"),
     "a move undoes a delete": (AB + "0 delete 0; 1 move [0,1]", 'read -> ["b","a"]', "upheld"),
+    "a delete of the whole list": ("0 rpush k: 1; 0 rpush k: 2; 0 del k:", "get k: -> []", "upheld"),
     "clear": (AB + "0 clear", 'read -> ["b"]', "upheld"),
     "two lists": ('0 insert p: [0,"a"]; 1 insert q: [0,"b"]', 'read p: -> ["a"]; read q: -> []', LOST),
     "an insert timed out": (AB + '2 insert [0,"c"] -> ?', 'read -> ["a","b"]', "upheld"),
     "and was read": (AB + '2 insert [0,"c"] -> ?; 0 read -> ["c","a"]', 'read -> ["a","b"]', LOST),
     "a set of pairs": ('0 insert [0,"a"]; 1 insert [0,"b"]', 'read -> [[0,"b"],[0,"a"]]', "upheld"),
     "an unknown form": (AB + '0 delete {"where":1}', 'read -> ["a"]', "undecided"),
+    "a delete by an unknown ID": (AB + '0 delete "id-1"', 'read -> ["a"]', "undecided"),
+    "completions repeat the index": ("0 insert [0,0]; 1 insert [0,1]; 0 delete 0 -> 0", "read -> [0]", "upheld"),
+    "only deletes have positions": ('0 insert "a"; 1 insert "b"; 0 delete 0', 'read -> ["b"]', "upheld"),
+    "no position is recorded": ('0 insert "a"; 1 insert "b"; 1 insert "c"; 0 delete', 'read -> "cb"', "upheld"),
+    "elements are objects": ('0 push {"text":"x"}; 1 push {"text":"y"}', 'read -> [{"text":"y"}]', LOST),
+    "elements have IDs": ('0 insert {"index":0,"value":"a","id":"p"}; 0 delete {"id":"p"}', 'read -> ["a"]', LOST),
+    "only edits name the list": ('0 insert p: [0,"a"]', 'read -> "a"', "undecided"),
     "a range": (HELLO + "0 delete [1,3]", 'text -> "ho!"', "upheld"),
     "a range with an end": (HELLO + "0 delete [1,3]", 'text -> "hlo!"', "upheld"),
     "a range that removes too much": (HELLO + '0 delete {"index":1,"length":2}', 'text -> "ho!"', LOST),
@@ -156,6 +171,8 @@ OTHERS = {
     "signed decrements": ("0 inc 5; 1 dec -2", "get -> 3", "upheld"),
     "floats": ("0 increment 5; 1 increment 2.0", "read -> 7.0", "upheld"),
     "local sums": ("0 incr -> 1; 1 incr -> 1; 1 incr -> 2", "get -> 3", "upheld"),
+    "all counters at once": ("0 inc x: 1; 1 inc y: 2; 1 inc x: 2", 'read -> {"x":3,"y":2}', "upheld"),
+    "one of them is missing": ("0 add x: 1; 1 add y: 2", 'read -> {"x":1}', LOST),
     "a register": ("0 set 1; 1 set 2", "get -> 1", "upheld"),
     "each removes its own add": ("0 add 1; 1 add 1; 0 remove 1; 1 remove 1", "read -> [1]", LOST),
     "the element is the key": ("0 add a:; 1 add b:; 0 del a:", 'read -> ["b"]', "upheld"),
@@ -251,6 +268,8 @@ def test_the_family_does_not_hide_an_explicit_question_about_strong_convergence(
 def test_other_models_in_the_question_do_not_change_the_verdict() -> None:
     verdicts = assess(history(AB, 'read -> ["b","a"]'), consistency="eventual,session.monotonic-reads").verdicts
     assert [*map(verdict_name, verdicts)] == ["upheld", "undecided"]
+    siblings = history("0 put x: 1; 1 put x: 2", "get x: -> [1,2]")
+    assert isinstance(assess(siblings, consistency="eventual,linearizable").verdicts[0], Upheld)
 
 
 @pytest.mark.parametrize(
