@@ -83,7 +83,7 @@ def _complete_convergence(assessment: Assessment, history: History, marked: Hist
     is_open = question.consistency is None and may_have_finals and not isinstance(assessment.verdict, Upheld)
     if not any(asked) and not is_open:
         return
-    from .convergence import advice  # noqa: PLC0415  # most checks are not about convergence
+    from . import convergence_advice as advice  # noqa: PLC0415  # most checks are not about convergence
 
     def assess_again(other: Question) -> Assessment:
         return _Assessor(history, other).run()

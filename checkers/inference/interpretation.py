@@ -8,7 +8,7 @@ rarer objects are imported when they are needed.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any, Final
@@ -54,11 +54,6 @@ from .workloads import WRITE_SET_NAME, KnownWorkload, guess_workload, match_work
 REGISTER_ACTIONS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"})
 """The actions of objects that hold a single value per key."""
 
-_INSERT_AS_ADD: Final = (
-    "an insert without a position adds to a set, so the order of the elements is not compared; "
-    'for a list, record [index, value], because a field "index" is read as the number of the event'
-)
-
 EXAMINED_EVENTS_MAX: Final = 2000
 """The number of events that are examined to recognize a history without some of its actions."""
 
@@ -100,14 +95,18 @@ def infer(
             history=view.history(), model=resolved, name=model_name(resolved), coverage=view.coverage()
         )
     if for_convergence:
-        view, replicated = _interpret_replicated(partial(_view_of, history, resolved, actions or {}), resolved)
+        from .convergent import interpret_replicated
+
+        view, replicated = interpret_replicated(partial(_view_of, history, resolved, actions or {}), resolved)
         if replicated is not None:
             return replace(_result(view, replicated, is_guess=resolved is None), is_replicated=True)
     if versioned is not None:
         return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     workload = _weigh(view, _interpret(view, resolved), resolved)
     if resolved is None and not for_convergence and (workload.problem or _may_be_list(view)):
-        own_view, replicated = _interpret_replicated(partial(_view_of, history, None, actions or {}), None)
+        from .convergent import interpret_replicated
+
+        own_view, replicated = interpret_replicated(partial(_view_of, history, None, actions or {}), None)
         if replicated is not None and replicated.note and (workload.problem or replicated.edits):
             view, workload = (own_view, KnownWorkload(replicated.name)) if replicated.edits else (view, workload)
             return _refer_to_convergence(view, workload, replicated.note)
@@ -120,29 +119,6 @@ def infer(
         # The weaker consistency models need no model, so they still apply.
         return replace(_result(view, workload, is_guess=False), problem=_find_unknown_actions(view, workload.model))
     return _result(view, workload, is_guess=resolved is None)
-
-
-def _interpret_replicated(
-    new_view: Callable[[], OperationView], model: Model[Any] | None
-) -> tuple[OperationView, KnownWorkload | None]:
-    """Return the operations as the convergence checkers take them, and the workload if it is a list or a map."""
-    from .lists import interpret_list
-    from .maps import interpret_map, may_be_map
-    from .replicated import prepare_for_convergence
-
-    view = prepare_for_convergence(new_view(), model)
-    try:
-        if model is None and (workload := interpret_list(view)) is not None:
-            return view, workload
-        if "insert" in view.actions and tuple in view.results(*view.actions) and model is None:
-            view.notes.append(_INSERT_AS_ADD)
-        if not may_be_map(view) or not (model is None or model.actions <= REGISTER_ACTIONS | {"append", INITIAL_READ}):
-            return view, None
-        if (workload := interpret_map(view, model)) is not None:
-            return view, workload
-    except Unclear as unclear:
-        return view, KnownWorkload("", problem=str(unclear))
-    return prepare_for_convergence(new_view(), model), None
 
 
 def _may_be_list(view: OperationView) -> bool:

@@ -1,4 +1,4 @@
-"""How `assess` answers questions about convergence that are not asked for one model of one reading of the history."""
+"""The verdicts and advice on convergence for which `assess` checks a history a second time, with other options."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from typing import Final, TypeAlias
 
 from msgspec import structs
 
-from ...histories.coverage import Coverage
-from ...histories.errors import UpheldError
-from ...histories.history import History
-from ..assessment import Assessment, Question
-from ..consistency import LINEARIZABLE
-from ..verdict import Refuted, Undecided, Upheld, Verdict
-from .final_reads import HOW_TO_MARK, FinalReads
+from ..histories.coverage import Coverage
+from ..histories.errors import UpheldError
+from ..histories.history import History
+from .assessment import Assessment, Question
+from .consistency import LINEARIZABLE
+from .convergence.final_reads import HOW_TO_MARK, FinalReads
+from .verdict import Refuted, Undecided, Upheld, Verdict
 
 __all__ = ["VISIBILITY", "Assess", "add_convergence", "advise_on_convergence", "advise_on_final_reads", "narrow_family"]
 
