@@ -133,10 +133,10 @@ def _may_be_list(view: OperationView) -> bool:
 
 def _refer_to_convergence(view: OperationView, workload: KnownWorkload, note: str) -> InferenceResult:
     """Return the result for a list or map that has no model, but can be checked for convergence."""
-    problem = (
-        f"{note}. This check does not apply to such operations; "
-        "to check that the replicas converge, pass --consistency eventual"
+    opening = (
+        f"{workload.problem}. Alternatively, {note}" if workload.problem else f"{note}. No model has its operations"
     )
+    problem = f"{opening}; to check that the replicas converge, pass --consistency eventual"
     return replace(_result(view, workload._replace(problem=problem), is_guess=True), is_replicated=True)
 
 

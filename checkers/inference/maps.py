@@ -114,7 +114,8 @@ def _has_siblings(view: OperationView) -> bool:
     rows = view.has_action("get") & view.has_type(view.result, tuple)
     pairs = zip(view.values_at(view.key, rows), view.values_at(view.result, rows), strict=True)
     repeats_key = all(isinstance(each, tuple) and len(each) == 2 and each[0] == key for key, each in pairs)
-    return not repeats_key and any(not written.isdisjoint(identities(each)) for each in foreign)
+    has_versions = all(len(each) == 2 and identity(each[1]) not in written for each in arrays if each)
+    return not (repeats_key or has_versions) and any(not written.isdisjoint(identities(each)) for each in foreign)
 
 
 def _interpret_whole_reads(view: OperationView) -> bool:

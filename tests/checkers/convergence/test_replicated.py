@@ -95,7 +95,8 @@ MAPS = {
     "names with the kind": ("0 map_set x: 1; 0 map_delete x:", "map_get x: -> 1", LOST),
     "no sibling is left": ("0 put x: 1", "get x: -> []", LOST),
     "a deleted sibling": ("0 put x: 1; 1 put x: 2; 0 delete x:", "get x: -> [1,2]", LOST),
-    "a foreign sibling": ("0 put x: 1", "get x: -> [1,3]", "phantom"),
+    "a foreign sibling": ("0 put x: 1; 1 put x: 2", "get x: -> [1,2,3]", "phantom"),
+    "a value and its version": ("0 put x: 1", "get x: -> [1,3]", "undecided"),
     "a sibling twice": ("0 put x: 1; 1 put x: 2", "get x: -> [1,2,2]", "duplicate"),
     "syncs are recorded": ("0 put x: 1; 1 sync 0; 1 delete x:", "get x: -> null", "upheld"),
 }
