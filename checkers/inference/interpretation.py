@@ -10,13 +10,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any, Final
 
 import msgspec
 
 from ...histories.event import MISSING, Missing
 from ...histories.history import History
-from ...histories.values import to_json
+from ...histories.values import Map, to_json
 from ...specs.model import Model, model_name
 from ...specs.objects.bank import Bank
 from ...specs.objects.base import BuiltinModel
@@ -58,7 +59,11 @@ EXAMINED_EVENTS_MAX: Final = 2000
 
 
 def infer(
-    history: History, model: Model[Any] | str | None = None, *, actions: Mapping[str, str] | None = None
+    history: History,
+    model: Model[Any] | str | None = None,
+    *,
+    actions: Mapping[str, str] | None = None,
+    for_convergence: bool = False,
 ) -> InferenceResult:
     """Determine the model or workload of a history, and interpret the history for its checkers.
 
@@ -67,6 +72,7 @@ def infer(
         model: The model, if the user chose one; otherwise the header or the operations determine it. A user's own
             model receives the history unchanged, except for `actions`.
         actions: The standard name of each recorded action that the user has mapped, or `ignore` to set it aside.
+        for_convergence: Whether only convergence will be checked. Replicated lists and maps then need no model.
 
     Raises:
         UsageError: There is no model with the given name, or `actions` maps to an unknown action.
@@ -81,13 +87,29 @@ def infer(
     resolved = model_named(requested) if isinstance(requested, str) else requested
     view = _view_of(history, resolved, actions or {})
     _drop_guessed_size(view, resolved)
-    if (versioned := infer_versioned(view.history(), resolved)) is not None:
+    versioned = infer_versioned(view.history(), resolved)
+    if versioned is not None and not (for_convergence and resolved is None):
         return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     if resolved is not None and type(resolved) not in MODELS.values():
         return InferenceResult(
             history=view.history(), model=resolved, name=model_name(resolved), coverage=view.coverage()
         )
+    if for_convergence:
+        from .convergent import interpret_replicated
+
+        view, replicated = interpret_replicated(partial(_view_of, history, resolved, actions or {}), resolved)
+        if replicated is not None:
+            return replace(_result(view, replicated, is_guess=resolved is None), is_replicated=True)
+    if versioned is not None:
+        return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     workload = _weigh(view, _interpret(view, resolved), resolved)
+    if resolved is None and not for_convergence and (workload.problem or _may_be_list(view)):
+        from .convergent import interpret_replicated
+
+        own_view, replicated = interpret_replicated(partial(_view_of, history, None, actions or {}), None)
+        if replicated is not None and replicated.note and (workload.problem or replicated.edits):
+            view, workload = (own_view, KnownWorkload(replicated.name)) if replicated.edits else (view, workload)
+            return _refer_to_convergence(view, workload, replicated.note)
     if workload.is_unrecognized:
         from .queues import suggest_containers
 
@@ -97,6 +119,25 @@ def infer(
         # The weaker consistency models need no model, so they still apply.
         return replace(_result(view, workload, is_guess=False), problem=_find_unknown_actions(view, workload.model))
     return _result(view, workload, is_guess=resolved is None)
+
+
+def _may_be_list(view: OperationView) -> bool:
+    """Return whether what looks like a set or a store may be a list, because its updates may have positions."""
+    if view.results("read", "get").isdisjoint({tuple, str}):
+        return False
+    if any("insert" in action.lower() for action in view.recorded.columns.actions):
+        return True
+    is_plain = view.arguments("add").isdisjoint({tuple, Map}) and not view.recorded.columns.extras and not view.has_keys
+    return "add" in view.actions and not is_plain
+
+
+def _refer_to_convergence(view: OperationView, workload: KnownWorkload, note: str) -> InferenceResult:
+    """Return the result for a list or map that has no model, but can be checked for convergence."""
+    opening = (
+        f"{workload.problem}. Alternatively, {note}" if workload.problem else f"{note}. No model has its operations"
+    )
+    problem = f"{opening}; to check that the replicas converge, pass --consistency eventual"
+    return replace(_result(view, workload._replace(problem=problem), is_guess=True), is_replicated=True)
 
 
 def _find_unknown_actions(view: OperationView, model: Model[Any]) -> str:
@@ -145,6 +186,7 @@ def _result(view: OperationView, workload: KnownWorkload, *, is_guess: bool) -> 
         notes=(*filter(None, (note,)), *view.notes),
         coverage=view.coverage(),
         problem=workload.problem,
+        edits=workload.edits,
         is_register_history=(workload.checker is None or is_transactional)
         and view.actions <= REGISTER_ACTIONS
         and not workload.problem,
