@@ -19,7 +19,7 @@ _STORE_ACTIONS: Final = frozenset({"read", "get", "write", "put", "cas", "delete
 
 _INSERT_AS_ADD: Final = (
     "an insert without a position adds to a set, so the order of the elements is not compared; "
-    'for a list, record [index, value], because a field "index" is read as the number of the event'
+    "for a list, record [index, value]"
 )
 
 

@@ -20,6 +20,7 @@ from ..json.fast_path import add_jepsen_lines
 from ..json.json_array import LIST, array_of, read_array
 from ..json.jsonl import decode_object
 from ..json.objects import first_object
+from ..json.positions import index_is_position
 from ..line_based.fields import as_integer
 from ..line_based.native_lines import NativeLines
 from ..line_based.reader import read_lines
@@ -43,7 +44,7 @@ _NOTATION: Final = Notation(
 def recognize(head: bytes) -> bool:
     """Return whether the first object is an event with an index, which upheld's own format does not need."""
     if first := first_object(head):
-        return type(as_integer(first.get("index"))) is int and "type" in first
+        return type(as_integer(first.get("index"))) is int and "type" in first and not index_is_position(head)
     index = _INDEX.search(head.partition(b"}")[0]) if _BEGINS.match(head) else None
     return index is not None and LIST.search(head, 0, index.start()) is None
 

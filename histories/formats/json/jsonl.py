@@ -29,6 +29,7 @@ from ..line_based.native_lines import NativeLines
 from ..line_based.reader import read_lines
 from ..line_based.writer import format_lines, optional_field, time_field, trailing_fields
 from .fast_path import add_json_lines
+from .positions import index_is_position, with_position
 
 NAME = "jsonl"
 VERSION: Final = 1
@@ -63,7 +64,10 @@ def recognize(head: bytes) -> bool:
 
 def read(source: Source, draft: PartialHistory) -> None:
     """Add the events to `draft`, and the header if the first line is one."""
-    read_lines(source, draft, _line, add_json_lines, native_lines=NativeLines("json"))
+    if index_is_position(source.head()):
+        read_lines(source, draft, _line_with_position)
+    else:
+        read_lines(source, draft, _line, add_json_lines, native_lines=NativeLines("json"))
 
 
 def write(history: Paged) -> Iterator[bytes]:
@@ -156,6 +160,10 @@ def _with_extra(fields: dict[str, Any], extra: Map) -> dict[str, Any]:
 
 def _line(line: bytes, number: int, draft: PartialHistory) -> None:
     add_object(decode_object(line), number, draft)
+
+
+def _line_with_position(line: bytes, number: int, draft: PartialHistory) -> None:
+    add_object(with_position(decode_object(line), number, draft), number, draft)
 
 
 def add_object(fields: dict[str, Any], line: int, draft: PartialHistory) -> None:

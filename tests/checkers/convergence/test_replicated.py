@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
 import pytest
@@ -290,3 +291,17 @@ def test_the_default_check_refers_to_convergence(text: str, final: str) -> None:
 
 def test_the_default_check_refutes_a_list_that_does_not_converge() -> None:
     assert kind_of(assess(history(AB, 'read -> "ab"', 'read -> "ba"')).verdict) == APART
+
+
+@pytest.mark.parametrize(("second_read", "status"), [(["b", "a"], 0), (["a", "b"], 1)])
+def test_a_field_index_that_does_not_number_the_events_is_a_position(upheld, tmp_path, second_read, status):
+    events = []
+    for element in "ab":
+        events += [
+            {"process": 0, "type": kind, "f": "insert", "index": 0, "value": element} for kind in ("invoke", "ok")
+        ]
+    for process, result in enumerate((["b", "a"], second_read)):
+        read = {"process": process, "f": "read", "final": True}
+        events += [{**read, "type": "invoke"}, {**read, "type": "ok", "value": result}]
+    (tmp_path / "list.jsonl").write_text("\n".join(map(json.dumps, events)))
+    assert upheld("check", "list.jsonl", "--consistency", "eventual").status == status
