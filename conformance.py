@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from .claims.conformance.implementation import Implementation
+from .impl.conformance.raft import Join, Leave, RaftNotes
 from .impl.conformance.store import Cas, Delete, Get, KeyValueClient, Put, Redirect, Result
 from .impl.node import MS, SECOND
 
@@ -13,8 +14,11 @@ __all__ = [
     "Delete",
     "Get",
     "Implementation",
+    "Join",
     "KeyValueClient",
+    "Leave",
     "Put",
+    "RaftNotes",
     "Redirect",
     "Result",
 ]

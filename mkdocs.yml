@@ -55,6 +55,7 @@ nav:
       - client.md
       - node.md
       - pytest.md
+      - suites/raft.md
       - counterexamples.md
       - programs.md
       - stress.md

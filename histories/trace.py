@@ -31,6 +31,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "voted": ("term", "candidate"),
     "leads": ("term",),
     "restored": ("term", "voted", "last_index", "snapshot_index"),
+    "log_terms": ("first_index", "terms"),
     "configured": ("index", "members"),
     "compacted": ("index", "term"),
     "installed": ("index", "term"),
@@ -76,6 +77,7 @@ Raft:
 - `restored`: a node starts with data on disk. The facts are its term, its vote (or None), the last index of the
   recovered log, and the last index covered by a snapshot (0 if none). Anything not restored after a crash is lost,
   regardless of earlier notes.
+- `log_terms`: optionally follows `restored`, with the term of each recovered entry.
 - `configured`: the membership that a node uses from now on, and the index of the log entry that defines it (0 for the
   initial membership). An entry takes effect when appended, so this note follows `appended`. A truncation that removes
   the entry is followed by the previous configuration. A starting node notes it after `restored`, or else first.

@@ -34,7 +34,8 @@ class Delays(NamedTuple):
 
 def delays_of(evidence: Evidence) -> Delays:
     """Return the delays that the header of a simulated history records. They are zero for any other history."""
-    recorded: Any = (evidence.history.header.extra or {}).get("delays")
+    extra: Any = evidence.history.header.extra
+    recorded = extra.get("delays") if extra else None
     if not isinstance(recorded, Mapping):
         return Delays()
     return Delays(*(int(recorded.get(name, 0)) for name in Delays._fields))

@@ -10,9 +10,7 @@ from typing import Final
 from ...histories.errors import UsageError, no_such
 from .suite import Suite
 
-MODULES: Final[tuple[str, ...]] = (
-    # add yours here
-)
+MODULES: Final[tuple[str, ...]] = ("raft",)
 """The modules of this package that export `SUITES`, a sequence of suites."""
 
 

@@ -37,6 +37,7 @@ from ...impl.node import MS, SECOND, Invocation, Rng
 from ...specs.maps.raft_log import MAP as RAFT_LOG
 from ...specs.objects.kv import KeyValue
 from ..claim import Claim, Trials
+from ..conformance.raft import RULES
 from ..parameters import LOG_SETTINGS
 from .risks import (
     WRITES,
@@ -144,7 +145,7 @@ def is_write(operation: Operation) -> bool:
 
 GUIDE: Final = "guide, chapter 2, Consensus Algorithms"
 RAFT_PAPER: Final = "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (extended version)"
-BOUND: Final = "20 maximum election timeouts plus one client timeout after the heal"
+BOUND: Final = "20 maximum election timeouts, one client timeout and the delays of the network, after the heal"
 
 _claim: Final = partial(Claim, chapter="consensus")
 
@@ -167,7 +168,8 @@ CLAIMS: Final = (
         statement="Termination: the Raft store decides a value once a majority is up and connected.",
         source=f"{GUIDE}: 'Liveness: eventually, a decision is made'",
         by=trials(Decides(bound=consensus_bound_ns, period=longest_election_ns, asks=is_write)),
-        bound="20 maximum election timeouts plus one client timeout after the first write that follows the heal",
+        bound="20 maximum election timeouts, one client timeout and the delays of the network, after the first write "
+        "that follows the heal",
     ),
     _claim(
         id="consensus.may_not_decide",
@@ -184,7 +186,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.election_safety",
-        statement="Election safety: at most one leader is elected in a term.",
+        statement=RULES["election_safety"].statement,
         source=f"{RAFT_PAPER}, figure 3 and 5.2",
         by=trials(ElectionSafety()),
         antecedent=elections,
@@ -204,7 +206,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.leader_append_only",
-        statement="Leader append-only: a leader never overwrites or deletes entries in its log.",
+        statement=RULES["leader_append_only"].statement,
         source=f"{RAFT_PAPER}, figure 3 and 5.3",
         by=trials(LeaderAppendOnly()),
         antecedent=leader_changes,
@@ -212,8 +214,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.log_matching",
-        statement="Log matching: if two logs have an entry with the same index and term, they are identical up to "
-        "that index.",
+        statement=RULES["log_matching"].statement,
         source=f"{RAFT_PAPER}, figure 3 and 5.3",
         by=trials(LogMatching()),
         antecedent=leader_changes,
@@ -221,7 +222,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.leader_completeness",
-        statement="Leader completeness: a committed entry is in the log of the leader of every later term.",
+        statement=RULES["leader_completeness"].statement,
         source=f"{RAFT_PAPER}, figure 3 and 5.4",
         by=trials(LeaderCompleteness()),
         antecedent=elections_after_commit,
@@ -229,14 +230,14 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.state_machine_safety",
-        statement="State machine safety: no two nodes apply different commands at the same index.",
+        statement=RULES["state_machine_safety"].statement,
         source=f"{RAFT_PAPER}, figure 3 and 5.4.3",
         by=trials(StateMachineSafety()),
         must_kill=("applies-before-commit",),
     ),
     _claim(
         id="raft.apply_in_order",
-        statement="Each node applies entries in index order, without gaps or repeats.",
+        statement=RULES["apply_in_order"].statement,
         source=f"{RAFT_PAPER}, figure 2 and 5.3; not stated in the guide",
         by=trials(AppliesInOrder()),
         must_kill=("applies-twice",),

@@ -6,6 +6,9 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import Any, Final
 
+from ...checkers.consensus.antecedents import WRITES as WRITES  # noqa: PLC0414  # re-exported
+from ...checkers.consensus.antecedents import elections as elections  # noqa: PLC0414  # re-exported
+from ...checkers.consensus.antecedents import retried_writes as retried_writes  # noqa: PLC0414  # re-exported
 from ...checkers.runs.timeline import Timeline
 from ...histories.event import Operation
 from ...histories.evidence import Evidence
@@ -13,17 +16,11 @@ from ...histories.trace import Note
 from ...histories.values import identity
 from ..parameters import client_timeout_ns, setting
 
-WRITES: Final = frozenset({"put", "delete", "cas"})
 DISRUPTIVE_FAULTS: Final = frozenset({"loss", "delay", "partition", "crash"})
 """Transient faults during which a membership change counts as tested."""
 
 
 # --- antecedents
-
-
-def elections(evidence: Evidence) -> int:
-    """Count the successful elections after the first."""
-    return max(0, len(evidence.trace.of_kind("leads")) - 1)
 
 
 def leader_changes(evidence: Evidence) -> int:
@@ -58,11 +55,6 @@ def writes_to_followers(evidence: Evidence) -> int:
     ]
     elected = [(note.time, note.node) for note in evidence.trace.of_kind("leads")]
     return sum(node != next((leader for at, leader in reversed(elected) if at <= time), node) for time, node in sent)
-
-
-def retried_writes(evidence: Evidence) -> int:
-    """Count the retries of writes by clients."""
-    return sum(event.process == "retries" and event.action in WRITES for event in evidence.history.nemesis())
 
 
 def changes_under_faults(evidence: Evidence) -> int:

@@ -121,18 +121,18 @@ class KeyValueClient:
 
     def _send(self, invocation: Invocation, out: ClientOutbox) -> None:
         out.cancel_timer("pause")
-        out.send(self._target, _request(self._msg_id, invocation))
+        out.send(self._target, self.request(self._msg_id, invocation))
         if self._retries_writes or invocation.action == "get":
             out.set_timer("silence", self._retry_ns)
 
-
-def _request(msg_id: int, invocation: Invocation) -> Request:
-    key = str(invocation.key)
-    match invocation.action, invocation.argument:
-        case "get", _:
-            return Get(msg_id, key)
-        case "put", value:
-            return Put(msg_id, key, value)
-        case "cas", (expected, value):
-            return Cas(msg_id, key, expected, value)
-    return Delete(msg_id, key)
+    def request(self, msg_id: int, invocation: Invocation) -> Request:
+        """Return the message for an operation."""
+        key = str(invocation.key)
+        match invocation.action, invocation.argument:
+            case "get", _:
+                return Get(msg_id, key)
+            case "put", value:
+                return Put(msg_id, key, value)
+            case "cas", (expected, value):
+                return Cas(msg_id, key, expected, value)
+        return Delete(msg_id, key)

@@ -1,0 +1,118 @@
+"""The node side of the Raft suite: its notes, and the protocol for membership changes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Protocol
+
+import msgspec
+
+from ..node import Context, Invocation, NodeId, Request, Value
+from .store import KeyValueClient
+
+__all__ = ["Join", "Leave", "MembershipClient", "RaftNotes"]
+
+
+class NoteSink(Protocol):
+    """Anything that records notes, such as an `Outbox`."""
+
+    def note(self, kind: str, /, *facts: Value) -> None:
+        """Record an event in the trace."""
+        ...
+
+
+class RaftNotes:
+    """The notes of the white-box tier, as in `RaftNotes(out).leads(term)`.
+
+    Log indices start at 1. Record a change of durable state directly after the sync that makes it durable.
+    """
+
+    __slots__ = ("_out",)
+
+    def __init__(self, out: NoteSink) -> None:
+        self._out = out
+
+    def restored(self, term: int, voted_for: NodeId | None, log_terms: Iterable[int], snapshot_index: int = 0) -> None:
+        """Record what the node read from its disk. Call it first in `on_start`, even if the disk is empty.
+
+        Args:
+            term: The current term.
+            voted_for: The node that it voted for in that term, or None.
+            log_terms: The term of each log entry after `snapshot_index`, without any placeholder entry.
+            snapshot_index: The last index that the node's snapshot covers, or 0.
+        """
+        terms = tuple(log_terms)
+        if terms and terms[0] < 1:
+            raise ValueError(f"log_terms begins with the term {terms[0]}; leave out the placeholder at index 0")
+        self._out.note("restored", term, voted_for, snapshot_index + len(terms), snapshot_index)
+        self._out.note("log_terms", snapshot_index + 1, terms)
+
+    def voted(self, term: int, candidate: NodeId) -> None:
+        """Record that the node voted for a candidate, which may be itself. A pre-vote is not a vote."""
+        self._out.note("voted", term, candidate)
+
+    def leads(self, term: int) -> None:
+        """Record that the node won the election of `term`."""
+        self._out.note("leads", term)
+
+    def appended(self, index: int, term: int, command: object) -> None:
+        """Record that the node, as leader or follower, stored an entry of `term`. A no-op has the command None.
+
+        If the log had an entry of another term at this index, that entry and all later ones count as deleted.
+        """
+        self._out.note("appended", _checked(index), term, _as_value(command))
+
+    def committed(self, index: int, term: int) -> None:
+        """Record that the node's commit index advanced to `index`, where its log has an entry of `term`."""
+        self._out.note("committed", _checked(index), term)
+
+    def applied(self, index: int, term: int, command: object) -> None:
+        """Record that the node passed the entry of `term` at `index` to its state machine."""
+        self._out.note("applied", _checked(index), term, _as_value(command), None, None)
+
+    def truncated(self, first_index: int) -> None:
+        """Record that the node deleted its entries from `first_index` on. This note is optional."""
+        self._out.note("truncated", _checked(first_index))
+
+    def installed(self, index: int, term: int) -> None:
+        """Record that the node loaded a leader's snapshot, which ends with the entry of `term` at `index`."""
+        self._out.note("installed", _checked(index), term)
+
+    def configured(self, index: int, members: Iterable[NodeId]) -> None:
+        """Record that the node now needs a majority of these members. `index` is that of their entry, or 0."""
+        self._out.note("configured", index, tuple(sorted(members)))
+
+
+def _checked(index: int) -> int:
+    if index < 1:
+        raise ValueError(f"a note has the log index {index}; number the entries from 1, as in the paper")
+    return index
+
+
+def _as_value(command: object) -> Value:
+    """Return a JSON value for a command, which may contain messages and dataclasses."""
+    value: Value = msgspec.to_builtins(command)
+    return value
+
+
+class Join(Request, frozen=True):
+    """A request to add `node` to the cluster. Reply with `Result` once the change is committed, or if it already was."""
+
+    node: NodeId
+
+
+class Leave(Request, frozen=True):
+    """A request to remove `node` from the cluster. It is answered like `Join`."""
+
+    node: NodeId
+
+
+class MembershipClient(KeyValueClient):
+    """The operator that sends `Join` and `Leave`. It repeats a request until it gets a reply."""
+
+    def __init__(self, context: Context) -> None:
+        super().__init__(context, retries_writes=True)
+
+    def request(self, msg_id: int, invocation: Invocation) -> Request:
+        """Return the message for a membership change."""
+        return (Join if invocation.action == "join" else Leave)(msg_id, str(invocation.argument))

@@ -1,0 +1,6 @@
+"""The modules that the tests of the conformance suites share, importable by name."""
+
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).parent))
