@@ -9,6 +9,7 @@ from typing import Any
 
 import paper_raft
 import pytest
+import rpc_raft
 
 from upheld.checkers.verdict import Refuted, Undecided, Verdict
 from upheld.claims.claim import Trials
@@ -73,6 +74,7 @@ CORRECT = {
     "one entry per heartbeat, timeouts of seconds": paper_raft.FRUGAL,
     "notes before syncs, short timeouts": paper_raft.NOTES_EARLY,
     "duplicate detection": paper_raft.EXACTLY_ONCE,
+    "coroutines, read index and snapshots": rpc_raft.RPC,
     "reference": REFERENCE,
     "reference behind the public protocol": TRANSLATED,
 }
