@@ -61,6 +61,9 @@ class Progress(BoundedLiveness):
         if not succeeded:
             reason = "nothing to check: no operation invoked after the heal succeeded, and none waited past the bound"
             return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
+        if heal_ns + bound_ns > timeline.ended_ns and any(outage.recovered is None for outage in outages):
+            reason = "nothing to check: the run ended during an outage, before any operation could miss the bound"
+            return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
         measured = {"bound_ns": bound_ns, "answered": len(succeeded), "took_ns": max(lengths_ns)}
         return Upheld(checker=self.name, method=METHOD, operations=len(required), evidence=measured)
 
