@@ -22,6 +22,7 @@ from .faults.generator import Bounds, FaultGenerator
 from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
 from .randomness import QUANTILES, SeededRng, delays, stream
 from .system import Budget, Stage, System, Variant, Workload
+from .timing import PlanningWorkload
 
 FAULT_PHASE_NS: Final = (2 * SECOND, 4 * SECOND)
 RECOVERY_NS: Final = 2 * SECOND
@@ -101,8 +102,9 @@ def generate_plan(
     permanent_crashes = (
         generator.draw_permanent_crashes() if system.budget.permanent_crashes and "crash" in generator.kinds else ()
     )
-    operations = _draw_operations(implementation.workloads[workload], stage, seed, pinned=system.clients_pinned)
-    return Plan(
+    chosen = implementation.workloads[workload]
+    operations = _draw_operations(chosen, stage, seed, pinned=system.clients_pinned)
+    plan = Plan(
         system=system.name,
         variant=variant,
         mutants=tuple(mutants),
@@ -121,6 +123,7 @@ def generate_plan(
         disks={"*": Disk(sync_ns=rng.logarithmic(20, 5_000) * 1_000)},
         phases=phases,
     )
+    return chosen.adjust(plan, generator.kinds) if isinstance(chosen, PlanningWorkload) else plan
 
 
 # --- the cluster

@@ -24,6 +24,7 @@ from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
 from ..plan import Plan
 from ..system import System
+from ..timing import plan_delays
 from ..world import PlanRunner
 from .checks import check_plan
 from .client_session import ClientSession
@@ -220,6 +221,7 @@ def header_of(plan: Plan) -> Header:
                 "nodes": plan.nodes,
                 "client_timeout_ns": plan.client_timeout_ns,
                 "settings": freeze(plan.settings),
+                "delays": freeze(plan_delays(plan)),
                 **({"front": "one"} if plan.front == "one" else {}),
             }
         ),
