@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from .histories.recorder import record
     from .histories.trace import Note, Trace
     from .histories.values import Map
-    from .impl.node import Context, Error, Invocation, Message, Outcome, Reply, Request, Value
+    from .impl.node import Context, Error, Invocation, Message, Outbox, Outcome, Reply, Request, Value
     from .impl.sequential import SequentialClient, SequentialNode, refusal
     from .specs.model import Call, Model
     from .specs.objects import CasRegister, KeyValue, Register
@@ -81,6 +81,7 @@ __all__ = [
     "NondeterministicRun",
     "Note",
     "Operation",
+    "Outbox",
     "Outcome",
     "Plan",
     "Refuted",
@@ -146,7 +147,7 @@ _MODULES = {
     "histories.recorder": ("record",),
     "histories.trace": ("Note", "Trace"),
     "histories.values": ("Map",),
-    "impl.node": ("Context", "Error", "Invocation", "Message", "Outcome", "Reply", "Request", "Value"),
+    "impl.node": ("Context", "Error", "Invocation", "Message", "Outbox", "Outcome", "Reply", "Request", "Value"),
     "impl.sequential": ("SequentialClient", "SequentialNode", "refusal"),
     "specs.model": ("Call", "Model"),
     "specs.objects": ("CasRegister", "KeyValue", "Register"),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from fnmatch import fnmatchcase
+from functools import partial
 from typing import Final
 
 import msgspec
@@ -54,7 +55,8 @@ def run_suite(
     Args:
         origin: The implementation and the suite, from `loading.suite_origin`.
         options: How to run. `options.runs` is the number of conclusive runs that a claim needs.
-        only: The claims to test, by id, by the last part of the id or by a pattern. Default: all.
+        only: The claims to test, by id, by the last part of the id or by a pattern. Default: all. Each
+            one that is refuted is shrunk; by default only one of each tier is.
         skip: The claims to leave out, named in the same way.
         tier: The only tier to test. With `white-box`, a missing note makes the verdict undecided.
 
@@ -93,7 +95,9 @@ def run_suite(
         )
 
     try:
-        return result(verify(applicable, registry, options))
+        return result(
+            verify(applicable, registry, options, select=None if named else partial(_worth_shrinking, applicable))
+        )
     except Interrupted as stopped:
         raise Interrupted(result(stopped.results)) from None
 
@@ -106,6 +110,17 @@ def _matching(names: Collection[str], claims: Sequence[Claim]) -> set[str]:
             raise no_such("claim", name, ids)
         found |= matches
     return found
+
+
+def _worth_shrinking(claims: Sequence[Claim], refuted: Collection[str]) -> list[str]:
+    """Return the refuted claim about exceptions, and the first refuted claim of each tier, safety before liveness.
+
+    One bug often refutes many claims, and shrinking takes much longer than finding it.
+    """
+    first: dict[str, str] = {}
+    for claim in sorted((each for each in claims if each.id in refuted), key=lambda each: each.kind == "eventually"):
+        first.setdefault(NO_EXCEPTIONS if claim.id.endswith(f".{NO_EXCEPTIONS}") else tier_of(claim), claim.id)
+    return list(first.values())
 
 
 def _rank(row: ClaimResult) -> tuple[int, ...]:

@@ -16,7 +16,7 @@ from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.results_file import open_results_file
 from ..harness.campaigns.run_group import RunGroup
-from ..harness.campaigns.runner import Runner
+from ..harness.campaigns.runner import Runner, SelectFailures
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
 from ..harness.faults import kinds_of
@@ -74,7 +74,12 @@ class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def verify(
-    claims: Sequence[Claim], registry: Registry, options: Options, variants: Sequence[str] = ("reference",)
+    claims: Sequence[Claim],
+    registry: Registry,
+    options: Options,
+    variants: Sequence[str] = ("reference",),
+    *,
+    select: SelectFailures | None = None,
 ) -> list[ClaimResult]:
     """Test each claim on each of the variants that it applies to.
 
@@ -83,6 +88,7 @@ def verify(
         registry: The registry of their systems.
         options: How to run. `options.runs` is the number of conclusive runs that a claim needs.
         variants: Any of `reference`, `as-written`, `as-meant` and `as-stated`.
+        select: Chooses the refuted claims whose failures are shrunk and saved. Default: all.
 
     Returns:
         One result per claim and variant, ordered by claim and then by variant. Results do not depend on the executor,
@@ -111,7 +117,7 @@ def verify(
         runner.run(regressions)
         failed = {(campaign.group.name, claim) for campaign in regressions for claim in campaign.failed}
         campaigns = [_campaign_until_decided(group, failed, options) for group in groups]
-        runner.run(campaigns)
+        runner.run(campaigns, select)
         runner.finish()
     outcomes = Outcomes(
         registry=registry,

@@ -29,7 +29,8 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
         parts += [indented([f"{first.id}: {first.statement}"]), *render_failure(first), Text()]
     for tier in TIERS:
         parts += _tier(tier, result, first)
-    for reason, rows in group_by_reason([row for row in result.claims if row.verdict == "undecided"]).items():
+    undecided = [row for row in result.claims if row.verdict == "undecided" and first is None]
+    for reason, rows in group_by_reason(undecided).items():
         opening, *rest = reason.split("\n")
         parts.append(_line("undecided", f"{format_names(row.id for row in rows)}: {opening}"))
         parts += [indented(rest)] if rest else []
@@ -49,10 +50,14 @@ def _tier(tier: str, result: SuiteResult, shown: ClaimResult | None) -> Iterator
     others = [each for each in result.not_applicable if each.tier == tier]
     if rows or others:
         yield Text(f"{tier} tier", style="bold")
-    for row in rows:
-        if row.verdict == "refuted":
-            detail = "above" if row is shown else replay_command(row) or row.reason
-            yield _line("refuted", f"{row.id}: {detail}", indent=2, is_whole=True)
+    refuted = [row for row in rows if row.verdict == "refuted"]
+    for row in refuted:
+        if row is shown or row.plan:
+            yield _line(
+                "refuted", f"{row.id}: {'above' if row is shown else replay_command(row)}", indent=2, is_whole=True
+            )
+    if unshrunk := [row.id for row in refuted if row is not shown and not row.plan]:
+        yield _line("refuted", f"{', '.join(unshrunk)}: not shrunk; select one with --claim to see why", indent=2)
     if upheld := [row for row in rows if row.verdict == "upheld"]:
         runs = min((row.runs for row in upheld if row.runs and row.kind != "sometimes"), default=0)
         evidence = f" (at least {counted(runs, 'run')} each)" if runs else ""

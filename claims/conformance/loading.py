@@ -45,7 +45,7 @@ def suite_module(origin: str) -> ModuleType:
         raise UsageError(f"no such file or module: {source}")
     target = load_object(f"{source}:{attribute}") if attribute else _only_implementation(suite, source)
     stem = Path(source).stem if source.endswith(".py") else source.rpartition(".")[2]
-    name = ".".join(filter(None, (stem, attribute)))
+    name = "reference" if f"{source}:{attribute}" == suite.reference else ".".join(filter(None, (stem, attribute)))
     system, claims = suite.build(f"{name}-as-{suite.name}", suite.prepare(target))
     module = ModuleType(origin)
     vars(module).update(SYSTEM=system, CLAIMS=with_exception_claim(claims))

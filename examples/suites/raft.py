@@ -5,9 +5,8 @@ As it is, it works only as a cluster of one node. The notes are optional: they e
 
 from __future__ import annotations
 
-from upheld import Context, Message
+from upheld import Context, Message, Outbox
 from upheld.conformance import MS, Get, Implementation, Put, RaftNotes, Redirect, Result
-from upheld.impl.node import Outbox
 
 
 class Entry(Message, frozen=True):

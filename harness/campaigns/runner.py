@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from types import TracebackType
-from typing import Any, Final, Self
+from typing import Any, Final, Self, TypeAlias
 
 import msgspec
 
@@ -34,6 +34,9 @@ SHRUNK_MAX: Final = 5
 
 ANNOUNCED_MAX: Final = 3
 """Maximum number of systems for which a failure is announced before the end."""
+
+SelectFailures: TypeAlias = Callable[[Collection[str]], Iterable[str]]
+"""A function from the ids of the refuted claims to those whose failures are worth shrinking."""
 
 
 class Runner:
@@ -113,10 +116,11 @@ class Runner:
             self.submit(key, partial(_check_determinism, batch), self.options.seed, digests.update, may_be_lost=True)
         return digests
 
-    def run(self, campaigns: Sequence[Campaign]) -> None:
+    def run(self, campaigns: Sequence[Campaign], select: SelectFailures | None = None) -> None:
         """Run until each campaign is over, shrinking the first failure of each claim along the way.
 
-        The first failures of the first few systems are announced immediately.
+        The first failures of the first few systems are announced immediately. With `select`, shrinking waits until the
+        end, and is limited to the claims that it returns when given the refuted ones.
         """
 
         def on_failure(campaign: Campaign, claim: str, kind: str) -> None:
@@ -124,10 +128,15 @@ class Runner:
             if claim in campaign.refuted and len(self._announced) < ANNOUNCED_MAX and system not in self._announced:
                 self._announced.add(system)
                 self._announce(campaign, claim, kind)
-            self._shrink(campaign, claim, kind)
+            if select is None:
+                self._shrink(campaign, claim, kind)
 
         while any(not campaign.is_over for campaign in campaigns) and not self.cut_short:
             self._run_round(campaigns, on_failure)
+        if select is not None:
+            refuted = {claim: campaign for campaign in campaigns for claim in campaign.refuted}
+            for claim in select(refuted.keys()):
+                self._shrink(refuted[claim], claim, next(iter(refuted[claim].tallies[claim].failures)))
 
     def run_until_failure(self, campaigns: Sequence[Campaign]) -> None:
         """Run until each campaign is over or a claim fails, then save and shrink the most specific failure."""
