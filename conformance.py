@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from .claims.conformance.implementation import Implementation
+from .impl.conformance.primary_backup import GetLocal, PrimaryBackupClient, PrimaryBackupNotes
 from .impl.conformance.store import Cas, Delete, Get, KeyValueClient, Put, Redirect, Result
+from .impl.conformance.versions import QuorumNotes, StoreNotes, Version
 from .impl.node import MS, SECOND
 
 __all__ = [
@@ -12,9 +14,15 @@ __all__ = [
     "Cas",
     "Delete",
     "Get",
+    "GetLocal",
     "Implementation",
     "KeyValueClient",
+    "PrimaryBackupClient",
+    "PrimaryBackupNotes",
     "Put",
+    "QuorumNotes",
     "Redirect",
     "Result",
+    "StoreNotes",
+    "Version",
 ]

@@ -48,6 +48,13 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "arrived": ("message",),
     "delivered": ("message",),
     "shown": ("message",),
+    # key-value stores
+    "versioned": ("key", "version", "value"),
+    "stored": ("key", "version", "value"),
+    "recovered": ("versions",),
+    "holds": ("epoch", "sequence", "data"),
+    "persisted": ("sequence",),
+    "confirmed": ("sequence",),
     # fallback copies for when a server does not respond
     "copied": ("key",),
     "recalled": ("key",),
@@ -97,6 +104,8 @@ Chat:
 - `shown`: the message is visible to readers at a node, including its own, from now until the node crashes.
 - A restarting node repeats these three notes verbatim for each message that it recovers from disk. They do not indicate
   a second message.
+
+Key-value stores: see `StoreNotes`, `QuorumNotes` and `PrimaryBackupNotes` in `upheld.conformance`.
 
 Fallback copies:
 

@@ -11,6 +11,9 @@ from ...histories.errors import UsageError, no_such
 from .suite import Suite
 
 MODULES: Final[tuple[str, ...]] = (
+    "linearizable_store",
+    "primary_backup",
+    "quorum",
     # add yours here
 )
 """The modules of this package that export `SUITES`, a sequence of suites."""

@@ -1,0 +1,93 @@
+"""The suite for a linearizable key-value store, whatever its algorithm."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from ...harness.system import System, Workload
+from ...impl.conformance.store import KeyValueClient
+from .implementation import Implementation
+from .stores.availability import Available, after_heal, check_gives_up_availability, lasting_fault
+from .stores.common import (
+    CAS_FEATURE,
+    DELETE_FEATURE,
+    LASTING,
+    RANDOM,
+    ClaimFactory,
+    actions_of,
+    check_linearizable,
+    store_system,
+)
+from .stores.reads import check_durable_writes, check_valid_reads
+from .stores.versions import OneValuePerVersion, VersionsFollowRealTime, VersionsIncrease
+from .stores.workloads import LastingFault, RandomOperations
+from .suite import Suite, SuiteClaim, needs_feature
+
+
+def build(name: str, implementation: Implementation) -> tuple[System, Sequence[SuiteClaim]]:
+    """Return the system of the implementation and the claims about it."""
+    workloads: dict[str, Workload] = {
+        RANDOM: RandomOperations(actions=actions_of(implementation)),
+        LASTING: LastingFault(),
+    }
+    system = store_system(name, implementation, client=KeyValueClient, workloads=workloads, sizes=(3, 4, 5))
+    claims = ClaimFactory("store", system)
+    return system, (
+        claims.safety("valid_reads", "A read returns only a value that was written to its key.", check_valid_reads),
+        claims.safety("durable", "No acknowledged write is lost.", check_durable_writes),
+        claims.safety("linearizable", "The store is linearizable under partitions and crashes.", check_linearizable),
+        claims.safety(
+            "gives_up_availability",
+            "During a partition, the store gives up availability and keeps consistency: it is CP.",
+            check_gives_up_availability,
+            workload=LASTING,
+            faults="partition",
+        ),
+        claims.liveness(
+            "available_after_heal", "After the heal, the store serves writes and reads.", Available(period=after_heal)
+        ),
+        claims.liveness(
+            "available_with_majority",
+            "During a partition, the side with a majority of the nodes serves writes and reads.",
+            Available(period=lasting_fault),
+            workload=LASTING,
+            faults="partition",
+            unless=needs_feature(implementation, "majority-available")
+            or ("" if max(system.sizes) > 2 else "add a cluster of at least 3 nodes to `sizes`"),
+        ),
+        claims.safety(
+            "one_value_per_version",
+            "All nodes agree on the value of each version of a key.",
+            OneValuePerVersion("versioned"),
+            notes=("versioned",),
+        ),
+        claims.safety(
+            "versions_increase",
+            "The version of a key never decreases on a running node.",
+            VersionsIncrease(),
+            notes=("versioned",),
+        ),
+        claims.safety(
+            "version_order",
+            "A write gets a higher version than the writes that were acknowledged before it began.",
+            VersionsFollowRealTime("versioned"),
+            notes=("versioned",),
+        ),
+    )
+
+
+SUITES: Final = (
+    Suite(
+        name="linearizable-store",
+        summary="a linearizable key-value store under partitions and crashes",
+        page="linearizable-store",
+        reference="upheld.claims.cap.linearizable_store:REFERENCE",
+        build=build,
+        features={
+            **DELETE_FEATURE,
+            **CAS_FEATURE,
+            "majority-available": "A connected majority of the nodes keeps serving during a partition.",
+        },
+    ),
+)

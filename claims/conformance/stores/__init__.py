@@ -1,0 +1,1 @@
+"""The workloads and checkers that the suites for key-value stores share."""

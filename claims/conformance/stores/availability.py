@@ -1,0 +1,169 @@
+"""Checkers for availability after the heal and during a lasting fault, and for the CAP experiment."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Final, NamedTuple, TypeAlias
+
+from ....checkers.linearizability import Linearizable
+from ....checkers.runs.notes import milliseconds
+from ....checkers.runs.timeline import FOREVER, Timeline
+from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
+from ....histories.event import Kind, Operation
+from ....histories.evidence import Evidence
+from ....specs.objects.kv import KeyValue
+from .operations import anomaly_from_operations, asked_node
+from .timing import recovery_ns, settings_of
+
+ATTEMPTS: Final = 3
+"""The number of attempts that must all fail before a node counts as unavailable."""
+
+NO_LASTING_FAULT: Final = (
+    "the run has no lasting partition or crash; that needs at least 2 nodes and one of these faults"
+)
+
+
+class StablePeriod(NamedTuple):
+    """A period in which no fault begins or ends.
+
+    Attributes:
+        begin_ns: The start of the period.
+        end_ns: The end of the period.
+        sides: The sets of live nodes that can communicate, each with the clients that a partition confines to it.
+        cause: The event that began the period, as a noun phrase.
+    """
+
+    begin_ns: int
+    end_ns: int
+    sides: tuple[tuple[str, ...], ...]
+    cause: str
+
+    def operations(self, node: str, evidence: Evidence, *, after_ns: int = 0) -> list[Operation]:
+        """Return the operations within the period that were sent to the node by a client that can reach it."""
+        elsewhere = {name for side in self.sides if node not in side for name in side}
+        return [
+            each
+            for each in evidence.history.operations
+            if self.begin_ns + after_ns <= (each.invoked_ns or 0)
+            and (each.completed_ns or FOREVER) < self.end_ns
+            and asked_node(each, evidence.history) == node
+            and f"c{each.session}" not in elsewhere
+        ]
+
+
+def after_heal(evidence: Evidence) -> StablePeriod | None:
+    """Return the period from the heal on, or None if the run ended before it."""
+    timeline = Timeline(evidence)
+    live = tuple(node for node in evidence.trace.nodes if node not in timeline.permanently_crashed)
+    return None if timeline.heal_ns is None else StablePeriod(timeline.heal_ns, FOREVER, (live,), "the heal")
+
+
+def lasting_fault(evidence: Evidence) -> StablePeriod | None:
+    """Return the period of the run's fault, or None unless it has just one, which is a crash or has two sides."""
+    faults = Timeline(evidence).faults
+    if len({(fault.kind, fault.time) for fault in faults}) != 1:
+        return None
+    targets: list[Any] = [fault.target for fault in faults]
+    if faults[0].kind == "crash":
+        live = tuple(node for node in evidence.trace.nodes if node not in targets)
+        return StablePeriod(*faults[0].time, (live,), f"the crash of {', '.join(targets)}")
+    if faults[0].kind != "partition" or not isinstance(targets[0], tuple) or len(targets[0]) != 2:
+        return None
+    sides = " | ".join(" ".join(_nodes(side, evidence)) for side in targets[0])
+    return StablePeriod(*faults[0].time, targets[0], f"the partition {sides}")
+
+
+def _nodes(side: Sequence[str], evidence: Evidence) -> list[str]:
+    return [name for name in side if name in evidence.trace.nodes]
+
+
+Suffices: TypeAlias = Callable[[int, str, Evidence], bool]
+"""Returns whether this many connected nodes must be able to serve this action."""
+
+
+def is_majority(connected: int, _action: str, evidence: Evidence) -> bool:
+    """Return whether the connected nodes are a majority."""
+    return 2 * connected > len(evidence.trace.nodes)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Available:
+    """Checks that enough connected nodes serve puts and gets, once they have had `recovery_ns` to recover.
+
+    Attributes:
+        period: Finds the period to check.
+        suffices: Selects the sides that must serve an action.
+        at_every_node: Whether each node of such a side must serve or redirect. Otherwise one node is enough.
+    """
+
+    period: Callable[[Evidence], StablePeriod | None]
+    suffices: Suffices = is_majority
+    at_every_node: bool = False
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        """Return Refuted if `ATTEMPTS` attempts at each node that could have served an action all failed."""
+        period, bound_ns = self.period(evidence), recovery_ns(settings_of(evidence))
+        if period is None:
+            reason = NO_LASTING_FAULT if self.period is lasting_fault else "the run ended before the heal"
+            return Undecided(reason, is_vacuous=True, checker="available")
+        served, anomaly = 0, None
+        for action, nodes in self._obligations(period, evidence):
+            attempts = [
+                [each for each in period.operations(node, evidence, after_ns=bound_ns) if each.action == action]
+                for node in nodes
+            ]
+            successes = sum(each.outcome is Kind.OK for at_node in attempts for each in at_node)
+            served += successes
+            if anomaly is None and not successes and all(len(at_node) >= ATTEMPTS for at_node in attempts):
+                anomaly = anomaly_from_operations(
+                    "unavailable",
+                    f"No {action} sent to {', '.join(nodes)} succeeded, even {milliseconds(bound_ns)} after {period.cause}.",
+                    [at_node[-1] for at_node in attempts],
+                    f"The last of {ATTEMPTS} or more attempts at each node is shown. If the nodes only need more time, "
+                    "list their timeouts in `settings`, or set `recovery_ns`.",
+                )
+        vacuous = "" if served else "no request went to enough connected nodes after they had time to recover"
+        return conclude(
+            anomaly, vacuous=vacuous, checker="available", operations=served, evidence={"bound_ns": bound_ns}
+        )
+
+    def _obligations(self, period: StablePeriod, evidence: Evidence) -> Iterator[tuple[str, list[str]]]:
+        """Yield each action with nodes of which at least one must serve it."""
+        for side in period.sides:
+            nodes = _nodes(side, evidence)
+            for action in ("put", "get"):
+                if nodes and self.suffices(len(nodes), action, evidence):
+                    yield from ((action, group) for group in ([[n] for n in nodes] if self.at_every_node else [nodes]))
+
+
+def check_gives_up_availability(evidence: Evidence) -> Verdict:
+    """Check that a store gives up availability, not consistency, when clients use both sides of a partition.
+
+    It cannot keep both (Gilbert and Lynch, "Brewer's conjecture and the feasibility of consistent, available,
+    partition-tolerant web services", 2002, theorem 1). A run counts only if the store accepted a write before the
+    partition, and then left a request without a successful response.
+    """
+    period = lasting_fault(evidence)
+    if period is None or len(period.sides) != 2:
+        return Undecided(NO_LASTING_FAULT, is_vacuous=True, checker="cap")
+    verdict = Linearizable(KeyValue()).check(evidence.history)
+    if isinstance(verdict, Refuted):
+        headline = f"During {period.cause}, the store gave up consistency: it is not CP."
+        found = verdict.anomaly
+        return replace(
+            verdict, anomaly=Anomaly("gave-up-consistency", (headline, *found.explanation), found.operations)
+        )
+    if isinstance(verdict, Undecided):
+        return verdict
+    requests = [each for node in evidence.trace.nodes for each in period.operations(node, evidence)]
+    unserved = sum(each.outcome is not Kind.OK for each in requests)
+    has_worked = any(
+        each.action == "put" and each.outcome is Kind.OK and (each.completed_ns or 0) < period.begin_ns
+        for each in evidence.history.operations
+    )
+    if not has_worked or not unserved:
+        reason = "the partition hindered no request" if has_worked else "no write succeeded before the partition"
+        return Undecided(reason, is_vacuous=True, checker="cap")
+    counts = {"class": "CP", "requests": len(requests), "unserved": unserved}
+    return Upheld(checker="cap", method="CP: it gave up availability", operations=len(requests), evidence=counts)

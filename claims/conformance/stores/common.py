@@ -1,0 +1,130 @@
+"""The system, the features and the claims that the store suites have in common."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from typing import Any, Final
+
+from ....checkers.linearizability import Linearizable
+from ....checkers.verdict import RunChecker, Verdict
+from ....harness.system import Budget, ClientFactory, System, Workload
+from ....histories.errors import UsageError
+from ....histories.evidence import Evidence
+from ....impl.node import MS
+from ....specs.objects.kv import KeyValue
+from ...claim import Trials
+from ...parameters import LOG_SETTINGS
+from ..implementation import Implementation
+from ..suite import SuiteClaim, system_of
+from .operations import LOCAL_READ
+
+BUDGET: Final = Budget(
+    faults=frozenset({"loss", "duplication", "delay", "reordering", "partition", "crash", "crash-loop", "pause"})
+)
+RUNS: Final = 150
+
+RAFT_SETTINGS: Final = {
+    **LOG_SETTINGS,
+    "election_min_ns": 150 * MS,
+    "election_max_ns": 300 * MS,
+    "heartbeat_ns": 75 * MS,
+    "batch_max": 64,
+    "window": 8,
+    "pre_vote": True,
+    "check_quorum": True,
+}
+"""The settings of the references that are built on Raft."""
+
+RANDOM: Final = "key-value"
+LASTING: Final = "lasting-fault"
+"""The names of the workloads `RandomOperations` and `LastingFault`."""
+
+DELETE_FEATURE: Final = {"delete": "The nodes serve `Delete`."}
+CAS_FEATURE: Final = {"cas": "The nodes serve `Cas`."}
+
+BOUND: Final = "`recovery_ns`, by default 20 times the longest timeout, plus the delays that outlast the faults"
+
+
+def actions_of(implementation: Implementation) -> tuple[str, ...]:
+    """Return the actions of the client protocol that the implementation supports."""
+    return ("get", "put", *(action for action in ("delete", "cas") if action in implementation.features))
+
+
+def store_system(
+    name: str,
+    implementation: Implementation,
+    *,
+    client: ClientFactory,
+    workloads: Mapping[str, Workload],
+    sizes: tuple[int, ...],
+    settings: Mapping[str, Any] | None = None,
+) -> System:
+    """Return the system of a store. Operations that have not started by the heal are dropped.
+
+    Raises:
+        UsageError: The implementation has an operator.
+    """
+    if implementation.operator is not None:
+        raise UsageError("the store suites do not change the membership; remove `operator` from the implementation")
+    system = system_of(
+        name,
+        implementation,
+        client=client,
+        workloads=workloads,
+        settings=settings or {},
+        budget=BUDGET,
+        sizes=sizes,
+        runs=RUNS,
+        duplicates_requests=False,
+    )
+    return replace(system, variants={"reference": replace(system.variants["reference"], drops_late=True)})
+
+
+def check_linearizable(evidence: Evidence) -> Verdict:
+    """Check that the operations other than local reads are linearizable."""
+    return Linearizable(KeyValue()).check(evidence.history.filter(lambda event: event.action != LOCAL_READ))
+
+
+@dataclass(frozen=True)
+class ClaimFactory:
+    """Creates the claims of a suite about one system.
+
+    Attributes:
+        prefix: The first part of the claims' ids.
+        system: The system under test.
+    """
+
+    prefix: str
+    system: System
+
+    def safety(  # the fields of a claim
+        self,
+        name: str,
+        statement: str,
+        checker: RunChecker,
+        *,
+        notes: tuple[str, ...] = (),
+        unless: str = "",
+        workload: str = RANDOM,
+        faults: str = "storm",
+    ) -> SuiteClaim:
+        """Return a safety claim. `unless` is the reason why it does not apply, if there is one."""
+        return SuiteClaim(
+            id=f"{self.prefix}.{name}",
+            statement=statement,
+            by=Trials(checker, system=self.system.name, workload=workload, faults=faults),
+            notes=notes,
+            not_applicable=unless or (self._cannot_last(faults) if workload == LASTING else ""),
+        )
+
+    def liveness(self, name: str, statement: str, checker: RunChecker, **options: Any) -> SuiteClaim:
+        """Return a liveness claim. The options are those of `safety`."""
+        return replace(self.safety(name, statement, checker, **options), kind="eventually", bound=BOUND)
+
+    def _cannot_last(self, faults: str) -> str:
+        """Return why the system cannot have a lasting fault of these kinds, or "" if it can."""
+        budget, kinds = self.system.budget, faults.split(",")
+        if not any(kind in budget.faults and (kind != "crash" or budget.crashed_max != "none") for kind in kinds):
+            return f"allow the fault {' or '.join(kinds)} in `budget`"
+        return "" if max(self.system.sizes) > 1 else "add a cluster of several nodes to `sizes`"

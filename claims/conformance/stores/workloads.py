@@ -1,0 +1,161 @@
+"""The two kinds of run of a store suite: random faults followed by a recovery, and one lasting fault."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import count
+from typing import Any, Final, Literal
+
+from msgspec.structs import replace
+
+from ....harness.plan import Fault, Phases, Plan, PlannedOperation
+from ....harness.randomness import SeededRng, stream
+from ....harness.system import Stage
+from ....harness.workloads import GetsAndPuts, operation
+from ....impl.node import Rng
+from .availability import ATTEMPTS
+from .operations import LOCAL_READ
+from .timing import fit_to_timeouts, longest_timeout_ns, recovery_ns
+
+LANES: Final = 3
+"""The number of clients that share the operations of one planned client, so that a timeout holds up few of them."""
+
+BURSTS: Final = (0, 0, 8, 20)
+"""The number of bursts in which a run's operations start together, or 0 to leave them spread out."""
+
+ROUND_TIMEOUTS: Final = 6
+"""The time for one round of final reads, in multiples of the longest timeout."""
+
+FIRST_PROBE_VALUE: Final = 1001
+"""Larger than the values of the random operations, so that all written values are unique."""
+
+Defaults = Callable[[Plan], Mapping[str, Any]]
+"""Returns the defaults of the settings that depend on the plan."""
+
+
+def _no_defaults(_: Plan) -> Mapping[str, Any]:
+    return {}
+
+
+def _prepare(plan: Plan, defaults: Defaults) -> Plan:
+    return fit_to_timeouts(replace(plan, settings={**defaults(plan), **plan.settings}))
+
+
+def _probes(plan: Plan, clients: Mapping[str, int], at_ns: int, values: Iterator[int]) -> Iterator[PlannedOperation]:
+    """Yield the writes and reads that test availability. Each node gets its own key and start, to avoid contention."""
+    for number, (node, client) in enumerate(clients.items()):
+        start_ns = at_ns + number * plan.client_timeout_ns // len(clients)
+        for action in ("put", "get") * ATTEMPTS:
+            yield operation(client, start_ns, action, f"probe{number + 1}", values, node)
+
+
+@dataclass(frozen=True, kw_only=True)
+class RandomOperations:
+    """Random operations under random faults, and a test of the recovery.
+
+    Once the store has had time to recover, each key is read twice through each node. Writes resume only after that,
+    because they would hide a replica that catches up only when there is a new write.
+
+    Attributes:
+        actions: The actions of the store, out of get, put, delete, cas and `LOCAL_READ`.
+        waits_for_start: Whether the operations begin only after the store has had time to start.
+        defaults: The settings that depend on the plan.
+    """
+
+    actions: tuple[str, ...]
+    waits_for_start: bool = False
+    defaults: Defaults = _no_defaults
+    minimum: Mapping[str, int] = field(default_factory=lambda: {"get": 1, "put": 1})
+
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+        """Return the operations of the fault phase."""
+        always = tuple(action for action in self.actions if action in {"get", "put", LOCAL_READ})
+        planned = GetsAndPuts(actions=self.actions, always=always, keys_max=3, after_heal=0).operations(stage, rng)
+        bursts = rng.choice(BURSTS)
+        step_ns = stage.heal_ns // bursts if bursts else 1
+        return [
+            replace(
+                each,
+                client=each.client + number % LANES * stage.clients,
+                at_ns=max(stage.begin_ns, each.at_ns - each.at_ns % step_ns),
+            )
+            for number, each in enumerate(planned)
+            if each.at_ns < stage.heal_ns
+        ]
+
+    def adjust(self, plan: Plan, _kinds: Sequence[str], /) -> Plan:
+        """Fit the plan to the timeouts, and add the final reads and the probes."""
+        plan = _prepare(plan, self.defaults)
+        start_ns = recovery_ns(plan.settings) if self.waits_for_start else 0
+        planned = [replace(each, at_ns=start_ns + each.at_ns) for each in plan.operations]
+        heal_ns = start_ns + plan.phases.heal_ns
+        final_ns = heal_ns + plan.client_timeout_ns + recovery_ns(plan.settings) + 1
+        round_ns = ROUND_TIMEOUTS * longest_timeout_ns(plan.settings)
+        live = [node for node in plan.node_ids if node not in plan.forsaken]
+        clients = dict(zip(live, count(1 + max((each.client for each in planned), default=0)), strict=False))
+        last_actions = ("get", LOCAL_READ) if LOCAL_READ in self.actions else ("get",)
+        reads = [
+            PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, node=node)
+            for at_ns, actions in ((final_ns, ("get",)), (final_ns + round_ns, last_actions))
+            for action in actions
+            for key in dict.fromkeys(each.key for each in planned)
+            for node, client in clients.items()
+        ]
+        probes = list(_probes(plan, clients, final_ns + 2 * round_ns, count(FIRST_PROBE_VALUE)))
+        end_ns = final_ns + 2 * round_ns + (2 + (len(reads) + len(probes)) // len(clients)) * plan.client_timeout_ns
+        return replace(plan, operations=(*planned, *reads, *probes), phases=Phases(heal_ns, heal_ns, final_ns, end_ns))
+
+
+@dataclass(frozen=True, kw_only=True)
+class LastingFault:
+    """One partition or crash that lasts much longer than a recovery, with a client next to each node.
+
+    Every client writes a shared key before the fault. It writes and then reads that key right after the fault begins,
+    and again once the store has had time to recover. Then it probes the availability of its node.
+
+    Attributes:
+        crashes: How many nodes a crash may take down.
+        defaults: The settings that depend on the plan.
+    """
+
+    crashes: Literal["one", "minority", "any"] = "one"
+    defaults: Defaults = _no_defaults
+    minimum: Mapping[str, int] = field(default_factory=dict)
+
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:  # noqa: ARG002  # the Workload protocol
+        """Return no operations. They depend on the fault, so `adjust` plans them."""
+        return ()
+
+    def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
+        """Replace the faults and the operations of the plan."""
+        plan = _prepare(replace(plan, faults=(), forsaken=()), self.defaults)
+        rng = SeededRng(stream(plan.seed, "lasting fault"))
+        clients, values = dict(zip(plan.node_ids, count(), strict=False)), count(1)
+        timeout_ns, bound_ns = plan.client_timeout_ns, recovery_ns(plan.settings)
+        step_ns = timeout_ns + timeout_ns // 4
+        fault_ns = bound_ns // 2 + step_ns
+        recovered_ns = fault_ns + max(bound_ns, 2 * step_ns) + 1
+        steps = [(fault_ns - step_ns, "put")]
+        steps += [step for at_ns in (fault_ns + 1, recovered_ns) for step in ((at_ns, "put"), (at_ns + step_ns, "get"))]
+        planned = [
+            operation(clients[node], at_ns + turn * timeout_ns // (4 * plan.nodes), action, "x", values, node)
+            for at_ns, action in steps
+            for turn, node in enumerate(rng.shuffled(plan.node_ids))
+        ]
+        planned += _probes(plan, clients, recovered_ns + 2 * step_ns, values)
+        end_ns = recovered_ns + 2 * step_ns + (2 * ATTEMPTS + 1) * timeout_ns
+        possible = [kind for kind in kinds if kind in {"partition", "crash"} and plan.nodes > 1]
+        faults = (self._draw_fault(rng.choice(possible), clients, fault_ns, rng),) if possible else ()
+        return replace(plan, operations=tuple(planned), faults=faults, phases=Phases(end_ns, end_ns, end_ns, end_ns))
+
+    def _draw_fault(self, kind: str, clients: Mapping[str, int], at_ns: int, rng: SeededRng) -> Fault:
+        nodes = rng.shuffled(list(clients))
+        count_max = {"one": 1, "minority": max(1, (len(nodes) - 1) // 2), "any": len(nodes) - 1}
+        size = rng.between(1, count_max[self.crashes if kind == "crash" else "any"])
+        if kind == "crash":
+            return Fault(fault=kind, at_ns=at_ns, nodes=tuple(sorted(nodes[:size])))
+        sides = (sorted(nodes[:size]), sorted(nodes[size:]))
+        return Fault(
+            fault=kind, at_ns=at_ns, sides=tuple((*side, *(f"c{clients[node]}" for node in side)) for side in sides)
+        )

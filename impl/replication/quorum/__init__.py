@@ -1,0 +1,1 @@
+"""A leaderless key-value store with read and write quorums."""
