@@ -66,6 +66,10 @@ nav:
       - faults.md
       - campaigns.md
       - extending.md
+  - Conformance suites:
+      - suites/linearizable-store.md
+      - suites/primary-backup.md
+      - suites/quorum-store.md
   - Background:
       - verdicts.md
       - limits.md

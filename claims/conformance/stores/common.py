@@ -22,7 +22,7 @@ from .operations import LOCAL_READ
 BUDGET: Final = Budget(
     faults=frozenset({"loss", "duplication", "delay", "reordering", "partition", "crash", "crash-loop", "pause"})
 )
-RUNS: Final = 150
+RUNS: Final = 120
 
 RAFT_SETTINGS: Final = {
     **LOG_SETTINGS,

@@ -19,7 +19,7 @@ from ....impl.node import MS
 LONGEST_TIMEOUT_MIN_NS: Final = 300 * MS
 RECOVERY_TIMEOUTS: Final = 20
 CLIENT_TIMEOUTS: Final = 3
-"""The default recovery bound and the least default client timeout, in multiples of the longest timeout."""
+"""The default recovery bound and the default client timeout, in multiples of the longest timeout."""
 
 DELAY_MIN_NS: Final = MS // 2
 """The least delay of a message. Consecutive operations therefore get different timestamps, even in milliseconds."""
@@ -27,8 +27,8 @@ DELAY_MAX_NS: Final = 10 * MS
 DELAYS_PER_TIMEOUT: Final = 5
 SYNCS_PER_DELAY: Final = 5
 
-SUITE_SETTINGS: Final = frozenset({"client_timeout_ns", "recovery_ns", "retry_ns"})
-"""The durations that configure the suite and its client, not the nodes."""
+SUITE_SETTINGS: Final = frozenset({"client_timeout_ns", "recovery_ns"})
+"""The durations that configure the suite, not the nodes."""
 
 
 def _timeouts_ns(settings: Mapping[str, Any]) -> list[int]:
@@ -57,7 +57,7 @@ def recovery_ns(settings: Mapping[str, Any]) -> int:
 
 
 def fit_to_timeouts(plan: Plan) -> Plan:
-    """Return the plan with its schedule, delays, client timeout and `recovery_ns` fitted to the nodes' timeouts."""
+    """Return the plan with its schedule, delays, client timeouts and `recovery_ns` fitted to the nodes' timeouts."""
     settings = plan.settings
     longest_ns = longest_timeout_ns(settings)
     plan = scale_schedule(plan, longest_ns / LONGEST_TIMEOUT_MIN_NS)
@@ -68,10 +68,11 @@ def fit_to_timeouts(plan: Plan) -> Plan:
     min_ns, mean_ns = (each * max_ns // link.delay.max_ns for each in (link.delay.min_ns, link.delay.mean_ns))
     mean_ns = mean_ns and max(mean_ns, max_ns // 4)
     delay = replace(link.delay, min_ns=max(DELAY_MIN_NS, min_ns), max_ns=max_ns, mean_ns=mean_ns)
+    bound_ns = recovery_ns(settings) + plan_delays(plan)["lingering_ns"]
     return replace(
         plan,
         links={"*": replace(link, delay=delay)},
         disks={"*": replace(disk, sync_ns=min(disk.sync_ns, limit_ns // SYNCS_PER_DELAY))},
         client_timeout_ns=int(settings.get("client_timeout_ns") or CLIENT_TIMEOUTS * longest_ns),
-        settings={**settings, "recovery_ns": recovery_ns(settings) + plan_delays(plan)["lingering_ns"]},
+        settings={"retry_ns": longest_ns, **settings, "recovery_ns": bound_ns},
     )

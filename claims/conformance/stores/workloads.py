@@ -13,9 +13,9 @@ from ....harness.plan import Fault, Phases, Plan, PlannedOperation
 from ....harness.randomness import SeededRng, stream
 from ....harness.system import Stage
 from ....harness.workloads import GetsAndPuts, operation
-from ....impl.node import Rng
+from ....impl.node import MS, Rng
 from .availability import ATTEMPTS
-from .operations import LOCAL_READ
+from .operations import LOCAL_READ, READS
 from .timing import fit_to_timeouts, longest_timeout_ns, recovery_ns
 
 LANES: Final = 3
@@ -23,6 +23,12 @@ LANES: Final = 3
 
 BURSTS: Final = (0, 0, 8, 20)
 """The number of bursts in which a run's operations start together, or 0 to leave them spread out."""
+
+REREADS: Final = (0, 8)
+"""The number of consecutive reads that accompany every other write of a run. They may see it half done."""
+
+JITTER: Final = Fault(fault="delay", at_ns=0, rate=0.2, amount_ns=250 * MS)
+"""A fault that every other run gets. It delays some messages by longer than a whole operation takes."""
 
 ROUND_TIMEOUTS: Final = 6
 """The time for one round of final reads, in multiples of the longest timeout."""
@@ -74,18 +80,20 @@ class RandomOperations:
         planned = GetsAndPuts(actions=self.actions, always=always, keys_max=3, after_heal=0).operations(stage, rng)
         bursts = rng.choice(BURSTS)
         step_ns = stage.heal_ns // bursts if bursts else 1
-        return [
-            replace(
-                each,
-                client=each.client + number % LANES * stage.clients,
-                at_ns=max(stage.begin_ns, each.at_ns - each.at_ns % step_ns),
-            )
-            for number, each in enumerate(planned)
-            if each.at_ns < stage.heal_ns
-        ]
+        rereads, result = rng.choice(REREADS), []
+        for number, each in enumerate(each for each in planned if each.at_ns < stage.heal_ns):
+            client = each.client + number % LANES * stage.clients
+            moved = replace(each, client=client, at_ns=max(stage.begin_ns, each.at_ns - each.at_ns % step_ns))
+            result.append(moved)
+            if each.action not in READS and rng.below(2):
+                reader = replace(moved, client=client + LANES * stage.clients, action="get", argument=None)
+                result += [replace(reader, node=rng.choice(stage.nodes)) for _ in range(rereads)]
+        return result
 
-    def adjust(self, plan: Plan, _kinds: Sequence[str], /) -> Plan:
+    def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
         """Fit the plan to the timeouts, and add the final reads and the probes."""
+        if JITTER.fault in kinds and SeededRng(stream(plan.seed, "jitter")).happens(1, 2):
+            plan = replace(plan, faults=(JITTER, *plan.faults))
         plan = _prepare(plan, self.defaults)
         start_ns = recovery_ns(plan.settings) if self.waits_for_start else 0
         planned = [replace(each, at_ns=start_ns + each.at_ns) for each in plan.operations]
