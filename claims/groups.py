@@ -9,9 +9,12 @@ from pathlib import Path
 from typing import Any, Final
 
 from ..checkers.verdict import Verdict
+from ..harness.campaigns.checking import require_verdict
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import Property, RunGroup
+from ..harness.guards.user_code import blaming
 from ..harness.plan import Plan, read_plan
+from ..harness.simulator.checks import check_definition
 from ..harness.system import System
 from .claim import Claim, Examination, Trials
 from .registry import Registry, load
@@ -41,6 +44,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
     origins = tuple((registry.origin_of_claim(claim), claim) for claim in claims)
     loader = partial(_load_group, origin, origins, tuple(options.mutants))
     system, properties = loader()
+    check_definition(system, options.variant)
     return RunGroup(
         system=system,
         properties=properties,
@@ -86,7 +90,9 @@ def examine(origin: str, name: str, variant: str, mutants: Sequence[str], _seed:
     """Return the verdict of an `Examination`. Runs in a worker."""
     by = claim_at(origin, name).by
     assert isinstance(by, Examination), f"{name} must be an examination"
-    return by.examine(variant, mutants)
+    with blaming(f"the examination of {name}", "it is called with a variant's name and the names of its mutants"):
+        verdict = by.examine(variant, mutants)
+    return require_verdict(verdict, f"the examination of {name}")
 
 
 def corpus_groups(groups: Sequence[RunGroup]) -> Iterator[RunGroup]:
