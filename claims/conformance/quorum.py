@@ -103,6 +103,9 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
         UsageError: N, R or W is invalid.
     """
     settings, ranges = implementation.settings, implementation.ranges
+    for upper in "NRW":
+        if upper in {*settings, *ranges} and upper.lower() not in {*settings, *ranges}:
+            raise UsageError(f"write the setting `{upper}` in lower case, as `{upper.lower()}`")
     if "n" in ranges or ("n" not in settings and {"r", "w"} & {*settings, *ranges}):
         raise UsageError("`r` and `w` need a fixed number of replicas; set `n` in `settings`, or leave out all three")
     sizes, no_overlap = tuple[int, ...]((3, 4, 5)), ""

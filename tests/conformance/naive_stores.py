@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+from msgspec import structs
+
 from upheld.conformance import (
     MS,
     SECOND,
@@ -398,6 +400,11 @@ class IgnoresEpochsOfStates(StateShipper):
         return bool(state.sequence > self.state.sequence)
 
 
+class AcceptsOldStates(StateShipper):
+    def is_newer(self, state: State) -> bool:
+        return bool(state.epoch >= self.state.epoch)
+
+
 class TakesOverAnyEpoch(StateShipper):
     def suspect(self, out: Outbox) -> None:
         PrimaryBackupNotes(out).leads(self.epoch + 1)
@@ -410,6 +417,126 @@ LOSSY_FAILOVER = Implementation(
     features=["failover", "backup-reads"],
     mutants=mutants_in(globals(), StateShipper, exclude=[StateShipper]),
 )
+
+
+# --- a synchronous pair with an arbiter, in which the primary may continue alone
+
+
+class View(Message, frozen=True):
+    epoch: int = 1
+    primary: str = "n1"
+    backup: str | None = None
+
+
+class Ping(Message, frozen=True):
+    synced_epoch: int
+
+
+class Copied(Message, frozen=True):
+    epoch: int
+    sequence: int
+
+
+class Arbiter:
+    def __init__(self, context: Context) -> None:
+        self.context, self.view, self.is_synced = context, View(), False
+        self.heard: dict[str | None, int] = {}
+
+    def on_start(self, out: Outbox) -> None:
+        pass
+
+    def on_message(self, sender: str, ping: Any, out: Outbox) -> None:
+        now, view = self.context.clock.monotonic_ns(), self.view
+        self.heard[sender] = now
+        self.is_synced |= sender == view.primary and ping.synced_epoch == view.epoch
+        other = view.backup if sender == view.primary else view.primary
+        is_silent = other is not None and now - self.heard.get(other, 0) > self.context.settings["suspect_ns"]
+        if view.backup is None and sender != view.primary:
+            self.view, self.is_synced = View(view.epoch + 1, view.primary, sender), False
+        elif is_silent and (sender == view.primary or self.may_promote()):
+            self.view, self.is_synced = View(view.epoch + 1, sender), False
+        out.send(sender, self.view)
+
+    def may_promote(self) -> bool:
+        return self.is_synced
+
+
+class HastyArbiter(Arbiter):
+    def may_promote(self) -> bool:
+        return True
+
+
+class PairNode(StateShipper):
+    """Every request, even a read, takes a sequence number and waits for the backup."""
+
+    def __init__(self, context: Context) -> None:
+        super().__init__(context)
+        self.view, self.synced_epoch = context.stored.get("view", View(0, "")), 0
+        self.waiting: list[tuple[int, str, Result]] = []
+
+    def on_start(self, out: Outbox) -> None:
+        self.note(out)
+        self.on_timer("tick", out)
+
+    def on_timer(self, name: str, out: Outbox) -> None:
+        out.set_timer(name, self.context.settings["beat_ns"])
+        out.send("arbiter", Ping(self.synced_epoch))
+        self.replicate(out)
+
+    def replicate(self, out: Outbox) -> None:
+        if self.view.primary == self.context.id and self.view.backup:
+            out.send(self.view.backup, structs.replace(self.state, epoch=self.view.epoch))
+        elif self.view.primary == self.context.id:
+            self.release(self.state.sequence, out)
+
+    def release(self, sequence: int, out: Outbox) -> None:
+        while self.waiting and self.waiting[0][0] <= sequence:
+            PrimaryBackupNotes(out).confirmed(self.waiting[0][0])
+            out.send(*self.waiting.pop(0)[1:])
+
+    def on_message(self, sender: str, message: Any, out: Outbox) -> None:
+        data = dict(self.state.data)
+        match message:
+            case View() if message.epoch > self.view.epoch:
+                self.view, self.waiting = message, []
+                out.store("view", message)
+                out.sync()
+                if message.primary == self.context.id:
+                    PrimaryBackupNotes(out).leads(message.epoch)
+            case State() if message.epoch == self.view.epoch:
+                if self.is_newer(message):
+                    self.save(message, out)
+                out.send(sender, Copied(message.epoch, message.sequence))
+            case Copied() if message.epoch == self.view.epoch:
+                self.synced_epoch = message.epoch
+                self.release(message.sequence, out)
+            case GetLocal():
+                out.send(sender, Result(message.msg_id, data.get(message.key)))
+            case Request() if self.view.primary != self.context.id:
+                out.send(sender, Error(message.msg_id, Error.TEMPORARILY_UNAVAILABLE))
+            case Get() | Put():
+                data[message.key], result = effect(message, data.get(message.key))
+                self.save(State(self.view.epoch, self.view.epoch, self.state.sequence + 1, tuple(data.items())), out)
+                self.waiting.append((self.state.sequence, sender, Result(message.msg_id, result)))
+                self.replicate(out)
+
+
+PAIR = Implementation(
+    PairNode,
+    services={"arbiter": Arbiter},
+    settings={"beat_ns": 50 * MS, "suspect_ns": 150 * MS, "copies": 1},
+    features=["synchronous", "failover", "backup-reads"],
+    sizes=(2,),
+)
+HASTY_PAIR = replace(PAIR, services={"arbiter": HastyArbiter})
+
+
+# --- a store that refuses everything
+
+
+class Refuser(SequentialNode):
+    async def handle(self, sender: str, message: Any) -> None:
+        self.out.send(sender, Error(message.msg_id, Error.TEMPORARILY_UNAVAILABLE))
 
 
 # --- a store like Dynamo: wall-clock timestamps, a preference list and read repair

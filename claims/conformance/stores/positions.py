@@ -105,14 +105,17 @@ class PersistedSurvives(SafetyProperty):
     def _begin(self) -> None:
         self._last: dict[str, Note] = {}
         self._epochs: set[int] = set()
+        self._may_roll_back = False
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Compare the persisted position with the node's previous one."""
         if note.kind == "leads":
+            has_writes = any(number(each, "sequence") for each in self._last.values())
+            self._may_roll_back |= has_writes and number(note, "term") not in self._epochs
             self._epochs.add(number(note, "term"))
             return None
         previous, self._last[note.node] = self._last.get(note.node), note
-        if previous is None or len(self._epochs) > 1:
+        if previous is None or self._may_roll_back:
             return None
         self.checked += 1
         if number(note, "sequence") >= number(previous, "sequence"):
