@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from ...checkers.runs.timeline import Timeline
+from ...checkers.verdict import Undecided, Verdict
 from ...harness.system import System, Workload
 from ...histories.errors import UsageError
 from ...histories.evidence import Evidence
@@ -68,6 +70,13 @@ def _any_survivor(_connected: int, _action: str, _evidence: Evidence) -> bool:
     return True
 
 
+def _check_linearizable_without_faults(evidence: Evidence) -> Verdict:
+    """Check linearizability, unless the user's choice of faults has replaced that of the claim."""
+    if Timeline(evidence).faults:
+        return Undecided("the claim is only about runs without faults", is_vacuous=True, checker="linearizability")
+    return check_linearizable(evidence)
+
+
 def _black_box(claims: ClaimFactory, implementation: Implementation) -> Sequence[SuiteClaim]:
     features = implementation.features
     may_lose = MAY_LOSE_WRITES if "failover" in features and "synchronous" not in features else ""
@@ -81,7 +90,7 @@ def _black_box(claims: ClaimFactory, implementation: Implementation) -> Sequence
         claims.safety(
             "linearizable",
             f"Writes and reads at the primary are linearizable{' as long as there are no faults' if may_lose else ''}.",
-            check_linearizable,
+            _check_linearizable_without_faults if may_lose else check_linearizable,
             workload=CALM if may_lose else RANDOM,
             faults="calm" if may_lose else "storm",
         ),

@@ -200,3 +200,10 @@ def test_a_run_without_the_lasting_fault_proves_nothing() -> None:
     ).evidence
     verdicts = [claim.by.checker(evidence) for claim in module.CLAIMS if claim.by.workload == "lasting-fault"]
     assert [isinstance(verdict, Undecided) and verdict.is_vacuous for verdict in verdicts] == [True, True]
+
+
+def test_a_store_that_may_lose_writes_need_not_be_linearizable_under_chosen_faults() -> None:
+    module = suite_module(origin(BACKUP, "LOSSY_FAILOVER"))
+    by = next(claim.by for claim in module.CLAIMS if claim.id.endswith(".linearizable"))
+    plan = generate_plan(module.SYSTEM, workload=by.workload, profile="partition", seed=0)
+    assert by.checker(run_plan(plan, module.SYSTEM).evidence).is_vacuous

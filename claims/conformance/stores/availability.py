@@ -70,7 +70,7 @@ def lasting_fault(evidence: Evidence) -> StablePeriod | None:
         return StablePeriod(*faults[0].time, (live,), f"the crash of {', '.join(targets)}")
     if faults[0].kind != "partition" or not isinstance(targets[0], tuple) or len(targets[0]) != 2:
         return None
-    sides = " | ".join(" ".join(_nodes(side, evidence)) for side in targets[0])
+    sides = " | ".join(" ".join(_nodes(side, evidence)) or "the rest" for side in targets[0])
     return StablePeriod(*faults[0].time, targets[0], f"the partition {sides}")
 
 

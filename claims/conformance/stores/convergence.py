@@ -92,13 +92,11 @@ def check_backups_converge(evidence: Evidence) -> Verdict:
             last[note.node] = note
     notes = [note for note in last.values() if note.kind == "holds" and settled.since_ns]
     differing = next((note for note in notes if identity(note.fact("data")) != identity(notes[0].fact("data"))), None)
-    anomaly = differing and anomaly_from_notes(
-        "diverged",
-        f"{settled.description}, {notes[0].node} and {differing.node} still have different data:",
-        notes[0],
-        differing,
-        because="A backup must catch up even if there are no new writes.",
-    )
+    anomaly = None
+    if differing is not None:
+        headline = f"{settled.description}, {notes[0].node} and {differing.node} still have different data:"
+        rule = "A backup must catch up even if there are no new writes."
+        anomaly = anomaly_from_notes("diverged", headline, notes[0], differing, because=rule)
     is_compared = len(notes) >= max(1, min(2, len(settled.nodes)))
     return conclude(anomaly, vacuous="" if is_compared else NOT_SETTLED, checker="backups-converge")
 

@@ -41,6 +41,10 @@ def written_value(write: Operation) -> Value:
     return value
 
 
+def _later_invoked(one: Operation, other: Operation) -> Operation:
+    return one if one.began > other.began else other
+
+
 class Writes:
     """An index of the writes of a history. It leaves out a cas that reported a mismatch."""
 
@@ -55,7 +59,7 @@ class Writes:
         self._latest: dict[Value, list[Operation]] = {}
         for key, writes in self._acknowledged.items():
             writes.sort(key=acknowledged_at)
-            self._latest[key] = list(accumulate(writes, lambda one, other: one if one.began > other.began else other))
+            self._latest[key] = list(accumulate(writes, _later_invoked))
 
     def sources(self, read: Operation) -> list[Operation]:
         """Return the writes of the read's result that were invoked before it completed, whatever their outcome."""

@@ -16,7 +16,7 @@ from .operations import LOCAL_READ, READS, Writes, acknowledged_at, anomaly_from
 
 
 def _result(read: Operation) -> str:
-    return to_json(read.result)  # type: ignore[arg-type]  # a successful read has a result
+    return to_json(read.result)
 
 
 def check_valid_reads(evidence: Evidence) -> Verdict:
