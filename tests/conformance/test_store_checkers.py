@@ -81,6 +81,7 @@ def trace(*rows: tuple[Any, ...]) -> Trace:
 
 
 STORED = "n1", "stored", "x", 2, 20
+ROLLBACK = ("n1", "persisted", 2), ("n1", "persisted", 1)
 CRASH = "n1", "crash", "fault"
 HOLDS_1, HOLDS_2 = ("n1", "holds", 1, 1, {"x": 1}), ("n1", "holds", 1, 2, {"x": 2})
 
@@ -99,6 +100,9 @@ HOLDS_1, HOLDS_2 = ("n1", "holds", 1, 1, {"x": 1}), ("n1", "holds", 1, 2, {"x": 
         (PositionsAdvance, [HOLDS_2, HOLDS_1], "goes-back"),
         (PositionsAdvance, [HOLDS_1, HOLDS_2, ("n2", "leads", 2), HOLDS_1], "ok"),
         (PersistedSurvives, [("n1", "persisted", 2), CRASH, ("n1", "persisted", 1)], "persisted-lost"),
+        (PersistedSurvives, [("n1", "leads", 1), ("n1", "leads", 2), *ROLLBACK], "persisted-lost"),
+        (PersistedSurvives, [("n1", "leads", 1), ("n2", "leads", 2), *ROLLBACK], "vacuous"),
+        (PersistedSurvives, [("n1", "leads", 1), CRASH, ("n1", "leads", 2), *ROLLBACK], "vacuous"),
     ],
 )
 def test_notes(checker: Any, rows: Any, expected: str) -> None:

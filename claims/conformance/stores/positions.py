@@ -96,23 +96,31 @@ class PositionsAdvance(SafetyProperty):
 
 
 class PersistedSurvives(SafetyProperty):
-    """What a node has persisted stays on its disk, as long as there has been no failover that could roll it back."""
+    """What a node has persisted stays on its disk, as long as there has been no failover that could roll it back.
+
+    A new epoch is a failover unless the primary of the previous one begins it, without having crashed in between.
+    """
 
     name = "persisted-survives"
     required_notes = ("persisted",)
-    observed_notes = frozenset({"persisted", "leads"})
+    observed_notes = frozenset({"persisted", "leads", "crash"})
 
     def _begin(self) -> None:
         self._last: dict[str, Note] = {}
-        self._epochs: set[int] = set()
+        self._epoch: int | None = None
+        self._primary = ""
         self._may_roll_back = False
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Compare the persisted position with the node's previous one."""
+        if note.kind == "crash":
+            self._primary = "" if note.node == self._primary else self._primary
+            return None
         if note.kind == "leads":
-            has_writes = any(number(each, "sequence") for each in self._last.values())
-            self._may_roll_back |= has_writes and number(note, "term") not in self._epochs
-            self._epochs.add(number(note, "term"))
+            epoch = number(note, "term")
+            has_begun = self._epoch is not None or any(number(each, "sequence") for each in self._last.values())
+            self._may_roll_back |= has_begun and epoch != self._epoch and note.node != self._primary
+            self._epoch, self._primary = epoch, note.node
             return None
         previous, self._last[note.node] = self._last.get(note.node), note
         if previous is None or self._may_roll_back:
