@@ -115,7 +115,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
     may_all_crash = (implementation.budget or BUDGET).crashed_max == "all"
     workloads: dict[str, Workload] = {
         RANDOM: RandomOperations(actions=actions_of(implementation), defaults=_quorums_of),
-        LASTING: LastingFault(crashes="any" if may_all_crash else "minority", defaults=_quorums_of),
+        LASTING: LastingFault(crashes="any" if may_all_crash else "minority", favors_one=True, defaults=_quorums_of),
     }
     system = store_system(name, implementation, client=KeyValueClient, workloads=workloads, sizes=sizes)
     claims = ClaimFactory("quorum", system)

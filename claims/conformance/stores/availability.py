@@ -154,7 +154,7 @@ def check_gives_up_availability(evidence: Evidence) -> Verdict:
         return replace(
             verdict, anomaly=Anomaly("gave-up-consistency", (headline, *found.explanation), found.operations)
         )
-    if isinstance(verdict, Undecided):
+    if isinstance(verdict, Undecided) and not verdict.is_vacuous:  # a CP store may serve no read at all
         return verdict
     requests = [each for node in evidence.trace.nodes for each in period.operations(node, evidence)]
     unserved = sum(each.outcome is not Kind.OK for each in requests)

@@ -124,10 +124,12 @@ class LastingFault:
 
     Attributes:
         crashes: How many nodes a crash may take down.
+        favors_one: Whether at least half of the faults affect only one node, which leaves a quorum for most keys.
         defaults: The settings that depend on the plan.
     """
 
     crashes: Literal["one", "minority", "any"] = "one"
+    favors_one: bool = False
     defaults: Defaults = _no_defaults
     minimum: Mapping[str, int] = field(default_factory=dict)
 
@@ -161,6 +163,7 @@ class LastingFault:
         nodes = rng.shuffled(list(clients))
         count_max = {"one": 1, "minority": max(1, (len(nodes) - 1) // 2), "any": len(nodes) - 1}
         size = rng.between(1, count_max[self.crashes if kind == "crash" else "any"])
+        size = 1 if self.favors_one and rng.happens(1, 2) else size
         if kind == "crash":
             return Fault(fault=kind, at_ns=at_ns, nodes=tuple(sorted(nodes[:size])))
         sides = (sorted(nodes[:size]), sorted(nodes[size:]))
