@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from .claims.conformance.implementation import Implementation
 from .impl.conformance.primary_backup import GetLocal, PrimaryBackupClient, PrimaryBackupNotes
+from .impl.conformance.raft import Join, Leave, RaftNotes
 from .impl.conformance.store import Cas, Delete, Get, KeyValueClient, Put, Redirect, Result
 from .impl.conformance.versions import QuorumNotes, StoreNotes, Version
 from .impl.node import MS, SECOND
@@ -16,11 +17,14 @@ __all__ = [
     "Get",
     "GetLocal",
     "Implementation",
+    "Join",
     "KeyValueClient",
+    "Leave",
     "PrimaryBackupClient",
     "PrimaryBackupNotes",
     "Put",
     "QuorumNotes",
+    "RaftNotes",
     "Redirect",
     "Result",
     "StoreNotes",

@@ -31,6 +31,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "voted": ("term", "candidate"),
     "leads": ("term",),
     "restored": ("term", "voted", "last_index", "snapshot_index"),
+    "log_terms": ("first_index", "terms"),
     "configured": ("index", "members"),
     "compacted": ("index", "term"),
     "installed": ("index", "term"),
@@ -75,6 +76,10 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "updated": ("update", "action", "key", "argument", "timestamp"),
     "merged": ("updates",),
     "state": ("digest", "fields"),
+    # CRDT libraries behind an adapter
+    "edited": ("update", "action", "key", "argument"),
+    "received": ("updates", "maybe"),
+    "value": ("value",),
 }
 """The names of each note kind's facts. A test checks the notes of every system against this table.
 
@@ -83,6 +88,7 @@ Raft:
 - `restored`: a node starts with data on disk. The facts are its term, its vote (or None), the last index of the
   recovered log, and the last index covered by a snapshot (0 if none). Anything not restored after a crash is lost,
   regardless of earlier notes.
+- `log_terms`: optionally follows `restored`, with the term of each recovered entry.
 - `configured`: the membership that a node uses from now on, and the index of the log entry that defines it (0 for the
   initial membership). An entry takes effect when appended, so this note follows `appended`. A truncation that removes
   the entry is followed by the previous configuration. A starting node notes it after `restored`, or else first.
@@ -138,6 +144,14 @@ Replicated data types:
   merging another state. IDs may be repeated, and a restarting replica lists those that it recovered.
 - `state`: the current state, as a digest that is equal for equal states (a small state may be its own digest), and any
   named fields for display. The field `value` is what a read returns.
+
+CRDT libraries behind an adapter:
+
+- `edited`: the replica applied a request locally, as the update with this unique ID. It is not durable yet.
+- `received`: the IDs of the updates given to the replica, singly or inside a state or a delta, and of those that may
+  have been inside. IDs may be repeated, and a restarting replica lists those in its saved data, including its own. The
+  library may hold an update back until its dependencies arrive.
+- `value`: what a read returns, after each start, edit and receipt.
 """
 
 

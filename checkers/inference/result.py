@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...histories.coverage import CoverageEntry
 from ...histories.history import History
 from ...specs.model import Model
 from ..verdict import Checker
+
+if TYPE_CHECKING:
+    from ..convergence.edits import Edits
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -24,6 +27,8 @@ class InferenceResult:
         coverage: Each decision, and each part of the input that the interpretation used or set aside.
         problem: Why the history cannot be checked and what to do, or "". A problem makes the verdict undecided.
         is_register_history: Whether it only reads and writes registers, as the weaker consistency models require.
+        is_replicated: Whether it is a list or map that was recognized as a replicated one, which has no model.
+        edits: The plausible readings of the edits of a list, if it was interpreted for convergence.
     """
 
     history: History
@@ -34,6 +39,8 @@ class InferenceResult:
     coverage: tuple[CoverageEntry, ...] = ()
     problem: str = ""
     is_register_history: bool = False
+    is_replicated: bool = False
+    edits: tuple[Edits, ...] = ()
 
     @property
     def is_ambiguous(self) -> bool:

@@ -10,12 +10,7 @@ from typing import Final
 from ...histories.errors import UsageError, no_such
 from .suite import Suite
 
-MODULES: Final[tuple[str, ...]] = (
-    "linearizable_store",
-    "primary_backup",
-    "quorum",
-    # add yours here
-)
+MODULES: Final[tuple[str, ...]] = ("raft", "linearizable_store", "primary_backup", "quorum")
 """The modules of this package that export `SUITES`, a sequence of suites."""
 
 
