@@ -109,7 +109,7 @@ class KeyValueClient:
             raise TypeError(f"{sender} replied with {type(message).__name__}; expected Result, Redirect or Error")
 
     def _follow(self, node: NodeId | None, invocation: Invocation, out: ClientOutbox) -> None:
-        if not self._retries_writes:
+        if not self._retries_writes and invocation.action != "get":
             self._msg_id += 1  # a duplicate of this redirect must not apply to the next attempt
         self._redirects += 1
         if node is None or node == self._target or self._redirects > len(self._nodes):
