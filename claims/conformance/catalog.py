@@ -11,7 +11,8 @@ from ...histories.errors import UsageError, no_such
 from .suite import Suite
 
 MODULES: Final[tuple[str, ...]] = (
-    # add yours here
+    "broadcast",
+    "paxos",
 )
 """The modules of this package that export `SUITES`, a sequence of suites."""
 

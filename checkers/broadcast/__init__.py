@@ -1,0 +1,1 @@
+"""Properties of causal broadcast, from what clients saw and from the notes of nodes."""

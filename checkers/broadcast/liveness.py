@@ -1,0 +1,98 @@
+"""Bounded liveness of a broadcast, checked on the operations of the final phase.
+
+The final phase usually begins long before the deadline. If it finds everything in place, the run is upheld. Otherwise
+the checker asks for a longer run, in which the final phase begins after the deadline.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import ClassVar
+
+from ...histories.event import Kind, Operation
+from ...histories.evidence import Evidence
+from ...histories.values import Value, to_json
+from ..runs.deadline import Bound, nanoseconds
+from ..runs.notes import milliseconds
+from ..runs.timeline import Timeline
+from ..verdict import Anomaly, Refuted, Undecided, Verdict, conclude
+from .reads import broadcasts, explain, reads, texts_of
+
+
+@dataclass(frozen=True, kw_only=True)
+class _FinalCheck:
+    """The base class of the checkers that examine the final phase.
+
+    Attributes:
+        bound: The time that nodes get after the quiet phase begins.
+        final_phase: An upper bound on the length of the final phase.
+    """
+
+    name: ClassVar[str]
+
+    bound: Bound
+    final_phase: Bound
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        """Check the run. A violation refutes only if the final phase began after the deadline."""
+        timeline = Timeline(evidence)
+        quiet_ns, final_ns = timeline.begin_ns("quiet"), timeline.begin_ns("final")
+        if quiet_ns is None or final_ns is None:
+            return Undecided("nothing to check: the run has no final phase", is_vacuous=True, checker=self.name)
+        final = [
+            operation
+            for operation in evidence.history.operations
+            if (operation.invoked_ns or 0) >= final_ns and not timeline.is_dead(operation.node or "")
+        ]
+        deadline_ns = quiet_ns + nanoseconds(self.bound, evidence)
+        waited = f"The final phase began {milliseconds(final_ns - (timeline.heal_ns or 0))} after all faults had ended."
+        found = self.examine(evidence, final, waited)
+        if not isinstance(found, Anomaly):
+            return conclude(vacuous=found, checker=self.name, operations=len(evidence.history.operations))
+        if final_ns >= deadline_ns:
+            return Refuted(found, checker=self.name)
+        until_ns = deadline_ns + nanoseconds(self.final_phase, evidence)
+        return Undecided("the run ended before the deadline", until_ns=until_ns, checker=self.name)
+
+    def examine(self, evidence: Evidence, final: list[Operation], waited: str) -> Anomaly | str:
+        """Return a violation, with the sentence `waited` in its explanation; or why the check is vacuous; or ""."""
+        raise NotImplementedError
+
+
+class DeliveredEverywhere(_FinalCheck):
+    """Checks that each final read returns every message that was acknowledged or that any node delivered."""
+
+    name = "delivered-everywhere"
+
+    def examine(self, evidence: Evidence, final: list[Operation], waited: str) -> Anomaly | str:
+        """Return the first final read that failed or lacks a message."""
+        last = {operation.invocation for operation in final}
+        sent = {text: each for text, each in broadcasts(evidence.history).items() if each.invocation not in last}
+        due: dict[Value, Operation] = {text: each for text, each in sent.items() if each.outcome is Kind.OK}
+        for read in reads(evidence.history):
+            due |= {text: read for text in texts_of(read) if text in sent and text not in due}
+        final_reads = [operation for operation in final if operation.action == "read"]
+        for read in final_reads:
+            if read.outcome is not Kind.OK:
+                return explain("no-answer", f"{read.node} did not answer a read.", [read], waited)
+            delivered = set(texts_of(read))
+            for text, shown_by in due.items():
+                if text not in delivered:
+                    did = "delivered" if shown_by.action == "read" else "acknowledged"
+                    headline = f"{read.node} has not delivered {to_json(text)}, which {shown_by.node} {did}."
+                    return explain("not-delivered", headline, [shown_by, read], waited)
+        return "" if due and final_reads else "nothing to check: no message was due at a final read"
+
+
+class AcceptsBroadcasts(_FinalCheck):
+    """Checks that the broadcasts of the final phase are acknowledged."""
+
+    name = "accepts-broadcasts"
+
+    def examine(self, evidence: Evidence, final: list[Operation], waited: str) -> Anomaly | str:  # noqa: ARG002  # the final operations suffice
+        """Return the first final broadcast that failed or timed out."""
+        sent = [each for each in final if each.action == "broadcast" and each.completion is not None]
+        for operation in sent:
+            if operation.outcome is not Kind.OK:
+                return explain("no-answer", f"{operation.node} did not acknowledge a broadcast.", [operation], waited)
+        return "" if sent else "nothing to check: the final phase has no broadcast"
