@@ -3,12 +3,23 @@
 from __future__ import annotations
 
 from .claims.conformance.implementation import Implementation
+from .impl.conformance.broadcast import Broadcast, BroadcastClient, BroadcastNotes, ReadDelivered
+from .impl.conformance.paxos import Learn, MultiPaxosNotes, PaxosNotes, Propose, ProposerClient
 from .impl.conformance.store import Cas, Delete, Get, KeyValueClient, Put, Redirect, Result
 from .impl.node import MS, SECOND
 
 __all__ = [
     "MS",
     "SECOND",
+    "Broadcast",
+    "BroadcastClient",
+    "BroadcastNotes",
+    "ReadDelivered",
+    "Learn",
+    "MultiPaxosNotes",
+    "PaxosNotes",
+    "Propose",
+    "ProposerClient",
     "Cas",
     "Delete",
     "Get",

@@ -43,6 +43,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "promised": ("ballot", "slot"),
     "accepted": ("slot", "ballot", "value"),
     "decided": ("slot", "value"),
+    "acceptor_started": ("promised", "accepted", "compacted"),
     # chat
     "posted": ("message", "clock", "reply_to", "text"),
     "arrived": ("message",),
@@ -86,8 +87,10 @@ Raft:
 
 Paxos:
 
-- `promised` and `accepted` are noted by acceptors once durable, and `decided` by learners. A ballot is (number, node),
-  compared in that order. Single-decree Paxos uses slot 1. A promise without a slot covers all slots.
+- `promised` and `accepted` are noted by acceptors once durable, and `decided` by learners. A ballot is a number, or a
+  tuple such as (number, node). Single-decree Paxos uses slot 1. A promise without a slot covers all slots.
+- `acceptor_started`: the promises and acceptances with which an acceptor starts, each as (slot, ballot) pairs, and the
+  last slot whose state it has discarded, or None.
 
 Chat:
 

@@ -8,33 +8,45 @@ therefore counts once, and an acceptance that is not repeated before `restored` 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, Final, NamedTuple, TypeAlias
 
 from ...histories.trace import Note
-from ...histories.values import identity, to_json
+from ...histories.values import Value, identity, to_json
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import anomaly_from_notes, malformed_note, number
 from ..verdict import Anomaly
 
-Ballot: TypeAlias = tuple[int, str]
+Ballot: TypeAlias = tuple[Any, ...]
+"""A number, followed by any numbers or names that break ties."""
+
+BALLOT_PARTS: Final = frozenset({int, float, str})
 
 
 def ballot_of(note: Note) -> Ballot:
     """Return the ballot of a note.
 
     Raises:
-        MalformedHistory: The ballot is not a (number, node) pair.
+        MalformedHistory: The ballot is neither a number nor a tuple that starts with one.
     """
     ballot = (note.fact("term"), note.fact("voted") or "") if note.kind == "restored" else note.fact("ballot")
-    match ballot:
-        case (int(count), str(node)) if not isinstance(count, bool):
-            return count, node
-    hint = "Note a ballot as [number, node]; ballots are compared in that order"
-    raise malformed_note(note, "ballot", "is not a [number, node] pair", hint)
+    return as_ballot(ballot, note)
+
+
+def as_ballot(value: Value, note: Note) -> Ballot:
+    """Return a value of a note as a ballot.
+
+    Raises:
+        MalformedHistory: The value is neither a number nor a tuple that starts with one.
+    """
+    parts = value if isinstance(value, tuple) else (value,)
+    if parts and type(parts[0]) in {int, float} and BALLOT_PARTS.issuperset(map(type, parts)):
+        return parts
+    hint = "Note a ballot as a number, or as a tuple such as (number, node), which is compared in that order"
+    raise malformed_note(note, "ballot", "is neither a number nor a tuple that starts with one", hint)
 
 
 def format_ballot(ballot: Ballot) -> str:
-    return f"({ballot[0]}, {ballot[1]})" if ballot[1] else f"({ballot[0]})"
+    return f"({', '.join(str(part) for part in ballot if part != '')})"
 
 
 class _Promise(NamedTuple):
@@ -150,25 +162,34 @@ class OneValuePerBallot(_AcceptanceCounter):
 
 
 class ChosenByQuorum(_AcceptanceCounter):
-    """Checks that each decided value was accepted by a majority at one ballot."""
+    """Checks that each decided value was accepted by a majority at one ballot.
+
+    A node with an `interrupted` note may have voted without noting it, and counts as a voter from then on.
+    """
 
     name = "chosen-by-quorum"
     required_notes = ("decided", "accepted")
+
+    def _begin(self) -> None:
+        super()._begin()
+        self._interrupted: set[str] = set()
 
     def observe(self, note: Note, /) -> Anomaly | None:
         match note.kind:
             case "accepted":
                 self._add(note)
+            case "interrupted":
+                self._interrupted.add(note.node)
             case "decided":
                 return self._decide(note)
         return None
 
     def _decide(self, note: Note) -> Anomaly | None:
-        self.checked += 1
         slot, value = number(note, "slot"), identity(note.fact("value"))
         ballots = self._votes.get(slot, {})
         voters = {ballot: values[value] for ballot, values in ballots.items() if value in values}
-        if any(self._is_majority(each) for each in voters.values()):
+        self.checked += not self._is_majority(self._interrupted)
+        if any(self._is_majority(self._interrupted.union(each)) for each in (*voters.values(), ())):
             return None
         largest_group = max(voters.values(), key=len, default={})
         headline = (

@@ -48,7 +48,7 @@ class BroadcastClient:
         self._msg_id += 1
         self._send(invocation, out)
 
-    def on_timer(self, name: str, out: ClientOutbox, /) -> None:  # noqa: ARG002  # there is only one timer
+    def on_timer(self, _name: str, out: ClientOutbox, /) -> None:
         """Repeat the request."""
         if self._invocation is not None:
             self._send(self._invocation, out)

@@ -203,9 +203,9 @@ def test_stories_quote_the_notes() -> None:
     )
 
 
-@pytest.mark.parametrize("facts", ["7", '["one","n1"]', '[true,"n1"]', "[1]"])
-def test_a_ballot_that_is_no_number_with_a_node_is_no_evidence(facts: str) -> None:
-    with pytest.raises(MalformedHistory, match=r"the ballot is not a \[number, node\] pair"):
+@pytest.mark.parametrize("facts", ["null", '["one","n1"]', '[true,"n1"]', "[]", "[1,[2]]"])
+def test_a_ballot_that_does_not_start_with_a_number_is_no_evidence(facts: str) -> None:
+    with pytest.raises(MalformedHistory, match=r"the ballot is neither a number nor a tuple"):
         PromisesKept().check(trace(f"n1 promised {facts}"))
 
 

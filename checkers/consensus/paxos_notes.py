@@ -1,0 +1,163 @@
+"""Checking the notes of any Paxos implementation, which may record a note earlier or later than the reference does.
+
+A note that precedes its sync describes a write that a crash can still undo. A note that follows its reply is lost if the
+node stops in between. Neither may refute a correct implementation, so the adapters here allow for both.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any, Final, NamedTuple
+
+from ...histories.evidence import Evidence
+from ...histories.trace import Note, Trace
+from ...histories.values import Value
+from ..runs.delays import delays_of
+from ..runs.monitor import SafetyProperty
+from ..runs.notes import anomaly_from_notes, malformed_note, number
+from ..runs.timeline import ActiveFault, Timeline
+from ..verdict import Anomaly, Verdict
+from .paxos import Ballot, as_ballot, ballot_of, format_ballot
+
+VOTES: Final = ("promised", "accepted", "decided")
+
+SYNCS_PER_HANDLER_MAX: Final = 2
+"""How many syncs after a note may pass before its write is durable."""
+
+
+@dataclass(frozen=True)
+class OnSyncedNotes:
+    """An adapter that checks a property without the notes whose writes a crash may have undone."""
+
+    checker: SafetyProperty
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        """Return the checker's verdict on the remaining Paxos notes."""
+        unsynced = set(map(id, _unsynced(evidence)))
+        notes = [note for note in _paxos_notes(evidence.trace) if id(note) not in unsynced]
+        return self.checker.check(Trace(notes, nodes=evidence.trace.nodes))
+
+
+@dataclass(frozen=True)
+class OnPossibleVotes:
+    """An adapter that adds an `interrupted` note wherever a node may have replied without noting it.
+
+    Acceptances come before the decisions of the same instant, because a proposer may note its own vote last.
+    """
+
+    checker: SafetyProperty
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        """Return the checker's verdict."""
+        notes = [note for note in _paxos_notes(evidence.trace) if note.kind in VOTES]
+        notes += [Note(note.time, note.node, "interrupted") for note in evidence.trace.of_kind("crash")]
+        pauses = [fault for fault in Timeline(evidence).faults if fault.kind == "pause"]
+        notes += [Note(fault.time.begin_ns, str(fault.target), "interrupted") for fault in pauses]
+        notes = [note for note in notes if note.node in evidence.trace.nodes]
+        notes.sort(key=lambda note: (note.time, note.kind == "decided"))
+        return self.checker.check(Trace(notes, nodes=evidence.trace.nodes))
+
+
+def _paxos_notes(trace: Trace) -> list[Note]:
+    """Return the Paxos notes of a trace.
+
+    Raises:
+        MalformedHistory: Two ballots cannot be compared.
+    """
+    notes = trace.of_kind(*VOTES, "acceptor_started")
+    is_name: dict[int, bool] = {}
+    for note in {note.fact("ballot"): note for note in notes if note.kind in {"promised", "accepted"}}.values():
+        for place, part in enumerate(ballot_of(note)):
+            if is_name.setdefault(place, isinstance(part, str)) != isinstance(part, str):
+                hint = "Use the same types in all ballots"
+                raise malformed_note(note, "ballot", "cannot be compared with earlier ones", hint)
+    return notes
+
+
+def _unsynced(evidence: Evidence) -> Iterator[Note]:
+    """Yield the notes of each node's last instant before a crash, unless there was time to sync them."""
+    stalls = [fault for fault in Timeline(evidence).faults if fault.kind in {"pause", "slow-node", "disk-slow"}]
+    syncs_ns = SYNCS_PER_HANDLER_MAX * delays_of(evidence).sync_ns
+    latest: dict[str, list[Note]] = {}
+    for note in evidence.trace.of_kind(*VOTES, "crash"):
+        notes = latest.setdefault(note.node, [])
+        if note.kind == "crash":
+            if notes and (note.time - notes[0].time <= syncs_ns or _is_stalled(stalls, notes[0], syncs_ns)):
+                yield from notes
+            notes.clear()
+        else:
+            if notes and notes[0].time < note.time:
+                notes.clear()
+            notes.append(note)
+
+
+def _is_stalled(stalls: Sequence[ActiveFault], note: Note, syncs_ns: int) -> bool:
+    """Return whether a fault may have held up the sync that followed a note. A fault without names affects all nodes."""
+    return any(
+        (fault.target == note.node or not isinstance(fault.target, str))
+        and fault.time.overlaps(note.time, note.time + syncs_ns)
+        for fault in stalls
+    )
+
+
+class _Vote(NamedTuple):
+    ballot: Ballot
+    note: Note
+
+
+class AcceptorsDurable(SafetyProperty):
+    """Checks that an acceptor starts with every promise and acceptance that it noted before, or with higher ones."""
+
+    name = "acceptors-durable"
+    required_notes = ("acceptor_started", "promised", "accepted")
+
+    def _begin(self) -> None:
+        self._votes: dict[str, dict[tuple[str, int | None], _Vote]] = {}
+
+    def observe(self, note: Note, /) -> Anomaly | None:
+        """Record a vote, or compare a starting acceptor with its votes."""
+        votes = self._votes.setdefault(note.node, {})
+        if note.kind in {"promised", "accepted"}:
+            slot = None if len(note.facts) == 1 else number(note, "slot")
+            votes[note.kind, slot] = _Vote(ballot_of(note), note)
+        elif note.kind == "acceptor_started":
+            return self._compare(votes, note)
+        return None
+
+    def _compare(self, votes: dict[tuple[str, int | None], _Vote], started: Note) -> Anomaly | None:
+        state = {kind: _ballots(started, kind) for kind in ("promised", "accepted")}
+        compacted = None if started.fact("compacted") is None else number(started, "compacted")
+        for (kind, slot), vote in votes.items():
+            if compacted is not None and slot is not None and slot <= compacted:
+                continue
+            self.checked += 1
+            kept = [state[kind][key] for key in (slot, None) if key in state[kind]]
+            if kind == "promised":  # an acceptor may store an acceptance in place of a promise
+                kept += [ballot for key, ballot in state["accepted"].items() if slot in {key, None}]
+            if not any(_rank(ballot) >= _rank(vote.ballot) for ballot in kept):
+                return _explain_loss(kind, slot, vote, started)
+        return None
+
+
+def _ballots(started: Note, kind: str) -> dict[Value, Ballot]:
+    """Return the ballots of a starting acceptor by slot. An initial ballot may have None in place of a node."""
+    pairs: Any = started.fact(kind)
+    given = {slot: tuple(filter(_is_set, ballot)) if isinstance(ballot, tuple) else ballot for slot, ballot in pairs}
+    return {slot: as_ballot(ballot, started) for slot, ballot in given.items() if ballot != ()}
+
+
+def _is_set(part: Value) -> bool:
+    return part is not None
+
+
+def _rank(ballot: Ballot) -> list[tuple[bool, Any]]:
+    """Return a sort key under which an initial ballot of any shape can be compared."""
+    return [(isinstance(part, str), part) for part in ballot]
+
+
+def _explain_loss(kind: str, slot: int | None, vote: _Vote, started: Note) -> Anomaly:
+    noun, where = "promise" if kind == "promised" else "acceptance", "" if slot is None else f" in slot {slot}"
+    headline = f"{started.node} restarts without its {noun} of ballot {format_ballot(vote.ballot)}{where}:"
+    rule = f"An acceptor must store and sync its {noun} before it replies, and read it back when it starts."
+    return anomaly_from_notes(f"{noun}-lost", headline, vote.note, started, because=rule)

@@ -1,0 +1,164 @@
+"""The client protocol of the suite for single-decree Paxos, and the notes of both Paxos suites."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import astuple, is_dataclass
+from typing import Any, Final
+
+import msgspec
+
+from ..node import ClientOutbox, Context, Error, Invocation, Message, NodeId, Outbox, Reply, Request, Value
+from .store import RETRY_NS, Redirect, Result
+
+__all__ = ["Learn", "MultiPaxosNotes", "PaxosNotes", "Propose", "ProposerClient"]
+
+DECREE: Final = 1
+"""The slot of single-decree Paxos in notes."""
+
+BACKOFF_MAX: Final = 8
+"""The longest wait of the client before jitter, as a multiple of `retry_ns`."""
+
+
+class Propose(Request, frozen=True):
+    """A request to propose a value, which is never None. The result is the chosen value, which may be another one."""
+
+    value: Value
+
+
+class Learn(Request, frozen=True):
+    """A request for the chosen value. The result is None if the node has not learned it."""
+
+
+class ProposerClient:
+    """The client of this protocol. It repeats a request until it gets a result, because proposing twice is harmless.
+
+    The waits are random and grow from `retry_ns` on, so that nodes that start a ballot for each request make progress.
+    Each attempt goes to the node that the invocation names, or else to the next node.
+    """
+
+    def __init__(self, context: Context) -> None:
+        self._context = context
+        self._retry_ns: int = context.settings.get("retry_ns", RETRY_NS)
+        self._invocation: Invocation | None = None
+        self._msg_id = 0
+        self._attempts = 0
+        self._redirects = 0
+
+    def request(self, msg_id: int, invocation: Invocation) -> Request:
+        """Return the request for an invocation of `propose` or `learn`."""
+        return Propose(msg_id, invocation.argument) if invocation.action == "propose" else Learn(msg_id)
+
+    def on_invoke(self, invocation: Invocation, out: ClientOutbox, /) -> None:
+        """Send the request."""
+        self._invocation, self._msg_id, self._attempts = invocation, self._msg_id + 1, 0
+        self._attempt(invocation, out)
+
+    def on_timer(self, _name: str, out: ClientOutbox, /) -> None:
+        """Repeat the request."""
+        if self._invocation is not None:
+            self._attempt(self._invocation, out)
+
+    def on_message(self, sender: NodeId, message: Message, out: ClientOutbox, /) -> None:
+        """Complete the operation or follow a redirect. After any other reply, wait for the next attempt."""
+        invocation, peers = self._invocation, self._context.peers
+        if invocation is None or not isinstance(message, Reply) or message.in_reply_to != self._msg_id:
+            return
+        if isinstance(message, Result):
+            if message.value is not None or invocation.action == "learn":
+                self._invocation = None
+                out.cancel_timer("silence")
+                out.complete("ok", message.value)
+        elif isinstance(message, Redirect):
+            self._redirects += 1
+            if message.node is not None and self._redirects <= len(peers):
+                out.send(message.node, self.request(self._msg_id, invocation))
+        elif not isinstance(message, Error):
+            raise TypeError(f"{sender} replied with {type(message).__name__}; expected Result, Redirect or Error")
+
+    def _attempt(self, invocation: Invocation, out: ClientOutbox) -> None:
+        peers, wait_ns = self._context.peers, self._retry_ns * min(2**self._attempts, BACKOFF_MAX)
+        out.send(invocation.node or peers[self._attempts % len(peers)], self.request(self._msg_id, invocation))
+        out.set_timer("silence", wait_ns + self._context.rng.below(wait_ns))
+        self._attempts, self._redirects = self._attempts + 1, 0
+
+
+class PaxosNotes:
+    """Records the notes of single-decree Paxos, as in `PaxosNotes(out).promised(ballot)`.
+
+    A ballot is a number, or a tuple that starts with a number, such as `(round, node)`.
+    """
+
+    def __init__(self, out: Outbox) -> None:
+        self._slots = MultiPaxosNotes(out)
+
+    def promised(self, ballot: Any) -> None:
+        """Record that this acceptor promises a ballot. Call it after the sync and before the reply."""
+        self._slots.promised(ballot, DECREE)
+
+    def accepted(self, ballot: Any, value: Any) -> None:
+        """Record that this acceptor accepts a value. Call it after the sync and before the reply."""
+        self._slots.accepted(DECREE, ballot, value)
+
+    def decided(self, value: Any) -> None:
+        """Record that this node learns the chosen value."""
+        self._slots.decided(DECREE, value)
+
+    def started(self, promised: Any, accepted: Any, *, is_final: bool = False) -> None:
+        """Record the state of the acceptor at every start, including the first.
+
+        Args:
+            promised: The highest ballot promised, or None.
+            accepted: The ballot of the accepted value, or None.
+            is_final: Whether the node has replaced this state with the chosen value, and no longer votes.
+        """
+        self._slots.started(promised, {DECREE: accepted}, compacted=DECREE if is_final else None)
+
+
+class MultiPaxosNotes:
+    """Records the notes of Multi-Paxos, as in `MultiPaxosNotes(out).decided(slot, command)`.
+
+    Slots are integers, and ballots are as in `PaxosNotes`. A command is any JSON value, message or dataclass.
+    """
+
+    def __init__(self, out: Outbox) -> None:
+        self._out = out
+
+    def promised(self, ballot: Any, slot: int | None = None) -> None:
+        """Record that this acceptor promises a ballot for one slot, or for all. Call it after the sync."""
+        self._out.note("promised", _ballot(ballot), *(() if slot is None else (slot,)))
+
+    def accepted(self, slot: int, ballot: Any, command: Any) -> None:
+        """Record that this acceptor accepts a command. Call it after the sync and before the reply."""
+        self._out.note("accepted", slot, _ballot(ballot), _plain(command))
+
+    def decided(self, slot: int, command: Any) -> None:
+        """Record that this node learns the chosen command of a slot."""
+        self._out.note("decided", slot, _plain(command))
+
+    def started(self, promised: Any, accepted: Mapping[int, Any], *, compacted: int | None = None) -> None:
+        """Record the state of the acceptor at every start, including the first.
+
+        Args:
+            promised: The highest ballot promised, or None. If promises are per slot, a mapping from slots to ballots.
+            accepted: The ballot of the accepted command in each slot.
+            compacted: The last slot whose acceptor state was discarded because its command is chosen, if any.
+        """
+        promises = promised if isinstance(promised, Mapping) else {None: promised}
+        self._out.note("acceptor_started", _by_slot(promises), _by_slot(accepted), compacted)
+
+
+def _by_slot(ballots: Mapping[Any, Any]) -> Value:
+    return tuple((slot, _ballot(ballot)) for slot, ballot in ballots.items() if ballot is not None)
+
+
+def _ballot(ballot: Any) -> Any:
+    """Return a ballot with its fields as a tuple, if it is a struct or a dataclass."""
+    if isinstance(ballot, msgspec.Struct):
+        return msgspec.structs.astuple(ballot)
+    return astuple(ballot) if is_dataclass(ballot) and not isinstance(ballot, type) else ballot
+
+
+def _plain(value: Any) -> Any:
+    """Return a value with its messages and dataclasses converted to JSON values."""
+    return msgspec.to_builtins(value, enc_hook=lambda each: dict(each) if isinstance(each, Mapping) else vars(each))
