@@ -42,7 +42,8 @@ class _FinalCheck:
         final = [
             operation
             for operation in evidence.history.operations
-            if (operation.invoked_ns or 0) >= final_ns and not timeline.is_dead(operation.node or "")
+            if (operation.invoked_ns or 0) >= final_ns and operation.completion is not None
+            if not timeline.is_dead(operation.node or "")
         ]
         deadline_ns = quiet_ns + nanoseconds(self.bound, evidence)
         waited = f"The final phase began {milliseconds(final_ns - (timeline.heal_ns or 0))} after all faults had ended."
@@ -91,7 +92,7 @@ class AcceptsBroadcasts(_FinalCheck):
 
     def examine(self, evidence: Evidence, final: list[Operation], waited: str) -> Anomaly | str:  # noqa: ARG002  # the final operations suffice
         """Return the first final broadcast that failed or timed out."""
-        sent = [each for each in final if each.action == "broadcast" and each.completion is not None]
+        sent = [each for each in final if each.action == "broadcast"]
         for operation in sent:
             if operation.outcome is not Kind.OK:
                 return explain("no-answer", f"{operation.node} did not acknowledge a broadcast.", [operation], waited)

@@ -6,10 +6,12 @@ add loss and crashes.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final
+
+import msgspec
 
 from ...checkers.broadcast.liveness import AcceptsBroadcasts, DeliveredEverywhere
 from ...checkers.broadcast.notes import OnBroadcastNotes
@@ -18,10 +20,9 @@ from ...checkers.causality.clocks import ClockCondition
 from ...checkers.causality.delivery import CausallyDelivered
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import all_of, on_history
-from ...harness.plan import PlannedOperation
-from ...harness.swarm import END_NS
+from ...harness.plan import Plan, PlannedOperation
 from ...harness.system import Budget, Stage, System
-from ...harness.workloads import Usage, spread
+from ...harness.workloads import spread
 from ...histories.errors import UsageError
 from ...histories.evidence import Evidence
 from ...impl.conformance.broadcast import BroadcastClient
@@ -37,7 +38,7 @@ from .suite import Suite, SuiteClaim, needs_feature, system_of
 FEATURES: Final = {
     "retransmission": "nodes recover lost messages and ignore duplicates; adds loss, duplication and partitions",
     "persistence": "nodes sync a message before they acknowledge, send or return it; adds crashes",
-    "deduplication": "nodes execute a repeated client request once; the client then retries broadcasts",
+    "exactly-once": "nodes execute a repeated client request once; the client then retries broadcasts",
 }
 
 DELAYS: Final = frozenset({"delay", "reordering", "heavy-tail", "bandwidth", "pause", "slow-node"})
@@ -88,14 +89,30 @@ def plan_broadcasts(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     return planned
 
 
+@dataclass(frozen=True)
+class Broadcasts:
+    """The workload of the suite."""
+
+    minimum: Mapping[str, int] = field(default_factory=lambda: {"broadcast": 1, "read": 1})
+
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+        """Return all operations of a run."""
+        return plan_broadcasts(stage, rng)
+
+    def adjust(self, plan: Plan, _kinds: Sequence[str], /) -> Plan:
+        """Let the final phase last until an unanswered operation has timed out."""
+        phases = msgspec.structs.replace(plan.phases, end_ns=plan.phases.final_ns + 2 * plan.client_timeout_ns)
+        return msgspec.structs.replace(plan, phases=phases)
+
+
 def delivery_bound_ns(evidence: Evidence) -> int:
     """Return the time that nodes get to deliver all messages."""
     return DELIVERY_BASE_NS + RETRANSMISSIONS_MAX * setting(evidence, "retransmit_ns")
 
 
 def final_phase_ns(evidence: Evidence) -> int:
-    """Return an upper bound on the length of the final phase."""
-    return END_NS + client_timeout_ns(evidence)
+    """Return the length of the final phase."""
+    return 2 * client_timeout_ns(evidence)
 
 
 def losses(evidence: Evidence) -> int:
@@ -133,12 +150,12 @@ def _needs_faults(implementation: Implementation, faults: frozenset[str], featur
 
 def build(name: str, implementation: Implementation) -> tuple[System, Sequence[SuiteClaim]]:
     """Return the system and the claims for an implementation."""
-    deduplicates = "deduplication" in implementation.features
+    deduplicates = "exactly-once" in implementation.features
     system = system_of(
         name,
         implementation,
         client=partial(BroadcastClient, retries_writes=deduplicates),
-        workloads={"broadcasts": Usage(plan_broadcasts, {"broadcast": 1, "read": 1})},
+        workloads={"broadcasts": Broadcasts()},
         settings=SETTINGS,
         budget=_budget(implementation),
         sizes=(2, 3, 4, 5),
