@@ -43,7 +43,7 @@ class OnSyncedNotes:
 class OnPossibleVotes:
     """An adapter that adds an `interrupted` note wherever a node may have replied without noting it.
 
-    Acceptances come before the decisions of the same instant, because a proposer may note its own vote last.
+    The notes of one instant are put in protocol order, because a proposer may note its own vote last.
     """
 
     checker: SafetyProperty
@@ -55,7 +55,7 @@ class OnPossibleVotes:
         pauses = [fault for fault in Timeline(evidence).faults if fault.kind == "pause"]
         notes += [Note(fault.time.begin_ns, str(fault.target), "interrupted") for fault in pauses]
         notes = [note for note in notes if note.node in evidence.trace.nodes]
-        notes.sort(key=lambda note: (note.time, note.kind == "decided"))
+        notes.sort(key=lambda note: (note.time, VOTES.index(note.kind) if note.kind in VOTES else -1))
         return self.checker.check(Trace(notes, nodes=evidence.trace.nodes))
 
 
@@ -101,6 +101,50 @@ def _is_stalled(stalls: Sequence[ActiveFault], note: Note, syncs_ns: int) -> boo
     )
 
 
+class PromisedByQuorum(SafetyProperty):
+    """Checks that a majority has promised a ballot before it is accepted. The lowest ballot needs no promises.
+
+    A node with an `interrupted` note may have promised without noting it, and counts as a voter from then on.
+    """
+
+    name = "promised-by-quorum"
+    required_notes = ("promised", "accepted")
+
+    def _begin(self) -> None:
+        self._promises: dict[tuple[Ballot, int | None], dict[str, Note]] = {}
+        self._interrupted: set[str] = set()
+        self._lowest: Ballot | None = None
+
+    def observe(self, note: Note, /) -> Anomaly | None:
+        """Record a promise, or count the promises for an acceptance."""
+        if note.kind == "interrupted":
+            self._interrupted.add(note.node)
+        if note.kind not in {"promised", "accepted"}:
+            return None
+        ballot, slot = ballot_of(note), _slot_of(note)
+        self._lowest = min(ballot, self._lowest or ballot)
+        if note.kind == "promised":
+            self._promises.setdefault((ballot, slot), {}).setdefault(note.node, note)
+            return None
+        if ballot == self._lowest or 2 * len(self._interrupted) > len(self.nodes):
+            return None
+        self.checked += 1
+        promises = self._promises.get((ballot, None), {}) | self._promises.get((ballot, slot), {})
+        if 2 * len(self._interrupted.union(promises)) > len(self.nodes):
+            return None
+        headline = (
+            f"{note.node} accepts at ballot {format_ballot(ballot)}, "
+            f"which only {len(promises)} of {len(self.nodes)} nodes had promised:"
+        )
+        rule = "A proposer must wait until a majority has promised its current ballot."
+        return anomaly_from_notes("no-promises", headline, *promises.values(), note, because=rule)
+
+
+def _slot_of(note: Note) -> int | None:
+    """Return the slot of a vote, or None for a promise that covers all slots."""
+    return None if len(note.facts) == 1 else number(note, "slot")
+
+
 class _Vote(NamedTuple):
     ballot: Ballot
     note: Note
@@ -119,8 +163,9 @@ class AcceptorsDurable(SafetyProperty):
         """Record a vote, or compare a starting acceptor with its votes."""
         votes = self._votes.setdefault(note.node, {})
         if note.kind in {"promised", "accepted"}:
-            slot = None if len(note.facts) == 1 else number(note, "slot")
-            votes[note.kind, slot] = _Vote(ballot_of(note), note)
+            slot, vote = _slot_of(note), _Vote(ballot_of(note), note)
+            if votes.setdefault((note.kind, slot), vote).ballot < vote.ballot:
+                votes[note.kind, slot] = vote
         elif note.kind == "acceptor_started":
             return self._compare(votes, note)
         return None

@@ -7,7 +7,7 @@ from typing import Final
 
 from ...checkers.consensus.agreement import Agreement
 from ...checkers.consensus.paxos import ChosenByQuorum, ChosenStays, OneValuePerBallot, PromisesKept
-from ...checkers.consensus.paxos_notes import AcceptorsDurable, OnPossibleVotes, OnSyncedNotes
+from ...checkers.consensus.paxos_notes import AcceptorsDurable, OnPossibleVotes, OnSyncedNotes, PromisedByQuorum
 from ...checkers.verdict import RunChecker
 from ...harness.system import Budget
 from ..claim import Trials
@@ -51,6 +51,12 @@ def acceptor_claims(prefix: str, trials: Callable[[RunChecker], Trials], *, has_
             statement=f"At most one {value} is accepted per ballot{each_slot}.",
             by=trials(OnSyncedNotes(OneValuePerBallot())),
             notes=("accepted",),
+        ),
+        SuiteClaim(
+            id=f"{prefix}.promised_by_quorum",
+            statement="A ballot other than the lowest is accepted only after a majority has promised it.",
+            by=trials(OnPossibleVotes(PromisedByQuorum())),
+            notes=("promised", "accepted"),
         ),
         SuiteClaim(
             id=f"{prefix}.chosen_by_quorum",

@@ -14,12 +14,12 @@ class Prepare(Message, frozen=True):
 
 class Promise(Message, frozen=True):
     ballot: int
-    accepted: tuple[int, Any] | None
+    accepted: tuple[int, str] | None
 
 
 class Accept(Message, frozen=True):
     ballot: int
-    value: Any
+    value: str
 
 
 class Accepted(Message, frozen=True):
@@ -120,12 +120,12 @@ class Synod:
 
 class Vote(Request, frozen=True):
     ballot: tuple[int, str]
-    value: Any = None
+    value: str | None = None
 
 
 class Voted(Reply, frozen=True):
     promised: tuple[int, str]
-    accepted: Any
+    accepted: tuple[tuple[int, str], str] | None
 
 
 class Rounds(SequentialNode):

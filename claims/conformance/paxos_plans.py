@@ -1,0 +1,124 @@
+"""The plans of the suite for single-decree Paxos.
+
+A run has only one decision, which takes a few round trips, so random faults rarely affect it. Most plans therefore
+replace them with faults that let several ballots partly succeed first.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final, TypeAlias
+
+from msgspec.structs import replace
+
+from ...harness.plan import Delay, Disk, Fault, Link, Occurrence, Plan, PlannedOperation
+from ...harness.randomness import SeededRng, stream
+from ...harness.system import Stage
+from ...impl.node import MS, Rng
+
+HOP_NS: Final = MS
+"""The delay of a message during partial ballots. It is short, so that few timers of the nodes interfere."""
+
+BALLOT_NS: Final = 7 * HOP_NS
+"""The time for a request, both phases of its ballot, and the reply."""
+
+Step: TypeAlias = Fault | tuple[int, str, str]
+"""A fault, or the time, action and node of a request."""
+
+
+@dataclass(frozen=True)
+class Proposals:
+    """A workload in which clients propose distinct values and ask for the chosen one.
+
+    Each client has one operation, so that an operation that waits for a crashed node does not delay the others.
+
+    Attributes:
+        may_crash_all: Whether the fault budget lets any number of nodes be down at once.
+    """
+
+    may_crash_all: bool
+    minimum: Mapping[str, int] = field(default_factory=dict)
+
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+        """Return competing proposals, later requests, and a proposal and a query at each node after the heal."""
+        start_ns = stage.begin_ns + rng.below(stage.heal_ns * 3 // 4)
+        burst_ns = rng.choice((1, 5, 20, 100)) * MS
+        proposers = rng.shuffled(stage.nodes)[: 2 + rng.below(3)]
+        requests = [(start_ns + rng.below(burst_ns), "propose", node) for node in proposers]
+        for action in ("propose", "learn", "propose", "learn"):
+            requests.append((start_ns + rng.below(stage.heal_ns - start_ns), action, rng.choice(stage.nodes)))
+        step_ns = (stage.quiet_ns - stage.heal_ns) // len(stage.nodes)
+        for turn, node in enumerate(rng.shuffled(stage.nodes)):
+            requests += [(stage.heal_ns + turn * step_ns, "propose", node), (stage.final_ns, "learn", node)]
+        return [_request(client, *request) for client, request in enumerate(sorted(requests))]
+
+    def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
+        """Keep the plan, or replace its fault phase with overlapping ballots or with partial ballots in sequence."""
+        rng = SeededRng(stream(plan.seed, "paxos"))
+        style = rng.weighted({"random": 1, "overlapping": 1, "partial": 2})
+        if style == "random" or plan.nodes == 1 or not {"loss", "delay", "partition"}.issubset(kinds):
+            return plan
+        begin_ns, restarts = rng.below(plan.phases.heal_ns // 2), self.may_crash_all and rng.happens(1, 2)
+        if style == "partial":
+            hop_ns, steps = HOP_NS, list(_partial_ballots(plan, rng, begin_ns))
+        else:
+            hop_ns = rng.choice((1, 5, 15)) * HOP_NS
+            steps = list(_overlapping_ballots(plan, rng, begin_ns, hop_ns))
+        later = [operation for operation in plan.operations if operation.at_ns >= plan.phases.heal_ns]
+        first_client = 1 + max(operation.client for operation in plan.operations)
+        requests = sorted(step for step in steps if isinstance(step, tuple))
+        faults = [step for step in steps if isinstance(step, Fault) and (restarts or step.fault != "crash")]
+        return replace(
+            plan,
+            operations=(*(_request(client, *each) for client, each in enumerate(requests, first_client)), *later),
+            faults=tuple(fault for fault in faults if fault.fault in kinds),
+            links={"*": Link(delay=Delay(min_ns=hop_ns * 19 // 20, max_ns=hop_ns))},
+            disks={"*": Disk(sync_ns=HOP_NS // 50)},
+        )
+
+
+def _request(client: int, at_ns: int, action: str, node: str) -> PlannedOperation:
+    return PlannedOperation(client, at_ns, action, argument=f"v{client}" if action == "propose" else None, node=node)
+
+
+def _overlapping_ballots(plan: Plan, rng: SeededRng, begin_ns: int, hop_ns: int) -> Iterator[Step]:
+    """Yield concurrent requests, a network that delivers messages several ballots late, and restarts after votes."""
+    lasts_ns = hop_ns * rng.between(10, 60)
+    for _ in range(rng.between(4, 16)):
+        yield begin_ns + rng.below(lasts_ns), rng.choice(("propose", "propose", "learn")), rng.choice(plan.node_ids)
+    yield Fault(fault="loss", at_ns=0, rate=rng.choice((0.05, 0.2, 0.35)))
+    yield Fault(fault="delay", at_ns=0, rate=rng.choice((0.2, 0.4, 0.6)), amount_ns=hop_ns * rng.between(4, 40))
+    yield Fault(fault="duplication", at_ns=0, rate=rng.choice((0.05, 0.4)), amount_ns=hop_ns * rng.between(1, 20))
+    for _ in range(rng.between(plan.nodes, 4 * plan.nodes)):
+        sent = Occurrence(rng.choice(plan.node_ids), "send", rng.between(1, 6 * plan.nodes))
+        yield Fault(fault="crash", on=sent, undo_after_ns=0)
+
+
+def _partial_ballots(plan: Plan, rng: SeededRng, begin_ns: int) -> Iterator[Step]:
+    """Yield proposals in sequence. Each phase of a ballot reaches some nodes at once, and the others late or never.
+
+    A request arrives after one hop. Its prepares, promises, accepts and votes are sent one hop after each other.
+    """
+    majority, proposers = plan.nodes // 2 + 1, rng.shuffled(plan.node_ids)
+    for turn in range(rng.between(3, 8)):
+        at_ns = begin_ns + turn * BALLOT_NS
+        proposer = proposers[turn] if turn < len(proposers) and rng.happens(3, 4) else rng.choice(proposers)
+        yield at_ns, "propose", proposer
+        yield at_ns + BALLOT_NS - 2 * HOP_NS, "learn", rng.choice(proposers)
+        others = [node for node in proposers if node != proposer]
+        promising = rng.shuffled(others)[: majority - 1 - rng.happens(1, 8)]
+        accepting = rng.shuffled(promising if rng.happens(1, 2) else others)[: rng.between(0, majority - 1)]
+        replying = accepting if rng.happens(1, 2) else []
+        for begin, end, reached in ((0, 5, promising), (5, 7, accepting), (7, 9, replying), (9, 14, [])):
+            cut = Fault(
+                fault="partition",
+                at_ns=at_ns + begin * HOP_NS // 2,
+                undo_after_ns=(end - begin) * HOP_NS // 2,
+                sides=(tuple(sorted((proposer, *reached))),),
+            )
+            is_slow = end < 14 and rng.happens(1, 2)
+            yield replace(cut, mode="slow", amount_ns=rng.between(HOP_NS, 3 * BALLOT_NS)) if is_slow else cut
+        for node in proposers:
+            if rng.happens(1, 3):
+                yield Fault(fault="crash", at_ns=at_ns + BALLOT_NS - HOP_NS // 2, undo_after_ns=0, nodes=(node,))
