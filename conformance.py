@@ -5,6 +5,7 @@ from __future__ import annotations
 from .claims.conformance.implementation import Implementation
 from .impl.conformance.broadcast import Broadcast, BroadcastClient, BroadcastNotes, ReadDelivered
 from .impl.conformance.paxos import Learn, MultiPaxosNotes, PaxosNotes, Propose, ProposerClient
+from .impl.conformance.raft import Join, Leave, RaftNotes
 from .impl.conformance.store import Cas, Delete, Get, KeyValueClient, Put, Redirect, Result
 from .impl.node import MS, SECOND
 
@@ -24,8 +25,11 @@ __all__ = [
     "Delete",
     "Get",
     "Implementation",
+    "Join",
     "KeyValueClient",
+    "Leave",
     "Put",
+    "RaftNotes",
     "Redirect",
     "Result",
 ]

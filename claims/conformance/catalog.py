@@ -10,10 +10,7 @@ from typing import Final
 from ...histories.errors import UsageError, no_such
 from .suite import Suite
 
-MODULES: Final[tuple[str, ...]] = (
-    "broadcast",
-    "paxos",
-)
+MODULES: Final[tuple[str, ...]] = ("raft", "paxos", "multi_paxos", "broadcast")
 """The modules of this package that export `SUITES`, a sequence of suites."""
 
 
