@@ -32,6 +32,7 @@ from ...impl.convergence.chat.reference import ChatNode
 from ...impl.node import MS, SECOND, Rng
 from ..claim import Trials
 from ..parameters import client_timeout_ns, setting
+from .durations import check_durations
 from .implementation import Implementation
 from .suite import Suite, SuiteClaim, needs_feature, system_of
 
@@ -149,7 +150,12 @@ def _needs_faults(implementation: Implementation, faults: frozenset[str], featur
 
 
 def build(name: str, implementation: Implementation) -> tuple[System, Sequence[SuiteClaim]]:
-    """Return the system and the claims for an implementation."""
+    """Return the system and the claims for an implementation.
+
+    Raises:
+        UsageError: A duration in its settings is invalid, or it has persistence without retransmission.
+    """
+    check_durations(implementation.settings, "retransmit_ns")
     deduplicates = "exactly-once" in implementation.features
     system = system_of(
         name,

@@ -15,6 +15,7 @@ from ...impl.node import MS, SECOND
 from ..claim import Trials
 from ..parameters import client_timeout_ns
 from .acceptors import BUDGET, FAULTS, acceptor_claims
+from .durations import check_durations
 from .implementation import Implementation
 from .paxos_plans import Proposals
 from .suite import Suite, SuiteClaim, system_of
@@ -28,7 +29,12 @@ BALLOTS_MAX: Final = 30
 
 
 def build(name: str, implementation: Implementation) -> tuple[System, Sequence[SuiteClaim]]:
-    """Return the system and the claims for an implementation."""
+    """Return the system and the claims for an implementation.
+
+    Raises:
+        UsageError: A duration in its settings is invalid.
+    """
+    check_durations(implementation.settings, "ballot_timeout_ns")
     ballot_ns = implementation.settings.get("ballot_timeout_ns", BALLOT_TIMEOUT_NS)
     system = system_of(
         name,

@@ -1,0 +1,106 @@
+"""The suite for a key-value store on Multi-Paxos (Lamport, "Paxos Made Simple", section 3).
+
+Its client protocol, settings and plans are those of the Raft suite, because clients cannot tell the algorithms apart.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from typing import Final
+
+from ...checkers.consensus.antecedents import retried_writes
+from ...checkers.runs.final_phase import KeepsWrites
+from ...checkers.verdict import Undecided, Verdict
+from ...harness.system import Budget, System
+from ...histories.errors import UsageError
+from ...histories.evidence import Evidence
+from ...impl.conformance.store import KeyValueClient
+from ...impl.consensus.client import StoreClient
+from ...impl.consensus.paxos.conforming import MULTI_MUTANTS, ConformingMultiPaxos
+from ..claim import Trials
+from ..parameters import LOG_SETTINGS
+from . import raft
+from .acceptors import acceptor_claims
+from .durations import check_durations
+from .implementation import Implementation
+from .raft_plans import RaftWorkload
+from .suite import Suite, SuiteClaim, needs_feature, system_of
+
+FEATURES: Final = {name: raft.FEATURES[name] for name in ("cas", "delete", "exactly-once")}
+
+
+def check_retried_writes(evidence: Evidence) -> Verdict:
+    """Check linearizability in the runs in which a client retried a write."""
+    if retried_writes(evidence):
+        return raft.LINEARIZABLE(evidence)
+    return Undecided("nothing to check: no client retried a write", is_vacuous=True)
+
+
+def build(name: str, implementation: Implementation) -> tuple[System, Sequence[SuiteClaim]]:
+    """Return the system and the claims for an implementation.
+
+    Raises:
+        UsageError: The timeouts in its settings are invalid.
+    """
+    features, settings = implementation.features, {**raft.SETTINGS, **implementation.settings}
+    check_durations(settings, *raft.SETTINGS)
+    if settings["election_min_ns"] > settings["election_max_ns"]:
+        raise UsageError("the setting election_min_ns exceeds election_max_ns; set both")
+    budget = implementation.budget or Budget(faults=raft.TOLERATED_FAULTS, permanent_crashes=True)
+    actions = ("get", "put", *(action for action in ("delete", "cas") if action in features))
+    system = system_of(
+        name,
+        implementation,
+        client=partial(KeyValueClient, retries_writes="exactly-once" in features),
+        workloads={"key-value": RaftWorkload(actions=actions, may_crash_all=budget.crashed_max == "all")},
+        settings=raft.SETTINGS,
+        budget=budget,
+        sizes=(3, 5),
+        runs=100,
+        duplicates_requests="exactly-once" in features,
+    )
+    trials = partial(Trials, system=name, workload="key-value", faults="storm")
+    return system, (
+        SuiteClaim(
+            id="multipaxos.durable",
+            statement="An acknowledged write is never lost, even if all nodes restart.",
+            by=trials(KeepsWrites()),
+        ),
+        SuiteClaim(id="multipaxos.linearizable", statement="The store is linearizable.", by=trials(raft.LINEARIZABLE)),
+        SuiteClaim(
+            id="multipaxos.exactly_once",
+            statement="The store is linearizable although clients retry their writes.",
+            by=trials(check_retried_writes),
+            not_applicable=needs_feature(implementation, "exactly-once"),
+        ),
+        *acceptor_claims("multipaxos", trials, has_slots=True),
+        SuiteClaim(
+            id="multipaxos.available_with_majority",
+            kind="eventually",
+            statement="Reads and writes succeed once the faults end, even if a minority of the nodes stays down.",
+            by=trials(raft.SERVES),
+            bound="20 election timeouts, plus two heartbeats for each request and the delays of the network",
+        ),
+    )
+
+
+REFERENCE: Final = Implementation(
+    ConformingMultiPaxos,
+    client=StoreClient,
+    features=tuple(FEATURES),
+    settings=LOG_SETTINGS,
+    ranges={"snapshot_every": lambda rng: rng.choice((5, 20, 1000))},
+    mutants=MULTI_MUTANTS,
+)
+
+SUITES: Final = (
+    Suite(
+        name="multi-paxos",
+        summary="a key-value store on Multi-Paxos",
+        page="paxos",
+        reference=f"{__name__}:REFERENCE",
+        build=build,
+        features=FEATURES,
+    ),
+)
