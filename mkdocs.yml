@@ -56,6 +56,8 @@ nav:
       - node.md
       - pytest.md
       - suites/raft.md
+      - suites/paxos.md
+      - suites/causal-broadcast.md
       - counterexamples.md
       - programs.md
       - stress.md

@@ -145,7 +145,9 @@ def _explain_change(first: Operation, second: Operation) -> Anomaly:
     position = next(at for at, text in enumerate(before) if after[at : at + 1] != (text,))
     text, rule = before[position], "A node may only append to its delivered messages."
     if text not in after and first.precedes(second):
-        return explain("delivery-lost", f"{first.node} delivered {to_json(text)}, and then lost it.", [first, second], rule)
+        return explain(
+            "delivery-lost", f"{first.node} delivered {to_json(text)}, and then lost it.", [first, second], rule
+        )
     other = to_json(after[position]) if position < len(after) else "missing"
     headline = f"Message {position + 1} of {first.node} is {to_json(text)} in one read and {other} in another."
     return explain("order-changed", headline, [first, second], rule)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final
+from typing import Final, TypeAlias
 
 from ...checkers.consensus.agreement import Agreement
 from ...checkers.consensus.paxos import ChosenByQuorum, ChosenStays, OneValuePerBallot, PromisesKept
@@ -12,6 +12,8 @@ from ...checkers.verdict import RunChecker
 from ...harness.system import Budget
 from ..claim import Trials
 from .suite import SuiteClaim
+
+TrialsOf: TypeAlias = Callable[[RunChecker], Trials]
 
 FAULTS: Final = frozenset(
     {
@@ -30,8 +32,17 @@ PROMISES_KEPT: Final = (
 )
 
 
-def acceptor_claims(prefix: str, trials: Callable[[RunChecker], Trials], *, has_slots: bool) -> tuple[SuiteClaim, ...]:
-    """Return the claims about the notes of acceptors and learners."""
+def acceptor_claims(
+    prefix: str, trials: TrialsOf, quorum_trials: TrialsOf, *, has_slots: bool
+) -> tuple[SuiteClaim, ...]:
+    """Return the claims about the notes of acceptors and learners.
+
+    Args:
+        prefix: The first part of their ids.
+        trials: Returns the trials for a checker.
+        quorum_trials: The same for the claims that count votes, which are vacuous once a majority has crashed.
+        has_slots: Whether the statements are about the commands of a log.
+    """
     value, each_slot = ("command", " in each slot") if has_slots else ("value", "")
     return (
         SuiteClaim(
@@ -55,13 +66,13 @@ def acceptor_claims(prefix: str, trials: Callable[[RunChecker], Trials], *, has_
         SuiteClaim(
             id=f"{prefix}.promised_by_quorum",
             statement="A ballot other than the lowest is accepted only after a majority has promised it.",
-            by=trials(OnPossibleVotes(PromisedByQuorum())),
+            by=quorum_trials(OnPossibleVotes(PromisedByQuorum())),
             notes=("promised", "accepted"),
         ),
         SuiteClaim(
             id=f"{prefix}.chosen_by_quorum",
             statement=f"A node decides a {value} only after a majority has accepted it in one ballot.",
-            by=trials(OnPossibleVotes(ChosenByQuorum())),
+            by=quorum_trials(OnPossibleVotes(ChosenByQuorum())),
             notes=("accepted", "decided"),
         ),
         SuiteClaim(

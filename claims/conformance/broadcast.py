@@ -78,7 +78,9 @@ def plan_broadcasts(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
             planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, argument=text, node=node))
 
     for client in range(clients):
-        times = [rng.choice(bursts) + rng.below(burst_ns) for _ in range(stage.intensity * stage.clients // clients // 2)]
+        times = [
+            rng.choice(bursts) + rng.below(burst_ns) for _ in range(stage.intensity * stage.clients // clients // 2)
+        ]
         times += spread(rng, 2, stage.begin_ns, stage.heal_ns)
         for at_ns in sorted(times):
             add(client, at_ns, homes[client % len(homes)], rng.choice(steps))

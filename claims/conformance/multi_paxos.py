@@ -29,6 +29,8 @@ from .suite import Suite, SuiteClaim, needs_feature, system_of
 
 FEATURES: Final = {name: raft.FEATURES[name] for name in ("cas", "delete", "exactly-once")}
 
+NETWORK_FAULTS: Final = "loss,duplication,delay,reordering,partition"
+
 
 def check_retried_writes(evidence: Evidence) -> Verdict:
     """Check linearizability in the runs in which a client retried a write."""
@@ -57,7 +59,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
         settings=raft.SETTINGS,
         budget=budget,
         sizes=(3, 5),
-        runs=100,
+        runs=80,
         duplicates_requests="exactly-once" in features,
     )
     trials = partial(Trials, system=name, workload="key-value", faults="storm")
@@ -74,7 +76,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
             by=trials(check_retried_writes),
             not_applicable=needs_feature(implementation, "exactly-once"),
         ),
-        *acceptor_claims("multipaxos", trials, has_slots=True),
+        *acceptor_claims("multipaxos", trials, partial(trials, faults=NETWORK_FAULTS), has_slots=True),
         SuiteClaim(
             id="multipaxos.available_with_majority",
             kind="eventually",

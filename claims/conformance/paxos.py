@@ -63,7 +63,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
             statement="All clients learn the same value.",
             by=trials(on_history(AnswersAgree())),
         ),
-        *acceptor_claims("paxos", trials, has_slots=False),
+        *acceptor_claims("paxos", trials, trials, has_slots=False),
         SuiteClaim(
             id="paxos.terminates",
             kind="eventually",

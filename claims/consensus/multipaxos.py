@@ -22,6 +22,7 @@ from ...impl.node import MS, SECOND, Invocation, Rng
 from ...specs.maps.multi_paxos import MAP as MULTI_PAXOS
 from ...specs.objects.kv import KeyValue
 from ..claim import Claim, Trials
+from ..conformance.acceptors import PROMISES_KEPT
 from ..parameters import LOG_SETTINGS
 from .paxos import BUDGET, crashes_of_acceptors
 from .risks import (
@@ -88,8 +89,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="multipaxos.promises_kept",
-        statement="An acceptor never accepts a ballot below its promise, and its promise never decreases, even across "
-        "restarts.",
+        statement=PROMISES_KEPT,
         source=f"{PAXOS_MADE_SIMPLE}, 2.2, P1a, and 2.5",
         by=trials(PromisesKept()),
         antecedent=crashes_of_acceptors,

@@ -24,6 +24,7 @@ from ...impl.consensus.paxos.reference import Paxos
 from ...impl.node import MS, SECOND, Invocation, Rng
 from ...specs.objects import OneValue
 from ..claim import Claim, Trials
+from ..conformance.acceptors import FAULTS, PROMISES_KEPT
 from ..parameters import client_timeout_ns, setting
 
 SETTINGS: Final = {
@@ -77,18 +78,7 @@ def plan_duel(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     ]
 
 
-BUDGET: Final = Budget(
-    faults=frozenset(
-        {
-            *("loss", "duplication", "delay", "reordering", "heavy-tail", "bandwidth", "queue", "partition"),
-            *("crash", "crash-loop", "pause", "slow-node"),
-            *("fsync-error", "disk-full", "disk-slow", "read-error"),
-            "clock-drift",
-        }
-    ),
-    crashed_max="all",
-    torn=True,
-)
+BUDGET: Final = Budget(faults=FAULTS, crashed_max="all", torn=True)
 """The fault budget of Paxos and Multi-Paxos.
 
 It excludes the loss of synced data. Wall-clock faults are omitted because no node reads a wall clock.
@@ -195,8 +185,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="paxos.promises_kept",
-        statement="An acceptor never accepts a ballot below its promise, and its promise never decreases, even across "
-        "restarts.",
+        statement=PROMISES_KEPT,
         source=f"{PAXOS_MADE_SIMPLE}, 2.2, P1a, and 2.5",
         by=trials(PromisesKept()),
         antecedent=crashes_of_acceptors,

@@ -104,7 +104,7 @@ class PaxosNotes:
         """Record that this node learns the chosen value."""
         self._slots.decided(DECREE, value)
 
-    def started(self, promised: Any, accepted: Any, *, is_final: bool = False) -> None:
+    def acceptor_started(self, promised: Any, accepted: Any, *, is_final: bool = False) -> None:
         """Record the state of the acceptor at every start, including the first.
 
         Args:
@@ -112,7 +112,7 @@ class PaxosNotes:
             accepted: The ballot of the accepted value, or None.
             is_final: Whether the node has replaced this state with the chosen value, and no longer votes.
         """
-        self._slots.started(promised, {DECREE: accepted}, compacted=DECREE if is_final else None)
+        self._slots.acceptor_started(promised, {DECREE: accepted}, compacted=DECREE if is_final else None)
 
 
 class MultiPaxosNotes:
@@ -136,7 +136,7 @@ class MultiPaxosNotes:
         """Record that this node learns the chosen command of a slot."""
         self._out.note("decided", slot, _plain(command))
 
-    def started(self, promised: Any, accepted: Mapping[int, Any], *, compacted: int | None = None) -> None:
+    def acceptor_started(self, promised: Any, accepted: Mapping[int, Any], *, compacted: int | None = None) -> None:
         """Record the state of the acceptor at every start, including the first.
 
         Args:

@@ -79,7 +79,9 @@ class Leader:
         self.done: set[tuple[str, int]] = set()
 
     def on_start(self, out: Any) -> None:
-        MultiPaxosNotes(out).started(self.promised, {slot: each.ballot for slot, each in self.accepted.items()})
+        MultiPaxosNotes(out).acceptor_started(
+            self.promised, {slot: each.ballot for slot, each in self.accepted.items()}
+        )
         self.wait(out)
 
     def wait(self, out: Any) -> None:
@@ -228,7 +230,7 @@ class Leaderless(SequentialNode):
     async def start(self) -> None:
         promised = {slot: Ballot(*state[0]) for slot, state in self.slots.items()}
         accepted = {slot: state[1] and Ballot(*state[1][0]) for slot, state in self.slots.items()}
-        MultiPaxosNotes(self.out).started(promised, accepted)
+        MultiPaxosNotes(self.out).acceptor_started(promised, accepted)
 
     async def handle(self, sender: str, message: Any) -> None:
         if isinstance(message, Vote):

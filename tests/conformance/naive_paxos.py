@@ -42,7 +42,7 @@ class Synod:
         self.waiting: dict[str, int] = {}
 
     def on_start(self, out: Any) -> None:
-        PaxosNotes(out).started(self.promised, self.accepted and self.accepted[0])
+        PaxosNotes(out).acceptor_started(self.promised, self.accepted and self.accepted[0])
 
     def on_timer(self, name: str, out: Any) -> None: ...
 
@@ -137,7 +137,7 @@ class Rounds(SequentialNode):
         self.round, self.is_busy = context.stored.get("round", 0), False
 
     async def start(self) -> None:
-        PaxosNotes(self.out).started(self.promised, self.accepted and self.accepted[0])
+        PaxosNotes(self.out).acceptor_started(self.promised, self.accepted and self.accepted[0])
 
     async def handle(self, sender: str, message: Any) -> None:
         if isinstance(message, Vote):

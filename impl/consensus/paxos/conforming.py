@@ -28,7 +28,7 @@ class PaxosProposerClient(ProposerClient):
 
 def _note_start(acceptor: Acceptor[Any], out: Outbox) -> None:
     accepted = {slot: vote.ballot for slot, vote in acceptor.accepted.items()}
-    MultiPaxosNotes(out).started(acceptor.promised, accepted, compacted=acceptor.snapshot_slot)
+    MultiPaxosNotes(out).acceptor_started(acceptor.promised, accepted, compacted=acceptor.snapshot_slot)
 
 
 class ConformingPaxos(Paxos):
