@@ -46,8 +46,10 @@ class Proposals:
         burst_ns = rng.choice((1, 5, 20, 100)) * MS
         proposers = rng.shuffled(stage.nodes)[: 2 + rng.below(3)]
         requests = [(start_ns + rng.below(burst_ns), "propose", node) for node in proposers]
-        for action in ("propose", "learn", "propose", "learn"):
-            requests.append((start_ns + rng.below(stage.heal_ns - start_ns), action, rng.choice(stage.nodes)))
+        requests += [
+            (start_ns + rng.below(stage.heal_ns - start_ns), action, rng.choice(stage.nodes))
+            for action in ("propose", "learn", "propose", "learn")
+        ]
         step_ns = (stage.quiet_ns - stage.heal_ns) // len(stage.nodes)
         for turn, node in enumerate(rng.shuffled(stage.nodes)):
             requests += [(stage.heal_ns + turn * step_ns, "propose", node), (stage.final_ns, "learn", node)]

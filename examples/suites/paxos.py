@@ -68,10 +68,11 @@ class MyMultiPaxos:
 
     def on_timer(self, name: str, out: Outbox) -> None:
         """Run phase 1 for all slots. TODO: wait for a majority, propose what it has accepted, and send heartbeats."""
-        self.promised = (self.promised[0] + 1, self.id)
-        out.store("promised", self.promised)
-        out.sync()
-        MultiPaxosNotes(out).promised(self.promised)
+        if name == "election":
+            self.promised = (self.promised[0] + 1, self.id)
+            out.store("promised", self.promised)
+            out.sync()
+            MultiPaxosNotes(out).promised(self.promised)
 
     def on_message(self, sender: str, message: Message, out: Outbox) -> None:
         """Handle a request of a client. TODO: redirect or forward it to the leader, and handle the other messages."""
