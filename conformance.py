@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from .claims.conformance.implementation import Implementation
+from .impl.conformance.broadcast import Broadcast, BroadcastClient, BroadcastNotes, ReadDelivered
+from .impl.conformance.paxos import Learn, MultiPaxosNotes, PaxosNotes, Propose, ProposerClient
 from .impl.conformance.primary_backup import GetLocal, PrimaryBackupClient, PrimaryBackupNotes
 from .impl.conformance.raft import Join, Leave, RaftNotes
 from .impl.conformance.store import Cas, Delete, Get, KeyValueClient, Put, Redirect, Result
@@ -12,6 +14,9 @@ from .impl.node import MS, SECOND
 __all__ = [
     "MS",
     "SECOND",
+    "Broadcast",
+    "BroadcastClient",
+    "BroadcastNotes",
     "Cas",
     "Delete",
     "Get",
@@ -19,12 +24,18 @@ __all__ = [
     "Implementation",
     "Join",
     "KeyValueClient",
+    "Learn",
     "Leave",
+    "MultiPaxosNotes",
+    "PaxosNotes",
     "PrimaryBackupClient",
     "PrimaryBackupNotes",
+    "Propose",
+    "ProposerClient",
     "Put",
     "QuorumNotes",
     "RaftNotes",
+    "ReadDelivered",
     "Redirect",
     "Result",
     "StoreNotes",

@@ -10,7 +10,7 @@ from typing import Final
 from ...histories.errors import UsageError, no_such
 from .suite import Suite
 
-MODULES: Final[tuple[str, ...]] = ("raft", "linearizable_store", "primary_backup", "quorum")
+MODULES: Final = ("raft", "paxos", "multi_paxos", "linearizable_store", "primary_backup", "quorum", "broadcast")
 """The modules of this package that export `SUITES`, a sequence of suites."""
 
 
