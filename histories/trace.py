@@ -72,6 +72,8 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "edited": ("update", "action", "key", "argument"),
     "received": ("updates", "maybe"),
     "value": ("value",),
+    "called": ("step", "call"),
+    "raised": ("call", "method", "type", "error"),
 }
 """The names of each note kind's facts. A test checks the notes of every system against this table.
 
@@ -141,6 +143,9 @@ CRDT libraries behind an adapter:
   have been inside. IDs may be repeated, and a restarting replica lists those in its saved data, including its own. The
   library may hold an update back until its dependencies arrive.
 - `value`: what a read returns, after each start, edit and receipt.
+- `called`: the adapter calls of one start, edit or receipt, as text. `step` is the name by which later calls refer to
+  the replica's state after them.
+- `raised`: the library raised an exception or panicked in this method of the adapter, during these calls.
 """
 
 

@@ -11,6 +11,7 @@ from ...histories.errors import no_such
 from .suite import Suite
 
 MODULES: Final[tuple[str, ...]] = (
+    "crdts",
     # add yours here
 )
 """The modules of this package that export `SUITES`, a sequence of suites."""

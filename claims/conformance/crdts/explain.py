@@ -1,0 +1,76 @@
+"""Explanations that list the adapter calls of a run, from which a failure can be reproduced without upheld."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from typing import Final
+
+from ....checkers.crdt.black_box.explain import show
+from ....checkers.verdict import Anomaly, Refuted, RunChecker, Verdict
+from ....histories.evidence import Evidence
+from ....histories.trace import Note, Trace
+
+STEP: Final = re.compile(r"<n\d+#\d+>")
+"""The placeholder `Snapshot.step`."""
+
+CALLS_MAX: Final = 60
+"""The number of calls that are listed. Only a run that was not shrunk has more."""
+
+CALL_WIDTH_MAX: Final = 44
+"""The width up to which calls are padded, so that the values after them are aligned."""
+
+
+@dataclass(frozen=True)
+class WithCalls:
+    """A checker whose explanations list the calls up to the anomaly, in place of their indented lines."""
+
+    checker: RunChecker
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        """Return the checker's verdict."""
+        verdict = self.checker(evidence)
+        if not isinstance(verdict, Refuted):
+            return verdict
+        anomaly, calls = verdict.anomaly, _Calls(_until(evidence.trace, verdict.anomaly))
+        headline, *rest = (calls.with_numbers(line) for line in anomaly.explanation if not line.startswith("  "))
+        lines = (headline, *calls.lines(), *rest)
+        return replace(verdict, anomaly=Anomaly(anomaly.kind, lines, anomaly.operations, facts=anomaly.facts))
+
+
+def _until(trace: Trace, anomaly: Anomaly) -> list[Note]:
+    """Return the notes up to the anomaly's last note or operation, with the value of the step that it is in."""
+    end_ns = max((operation.completed_ns or 0 for operation in anomaly.operations), default=-1)
+    facts = set(map(id, anomaly.facts))
+    last = max((at for at, note in enumerate(trace) if id(note) in facts or note.time <= end_ns), default=len(trace))
+    return [*trace[: last + 1], *(note for note in trace[last + 1 : last + 2] if note.kind == "value")]
+
+
+class _Calls:
+    """The numbered steps of a run. Each has a node, its calls and their result."""
+
+    def __init__(self, notes: list[Note]) -> None:
+        self._numbers: dict[str, int] = {}
+        self._steps: list[list[str]] = []
+        for note in notes:
+            if note.kind == "called":
+                self._steps.append([note.node, self.with_numbers(str(note.fact("call"))), ""])
+                self._numbers[str(note.fact("step"))] = len(self._steps)
+            elif note.kind == "value" and self._steps:
+                self._steps[-1][2] = f"-> {show(note.fact('value'))}"
+            elif note.kind == "raised":
+                self._steps.append([note.node, self.with_numbers(str(note.fact("call"))), f"-> {note.fact('type')}"])
+
+    def with_numbers(self, text: str) -> str:
+        """Replace the placeholders for steps with their numbers."""
+        return STEP.sub(lambda found: f"step {self._numbers.get(found[0], '?')}", text)
+
+    def lines(self) -> Iterator[str]:
+        """Yield one line for each step."""
+        omitted = max(0, len(self._steps) - CALLS_MAX)
+        if omitted:
+            yield f"  ({omitted} earlier step{' is' if omitted == 1 else 's are'} not shown)"
+        width = min(CALL_WIDTH_MAX, max((len(call) for _, call, _ in self._steps), default=0))
+        for number, (node, call, result) in enumerate(self._steps[omitted:], omitted + 1):
+            yield f"  {number:>{len(str(len(self._steps)))}}. {node}  {call:<{width}}  {result}".rstrip()

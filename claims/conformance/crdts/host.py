@@ -1,0 +1,64 @@
+"""The environment in which a library runs: simulated clocks and random numbers, and no flood of panic messages."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, nullcontext
+from types import SimpleNamespace
+from typing import Final
+
+from msgspec.structs import replace
+
+from ....harness.guards import determinism_guards
+from ....harness.guards.guarded import GUARDED
+from ....harness.plan import Plan
+from .library import LibraryError
+
+STDERR: Final = 2
+PACKAGE: Final = __name__.partition(".")[0]
+
+
+class LibraryHost:
+    """A `Host` that runs every plan with the virtual determinism guards, since no library is written for a simulator."""
+
+    def __init__(self) -> None:
+        guarded = {id(function) for each in GUARDED if (function := each.find()[1]) is not None}
+        # The guards patch names such as that of `from time import time` in the modules of the objects they are given.
+        self._importers = [
+            SimpleNamespace(__module__=name)
+            for name, module in list(sys.modules.items())
+            if (package := name.partition(".")[0]) != PACKAGE
+            and package not in sys.stdlib_module_names
+            and not guarded.isdisjoint(map(id, list(getattr(module, "__dict__", {}).values())))
+        ]
+
+    @contextmanager
+    def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # part of the interface
+        """Span one run."""
+        guards = determinism_guards(replace(plan, fences="virtual"), self._importers)
+        with _without_stderr() if LibraryError.has_panicked else nullcontext(), guards:
+            yield
+
+    def crash(self, node: str) -> None:
+        """Do nothing, because a replica has no process."""
+
+    def pause(self, node: str, *, is_paused: bool) -> None:
+        """Do nothing, because a replica has no process."""
+
+    def wipe(self, node: str) -> None:
+        """Do nothing, because a replica has no directory."""
+
+
+@contextmanager
+def _without_stderr() -> Iterator[None]:
+    """Discard standard error. Rust prints each panic there, and shrinking repeats a panic hundreds of times."""
+    original, sink = os.dup(STDERR), os.open(os.devnull, os.O_WRONLY)
+    try:
+        os.dup2(sink, STDERR)
+        yield
+    finally:
+        os.dup2(original, STDERR)
+        os.close(original)
+        os.close(sink)

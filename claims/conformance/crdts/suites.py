@@ -1,0 +1,127 @@
+"""The system and the claims of each CRDT suite."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+from typing import Any, Final
+
+from ....checkers.crdt.black_box import Converges, ExactlyOnce, LocalEffect, MatchesKind, NoInterleaving
+from ....checkers.verdict import RunChecker
+from ....harness.system import Budget, System, Variant
+from ....histories.errors import UsageError
+from ....impl.conformance.crdts.adapter import CrdtAdapter
+from ....impl.node import SECOND
+from ...claim import Trials
+from ...parameters import USUAL_FAULTS
+from ..suite import Suite, SuiteClaim
+from .checks import Delivered, Laws, check_no_exceptions
+from .client import Driver
+from .explain import WithCalls
+from .host import LibraryHost
+from .kinds import KINDS, Kind
+from .preflight import try_adapter
+from .profile import Profile, profile_of
+from .replica import Replica
+from .workload import Rounds
+
+REFERENCES: Final = "upheld.impl.convergence.crdts.adapters"
+RUNS: Final = 300
+
+SETTINGS: Final = {"recovery_ns": 2 * SECOND, "client_timeout_ns": 60 * SECOND}
+"""The client's timeout is for a whole sync. It gives up on other operations sooner by itself."""
+
+
+def build(kind: Kind, name: str, adapter: type[CrdtAdapter]) -> tuple[System, Sequence[SuiteClaim]]:
+    """Return the system and the claims for an adapter class.
+
+    Raises:
+        UsageError: The adapter has a mistake.
+    """
+    profile = profile_of(kind, adapter)
+    nodes = type(adapter.__name__, (Replica,), {"profile": profile})
+    variant = Variant(
+        nodes=nodes,
+        client=Driver,
+        workloads={"rounds": Rounds(profile)},
+        mutants=tuple(_mutant(profile, mixin, nodes) for mixin in adapter.mutants),
+        settings={**SETTINGS, "transport": profile.transports[0]},
+        ranges={"transport": lambda rng: rng.choice(profile.transports)},
+        runs=RUNS,
+        host=LibraryHost(),
+        drops_late=True,
+        duplicates_requests=False,
+    )
+    faults = USUAL_FAULTS if adapter.restarts else USUAL_FAULTS - {"crash"}
+    system = System(name=name, variants={"reference": variant}, budget=Budget(faults=faults), sizes=(2, 3, 4))
+    try_adapter(profile, system)
+    return system, tuple(_claims(name, profile))
+
+
+def _mutant(profile: Profile, mixin: type[Any], nodes: type[Any]) -> type[Any]:
+    if not isinstance(mixin, type):
+        raise UsageError(f"{profile.adapter.__name__}.mutants must list classes, not {mixin!r}")
+    adapter = type(mixin.__name__, (mixin, profile.adapter), {})
+    return type(mixin.__name__, (nodes,), {"profile": profile_of(profile.kind, adapter)})
+
+
+def _claims(system: str, profile: Profile) -> Iterator[SuiteClaim]:
+    kind = profile.kind
+    about = "mv-map" if profile.get("multi_value") else kind.name, profile.get("policy")
+
+    def claim(name: str, statement: str, checker: RunChecker, **fields: Any) -> SuiteClaim:
+        trials = Trials(WithCalls(checker), system=system, workload="rounds", faults="storm")
+        return SuiteClaim(id=f"crdt-{kind.name}.{name}", statement=statement, by=trials, **fields)
+
+    yield claim("no_exceptions", "The library raises no exception and does not panic.", check_no_exceptions)
+    yield claim(
+        "local_effect", f"An edit changes its own replica as it would a plain {kind.noun}.", LocalEffect(*about)
+    )
+    yield claim("converges", "Replicas that have received the same updates have the same value.", Converges(*about))
+    yield claim("exactly_once", "Every edit takes effect exactly once at every replica.", ExactlyOnce(*about))
+    yield claim("semantics", kind.semantics, MatchesKind(*about))
+    if kind.is_sequence:
+        promise = profile.get("no_interleaving")
+        yield claim(
+            "no_interleaving",
+            "Runs that are typed concurrently at one place do not interleave.",
+            NoInterleaving(backward=promise == "both"),
+            not_applicable="" if promise else "set `no_interleaving = True` if the library keeps runs apart",
+        )
+    yield claim(
+        "save_and_load",
+        "A replica that is saved and loaded has the same value.",
+        Laws("copies"),
+        not_applicable="" if profile.saves else "define `save` and `load`",
+    )
+    yield claim(
+        "merge_laws",
+        "Merging states is commutative, associative and idempotent.",
+        Laws("merges"),
+        not_applicable="" if profile.merges else "define `merge` or `export`, and allow the transport `states`",
+    )
+    yield claim(
+        "delivers",
+        "After the faults heal, a sync brings every acknowledged edit to every replica, and their values agree.",
+        Delivered((kind.adds, kind.removes)),
+        kind="eventually",
+        bound="one sync of all replicas",
+    )
+
+
+def _is_adapter(kind: Kind, value: Any) -> bool:
+    return isinstance(value, type) and issubclass(value, kind.base) and value is not kind.base
+
+
+SUITES: Final = tuple(
+    Suite(
+        name=f"crdt-{kind.name}",
+        summary=f"a CRDT library's {kind.noun}",
+        page="crdts",
+        reference=f"{REFERENCES}:{kind.base.__name__.removesuffix('Adapter')}",
+        build=partial(build, kind),
+        takes=f"a subclass of `upheld.conformance.{kind.base.__name__}`",
+        is_implementation=partial(_is_adapter, kind),
+    )
+    for kind in KINDS
+)
