@@ -104,22 +104,43 @@ def _run() -> int:
         finally:
             with standard_output():
                 pass  # flush click's output, or report that it cannot be written
-    except SystemExit as exit_request:
-        return int(exit_request.code or 0)
     except UpheldError as error:
         print_error(str(error))
+        _suggest_suite(str(error))
         return Status.USAGE_ERROR
     except KeyboardInterrupt:
         return Status.INTERRUPTED
-    except OSError as error:  # a problem in the environment, such as a full disk
+    except BaseException as error:  # noqa: BLE001  # status 1 would say 'refuted', and SystemExit(0) 'upheld'
+        return _report_exception(error)
+
+
+def _report_exception(error: BaseException) -> int:
+    """Report an unexpected exception as caused by the user's code, by the environment or by upheld; return the status."""
+    from ..harness.guards.user_code import as_usage_error, find_user_line
+
+    if usage_error := as_usage_error(error) if find_user_line(error) else vars(error).get("usage_error"):
+        print_error(str(usage_error))
+    elif isinstance(error, OSError):  # a problem in the environment, such as a full disk
         print_error(f"{error.filename}: {error.strerror}" if error.filename else error.strerror or str(error))
-        return Status.USAGE_ERROR
-    except Exception:  # noqa: BLE001  # shown in full; status 1 would say 'refuted'
+    elif isinstance(error, SystemExit):  # from click, after a broken pipe
+        return int(error.code or 0)
+    else:
         import traceback
 
-        traceback.print_exc()
+        traceback.print_exception(error)
         print_error("internal error: this is a bug in upheld, and there is no verdict")
         return INTERNAL_ERROR
+    return Status.USAGE_ERROR
+
+
+def _suggest_suite(message: str) -> None:
+    """After a usage error, point to `upheld conform` if the command line combines a built-in system with a file."""
+    command_name, *words = sys.argv[1:] or [""]
+    files = [word.rpartition("=")[2] for word in words[1:] if word.partition(":")[0].endswith(".py")]
+    is_own_system = bool(words) and words[0].endswith(".py")
+    if command_name in {"run", "verify"} and files and not is_own_system and "upheld conform" not in message:
+        hint = f"to test your own implementation, run `upheld conform SUITE {files[0]}`; see `upheld list suites`"
+        print_error(hint, prefix="note")
 
 
 def _invoke() -> int:
@@ -133,6 +154,7 @@ def _invoke() -> int:
         return int(app.main(prog_name="upheld", standalone_mode=False))
     except click.ClickException as error:
         error.show()
+        _suggest_suite(error.format_message())
         return Status.USAGE_ERROR
     except click.Abort as error:  # click raises this for KeyboardInterrupt and EOFError
         raise (error.__cause__ or KeyboardInterrupt) from None
