@@ -66,6 +66,7 @@ nav:
       - faults.md
       - campaigns.md
       - extending.md
+      - suites/crdts.md
   - Background:
       - verdicts.md
       - limits.md

@@ -14,6 +14,7 @@ from copy import deepcopy
 from itertools import product
 from math import gcd
 from operator import eq
+from reprlib import recursive_repr
 from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
 
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
@@ -96,7 +97,7 @@ def _check_laws(
     checker: str, laws: Sequence[_Law], recorded: Sequence[Any], equal: Equal[Any], tries_max: int
 ) -> Verdict:
     """Test the laws on recorded states, smallest first, so that the first counterexample is small."""
-    states, tried = sorted(recorded, key=lambda state: len(repr(state))), {}
+    states, tried = sorted(recorded, key=lambda state: len(_format_state(state))), {}
     for law in laws:
         count = 0
         for indices in _combinations(len(states), law.arity, tries_max):
@@ -152,9 +153,13 @@ def _explain_violation(law: _Law, arguments: Sequence[Any]) -> Anomaly:
     )
 
 
+@recursive_repr()
 def _format_state(state: Any) -> str:
-    """Return the repr of a state, with sets sorted because their order varies between processes."""
+    """Return the repr of a state, without what varies between processes: the order of sets, and addresses."""
     match state:
+        case object(__dict__=attributes) if type(state).__repr__ is object.__repr__:
+            fields = (f"{name}={_format_state(value)}" for name, value in attributes.items())
+            return f"{type(state).__name__}({', '.join(fields)})"
         case set() | frozenset():
             return "{" + ", ".join(sorted(map(_format_state, state))) + "}"
         case dict():

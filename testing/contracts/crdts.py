@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from ...checkers.crdt.laws import merge_is_a_join, updates_inflate
 from ...checkers.verdict import Refuted
+from ...histories.errors import UsageError
 from .properties import run_property
 
 __all__ = ["REPLICAS", "TRIES_MAX", "Stamp", "check_crdt"]
@@ -48,11 +49,13 @@ def check_crdt(
             copy.
         updates: A strategy for the updates.
         merge: Returns the merge of two states. It may mutate them, as they are copies.
-        equal: Returns whether two states are equal.
+        equal: Returns whether two states are equal. A class without `__eq__` needs it.
 
     Raises:
         AssertionError: A property is violated.
+        UsageError: States cannot be copied or compared. For native objects, use a CRDT conformance suite instead.
     """
+    _check_state(initial, equal)
     indices = st.integers(0, len(REPLICAS) - 1)
 
     @given(st.lists(st.tuples(indices, indices, updates), max_size=8))
@@ -66,11 +69,39 @@ def check_crdt(
                 changes.append((before, current[target]))
             else:
                 current[target] = merge(deepcopy(before), deepcopy(current[source]))
+            if current[target] is None and before is not None:
+                raise UsageError(f"`{'update' if source == target else 'merge'}` returned None; return the new state")
+            _check_state(current[target], equal)
             states.append(current[target])
         _require(merge_is_a_join(states, merge, equal=equal, tries_max=TRIES_MAX))
         _require(updates_inflate(changes, merge, equal=equal, tries_max=TRIES_MAX))
 
     run_property(converges)
+
+
+def _check_state(state: S, equal: Callable[[S, S], bool]) -> None:
+    """Raise `UsageError` unless a state equals its own copy. Otherwise every law would seem to fail."""
+    name = type(state).__name__
+    try:
+        copy = deepcopy(state)
+    except Exception as error:  # native objects raise all sorts of errors
+        raise UsageError(
+            f"check_crdt cannot copy a state of type {name} ({error}). Write an adapter with `save` and `load` instead, "
+            "such as a subclass of `upheld.conformance.MapAdapter`, and run `upheld conform crdt-map FILE`; "
+            "`upheld list suites` shows the other kinds"
+        ) from error
+    try:
+        is_equal = bool(equal(copy, state))
+    except ValueError:  # an array compares element by element
+        if equal is not eq:
+            raise
+        is_equal = False
+    if not is_equal:
+        advice = "pass `equal`" if equal is eq else "pass an `equal` that compares contents"
+        raise UsageError(
+            f"a state of type {name} does not equal its own copy; define `__eq__` on it and its parts, or {advice}, "
+            "as in `equal=lambda a, b: vars(a) == vars(b)`"
+        )
 
 
 def _require(verdict: Any) -> None:

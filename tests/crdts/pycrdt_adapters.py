@@ -52,8 +52,9 @@ class List(Pycrdt, ListAdapter):
 
 
 class Text(Pycrdt, TextAdapter):
+    """Passes indices as a Python string counts them. The library takes them for UTF-8 offsets."""
+
     object_type = pycrdt.Text
-    index_unit = "utf-8"
 
     def insert(self, index, text):
         self.it.insert(index, text)
@@ -63,3 +64,19 @@ class Text(Pycrdt, TextAdapter):
 
     def value(self):
         return str(self.it)
+
+
+class CausalMap(Map):
+    delivery = "causal"
+
+
+class CausalText(Text):
+    delivery = "causal"
+
+
+class CausalAsciiText(CausalText):
+    characters = "ascii"
+
+
+class CausalUtf8Text(CausalText):
+    index_unit = "utf-8"

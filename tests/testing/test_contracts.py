@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from upheld.checkers.linearizability import Linearizable, Witness
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
+from upheld.histories.errors import UsageError
 from upheld.histories.history import History
 from upheld.histories.values import Map
 from upheld.impl.consensus.messages import Read, Write
@@ -260,6 +261,43 @@ def test_an_update_that_takes_something_back_is_caught() -> None:
 
     with pytest.raises(AssertionError, match=r"merge\(before, after\)"):
         check_crdt(frozenset[int](), replaced, VALUES, frozenset.union)
+
+
+class Elements:
+    def __init__(self) -> None:
+        self.elements: set[int] = set()
+
+    def add(self, element: int, _: object) -> Elements:
+        self.elements.add(element)
+        return self
+
+    def merge(self, other: Elements) -> Elements:
+        self.elements |= other.elements
+        return self
+
+
+def has_same_attributes(one: object, other: object) -> bool:
+    return vars(one) == vars(other)
+
+
+def test_a_class_without_equality_passes_with_equal_and_is_shown_by_its_attributes() -> None:
+    check_crdt(Elements(), Elements.add, VALUES, Elements.merge, equal=has_same_attributes)
+    with pytest.raises(AssertionError, match=r"a = Elements\(elements=\{\}\)"):
+        check_crdt(Elements(), Elements.add, VALUES, lambda one, _: one, equal=has_same_attributes)
+
+
+@pytest.mark.parametrize(
+    ("initial", "update", "advice"),
+    [
+        pytest.param(Elements(), Elements.add, "pass `equal`", id="no equality"),
+        pytest.param((), lambda state, *_: (*state, Elements()), "pass `equal`", id="no equality in a later part"),
+        pytest.param((each for each in ()), Elements.add, "upheld conform crdt-map", id="cannot be copied"),
+        pytest.param(set(), lambda state, element, _: state.add(element), "`update` returned None", id="no result"),
+    ],
+)
+def test_states_that_the_laws_cannot_use_are_a_usage_error(initial: Any, update: Any, advice: str) -> None:
+    with pytest.raises(UsageError, match=advice):
+        check_crdt(initial, update, VALUES, lambda one, _: one)
 
 
 # --- engines

@@ -18,7 +18,7 @@ def _completed(evidence: Evidence, *actions: str) -> Iterator[Operation]:
     return (each for each in evidence.history.operations if each.action in actions and each.outcome is Kind.OK)
 
 
-def check_no_exceptions(evidence: Evidence) -> Verdict:
+def check_calls(evidence: Evidence) -> Verdict:
     """Check that the library raised no exception."""
     anomaly, calls = None, len(evidence.trace.of_kind("called"))
     for note in evidence.trace.of_kind("raised")[:1]:

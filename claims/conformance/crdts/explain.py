@@ -15,6 +15,9 @@ from ....histories.trace import Note, Trace
 STEP: Final = re.compile(r"<n\d+#\d+>")
 """The placeholder `Snapshot.step`."""
 
+FIRST_STEP: Final = "#1>"
+"""The end of the placeholder for a replica's creation, which is not listed."""
+
 CALLS_MAX: Final = 60
 """The number of calls that are listed. Only a run that was not shrunk has more."""
 
@@ -48,23 +51,32 @@ def _until(trace: Trace, anomaly: Anomaly) -> list[Note]:
 
 
 class _Calls:
-    """The numbered steps of a run. Each has a node, its calls and their result."""
+    """The numbered steps of a run. Each has a node, its calls and their result.
+
+    The creation of a replica is left out, unless it is the only kind of step.
+    """
 
     def __init__(self, notes: list[Note]) -> None:
         self._numbers: dict[str, int] = {}
         self._steps: list[list[str]] = []
+        hides_creation = any(note.kind in {"edited", "raised"} for note in notes)
+        is_hidden = False
         for note in notes:
             if note.kind == "called":
+                if is_hidden := hides_creation and str(note.fact("step")).endswith(FIRST_STEP):
+                    continue
                 self._steps.append([note.node, self.with_numbers(str(note.fact("call"))), ""])
                 self._numbers[str(note.fact("step"))] = len(self._steps)
-            elif note.kind == "value" and self._steps:
+            elif note.kind == "value" and not is_hidden:
                 self._steps[-1][2] = f"-> {show(note.fact('value'))}"
             elif note.kind == "raised":
                 self._steps.append([note.node, self.with_numbers(str(note.fact("call"))), f"-> {note.fact('type')}"])
 
     def with_numbers(self, text: str) -> str:
         """Replace the placeholders for steps with their numbers."""
-        return STEP.sub(lambda found: f"step {self._numbers.get(found[0], '?')}", text)
+        return STEP.sub(
+            lambda found: f"step {self._numbers[found[0]]}" if found[0] in self._numbers else "create", text
+        )
 
     def lines(self) -> Iterator[str]:
         """Yield one line for each step."""

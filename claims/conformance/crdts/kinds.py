@@ -80,17 +80,14 @@ def plain_value(kind: Kind, value: Any, *, has_siblings: bool) -> Value:
         case "counter" if isinstance(value, int | float) and not isinstance(value, bool) and value - value == 0:
             return int(value) if value == int(value) else float(value)
         case "set" | "mv-register":
-            return tuple(sorted(_strings(value)))
+            return _sorted(value)
         case "register":
-            return None if value is None else _string(value)
+            return _element(value)
         case "map" if isinstance(value, Mapping):
-            items = {
-                _string(key): tuple(sorted(_strings(each))) if has_siblings else _string(each)
-                for key, each in value.items()
-            }
+            items = {_string(key): _sorted(each) if has_siblings else _element(each) for key, each in value.items()}
             return Map({key: items[key] for key in sorted(items) if items[key] != ()})
         case "list":
-            return _strings(value)
+            return _elements(value)
         case "text":
             return _string(value)
     raise WrongType(value)
@@ -102,10 +99,19 @@ def _string(value: Any) -> str:
     return str(value) if is_text(value) else "".join(each if is_text(each) else "\ufffd" for each in value)
 
 
-def _strings(value: Any) -> tuple[str, ...]:
+def _element(value: Any) -> Value:
+    """Return an element. No edit writes None or a number, but a checker can explain how the library came to show one."""
+    return value if value is None or type(value) is int else _string(value)
+
+
+def _sorted(value: Any) -> tuple[Value, ...]:
+    return tuple(sorted(_elements(value), key=repr))
+
+
+def _elements(value: Any) -> tuple[Value, ...]:
     if not isinstance(value, Iterable) or isinstance(value, str | bytes | Mapping):
         raise WrongType(value)
-    return tuple(map(_string, value))
+    return tuple(map(_element, value))
 
 
 # --- edits

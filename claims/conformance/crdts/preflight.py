@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, Final
 
+from ....checkers.crdt.black_box.explain import show
 from ....harness.plan import Fault, Phases, Plan, PlannedOperation
 from ....harness.simulator.run import run_plan
 from ....harness.system import System
@@ -16,6 +17,8 @@ from .workload import PULLS
 REPEATS: Final = 8
 """With random ids, each repeat has the same winner among three replicas with a probability of 1/3."""
 
+RESTART_NS: Final = 2 * SECOND
+
 
 def try_adapter(profile: Profile, system: System) -> None:
     """Make conflicting edits before and after a restart, several times, and compare the values.
@@ -26,18 +29,19 @@ def try_adapter(profile: Profile, system: System) -> None:
     plan = Plan(
         system=system.name,
         operations=tuple(_conflicts(profile)),
-        faults=(Fault(fault="crash", at_ns=2 * SECOND, undo_after_ns=0),) if profile.adapter.restarts else (),
+        faults=(Fault(fault="crash", at_ns=RESTART_NS, undo_after_ns=0),) if profile.adapter.restarts else (),
         phases=Phases(*(6 * SECOND,) * 3, 7 * SECOND),
     )
-    first = run_plan(plan, system).evidence.trace
-    for _ in range(REPEATS - 1):
-        for one, other in zip(first, run_plan(plan, system).evidence.trace, strict=False):
+    first, *repeats = (run_plan(plan, system).evidence.trace.of_kind("value", "raised") for _ in range(REPEATS))
+    for repeat in repeats:
+        for one, other in zip(first, repeat, strict=False):
             if one != other:
-                method = "load" if one.time >= 2 * SECOND else "create"
+                method = "load" if one.time >= RESTART_NS else "create"
                 raise UsageError(
-                    f"{profile.adapter.__name__} gives different results for the same edits: first {one}, then {other}. "
-                    f"Probably the library draws an id or reads a clock in native code. In `{method}`, give it "
-                    "`self.replica` as its id, and a fixed or logical time. Or do the replicas share an object?"
+                    f"{profile.adapter.__name__} gives {show(one.facts[-1])} in one run and {show(other.facts[-1])} in "
+                    "the next, after the same calls. If the library draws an id or reads a clock that upheld cannot "
+                    f"simulate, give it `self.replica` as its id and a logical time in `{method}`. "
+                    "Also check for state that is kept in a class or a module"
                 )
 
 

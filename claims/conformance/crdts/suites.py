@@ -7,15 +7,16 @@ from functools import partial
 from typing import Any, Final
 
 from ....checkers.crdt.black_box import Converges, ExactlyOnce, LocalEffect, MatchesKind, NoInterleaving
-from ....checkers.verdict import RunChecker
+from ....checkers.verdict import RunChecker, all_of
 from ....harness.system import Budget, System, Variant
 from ....histories.errors import UsageError
 from ....impl.conformance.crdts.adapter import CrdtAdapter
 from ....impl.node import SECOND
 from ...claim import Trials
 from ...parameters import USUAL_FAULTS
+from ..exceptions import NO_EXCEPTIONS, check_no_exceptions
 from ..suite import Suite, SuiteClaim
-from .checks import Delivered, Laws, check_no_exceptions
+from .checks import Delivered, Laws, check_calls
 from .client import Driver
 from .explain import WithCalls
 from .host import LibraryHost
@@ -73,7 +74,9 @@ def _claims(system: str, profile: Profile) -> Iterator[SuiteClaim]:
         trials = Trials(WithCalls(checker), system=system, workload="rounds", faults="storm")
         return SuiteClaim(id=f"crdt-{kind.name}.{name}", statement=statement, by=trials, **fields)
 
-    yield claim("no_exceptions", "The library raises no exception and does not panic.", check_no_exceptions)
+    yield claim(
+        NO_EXCEPTIONS, "The library raises no exception and does not panic.", all_of(check_calls, check_no_exceptions)
+    )
     yield claim(
         "local_effect", f"An edit changes its own replica as it would a plain {kind.noun}.", LocalEffect(*about)
     )

@@ -1,0 +1,126 @@
+"""Adapters for the CRDT suites: `upheld conform crdt-map crdts.py`, and likewise for the other kinds.
+
+`Log` stands in for your library. Keep `Replica` and the adapter of your kind, and fill in their methods.
+Give this file another name if your library is called `crdts`.
+"""
+
+# ruff: noqa: ANN, D101, ERA001  # a template
+
+from upheld import conformance
+
+
+class Log:
+    """A set of edits with Lamport timestamps. Replace it with your library."""
+
+    def __init__(self, replica):
+        self.replica, self.entries = replica, set()
+
+    def append(self, *edit):
+        self.entries.add((len(self.entries), self.replica, edit))
+
+    def edits(self):
+        return [edit for _, _, edit in sorted(self.entries)]
+
+
+class Replica(conformance.CrdtAdapter):
+    """What all kinds share. An instance is one replica."""
+
+    delivery = "any"  # the order that updates need: "any", "fifo" or "causal"
+    duplicates = True  # False if an update must arrive exactly once
+
+    def create(self, replica):
+        self.log = Log(replica)  # FILL IN: an empty object, with `replica` as its id
+
+    def merge(self, other):
+        self.log.entries |= other.log.entries  # FILL IN, or remove it and define `apply`
+
+    # An operation-based library returns the update from each edit, and defines:
+    #     def apply(self, update): ...
+    # A delta-based library defines `apply`, and also:
+    #     def version(self): ...
+    #     def export(self, since): ...  # `since` is a version, or None for everything
+
+    def save(self):
+        return list(self.log.entries)  # FILL IN, or remove `save` and `load` if the object can be deep-copied
+
+    def load(self, saved):
+        self.log.entries = set(saved)
+
+
+class Counter(Replica, conformance.CounterAdapter):
+    def add(self, amount):
+        self.log.append(amount)
+
+    def value(self):
+        return sum(amount for (amount,) in self.log.edits())
+
+
+class Set(Replica, conformance.SetAdapter):
+    policy = "last-writer-wins"  # or "add-wins", "remove-wins", "two-phase"
+
+    def add(self, element):
+        self.log.append(element, "added")
+
+    def remove(self, element):
+        self.log.append(element, "removed")
+
+    def value(self):
+        return {element for element, state in dict(self.log.edits()).items() if state == "added"}
+
+
+class Register(Replica, conformance.RegisterAdapter):
+    def write(self, value):
+        self.log.append(value)
+
+    def value(self):
+        return next((value for (value,) in reversed(self.log.edits())), None)
+
+
+class MultiValueRegister(Replica, conformance.MultiValueRegisterAdapter):
+    def write(self, value):
+        self.log.append(value, *self.value())
+
+    def value(self):
+        edits = self.log.edits()
+        return {value for value, *_ in edits}.difference(*(replaced for _, *replaced in edits))
+
+
+class Map(Replica, conformance.MapAdapter):
+    def put(self, key, value):
+        self.log.append(key, value)
+
+    def delete(self, key):
+        self.log.append(key, None)
+
+    def value(self):
+        return {key: value for key, value in dict(self.log.edits()).items() if value is not None}
+
+
+class Sequence(Replica):
+    no_interleaving = True  # False if runs that are typed at the same place may mix
+
+    def insert(self, index, elements):
+        self.log.append("insert", self.value()[index - 1] if index else "", *elements)
+
+    def delete(self, index, count):
+        self.log.append("delete", "", *self.value()[index : index + count])
+
+    def value(self):
+        order, deleted = [""], {""}
+        for action, left, *elements in self.log.edits():
+            if action == "delete":
+                deleted.update(elements)
+            else:
+                order[order.index(left) + 1 : order.index(left) + 1] = elements
+        return [element for element in order if element not in deleted]
+
+
+class List(Sequence, conformance.ListAdapter):
+    pass
+
+
+class Text(Sequence, conformance.TextAdapter):
+    index_unit = "code-point"  # or "utf-8", "utf-16"
+
+    def value(self):
+        return "".join(super().value())

@@ -1,0 +1,282 @@
+"""Small CRDTs in other styles than the references, as adapters: correct ones, and ones with realistic bugs."""
+
+import json
+import os
+import threading
+import uuid
+from fractions import Fraction
+from random import random
+from time import time_ns
+
+from upheld.conformance import CounterAdapter, ListAdapter, MapAdapter, RegisterAdapter, SetAdapter, TextAdapter
+
+# --- correct
+
+
+class SummingCounter(CounterAdapter):
+    duplicates = False
+
+    def create(self, replica):
+        self.total = 0
+
+    def add(self, amount):
+        self.apply(amount)
+        return amount
+
+    def apply(self, update):
+        self.total += update
+
+    def value(self):
+        return float(self.total)
+
+
+class SessionCounter(CounterAdapter):
+    """Counts from zero in each session, so it needs a new id after a restart. A delta is the entries that differ."""
+
+    grow_only = fresh_ids = True
+
+    def create(self, replica):
+        self.counts, self.own = {}, 0
+
+    def add(self, amount):
+        self.counts[self.replica] = self.own = self.own + amount
+
+    def version(self):
+        return self.counts
+
+    def export(self, since):
+        return {name: count for name, count in self.counts.items() if count > (since or {}).get(name, 0)}
+
+    def apply(self, update):
+        self.counts |= {name: max(count, self.counts.get(name, 0)) for name, count in update.items()}
+
+    def value(self):
+        return sum(self.counts.values())
+
+    def save(self):
+        return self.counts
+
+    load = apply
+
+
+class TaggedSet(SetAdapter):
+    delivery, duplicates, policy = "causal", False, "add-wins"
+
+    def create(self, replica):
+        self.tagged = set()
+
+    def add(self, element):
+        return self.local(({(element, uuid.uuid4())}, set()))
+
+    def remove(self, element):
+        return self.local((set(), {each for each in self.tagged if each[0] == element}))
+
+    def local(self, update):
+        self.apply(update)
+        return update
+
+    def apply(self, update):
+        self.tagged = (self.tagged | update[0]) - update[1]
+
+    def value(self):
+        return {element for element, _ in self.tagged}
+
+
+class TwoPhaseSet(SetAdapter):
+    policy = "two-phase"
+
+    def create(self, replica):
+        self.added = self.removed = frozenset()
+
+    def add(self, element):
+        self.added |= {element}
+
+    def remove(self, element):
+        self.removed |= {element}
+
+    def merge(self, other):
+        self.added, self.removed = self.added | other.added, self.removed | other.removed
+
+    def value(self):
+        return self.added - self.removed
+
+
+class ClockRegister(RegisterAdapter):
+    def create(self, replica):
+        self.name, self.latest = uuid.uuid4().hex, (0, "", None)
+
+    def write(self, value):
+        self.latest = (max(time_ns() // 10**9, self.latest[0] + 1), self.name, value)
+
+    def merge(self, other):
+        self.latest = max(self.latest, other.latest)
+
+    def value(self):
+        return self.latest[2]
+
+
+class SiblingMap(MapAdapter):
+    """Relies on FIFO order: a replica's latest entry for a key replaces its earlier one."""
+
+    multi_value, delivery, duplicates = True, "fifo", False
+
+    def create(self, replica):
+        self.entries, self.dead = {}, set()
+
+    def put(self, key, value):
+        update = (self.replica, key, value, {*self.dead, *self.value().get(key, ())})
+        self.apply(update)
+        return update
+
+    def delete(self, key):
+        return self.put(key, None)
+
+    def apply(self, update):
+        origin, key, value, dead = update
+        self.entries[origin, key] = value
+        self.dead |= dead
+
+    def value(self):
+        live = [(key, value) for (_, key), value in self.entries.items() if value and value not in self.dead]
+        return {key: [value for other, value in live if other == key] for key, _ in live}
+
+
+class FractionList(ListAdapter):
+    def create(self, replica):
+        self.places, self.deleted = {}, set()
+
+    def insert(self, index, elements):
+        bounds = [Fraction(0), *(self.places[each] for each in self.value()), Fraction(1)]
+        low, high = bounds[index : index + 2]
+        for element in elements:
+            self.places[element] = low = low + (high - low) * Fraction(0.25 + random() / 2)
+
+    def delete(self, index, count):
+        self.deleted.update(self.value()[index : index + count])
+
+    def merge(self, other):
+        self.places |= other.places
+        self.deleted |= other.deleted
+
+    def value(self):
+        return sorted(self.places.keys() - self.deleted, key=self.places.get)
+
+
+class NativeText(TextAdapter):
+    """An RGA like a native one: it cannot be copied, counts UTF-16 units, holds updates back and does not save them."""
+
+    index_unit = "utf-16"
+
+    def create(self, replica):
+        self.lock, self.cells, self.log, self.waiting = threading.Lock(), [], [], []
+
+    def visible(self):
+        return [cell for cell in self.cells if cell[1]]
+
+    def position(self, index):
+        return len(self.value().encode("utf-16-le")[: 2 * index].decode("utf-16-le"))
+
+    def insert(self, index, text):
+        left = self.visible()[self.position(index) - 1][0] if index else None
+        operations = []
+        for time, character in enumerate(text, 1 + max((cell[0][0] for cell in self.cells), default=0)):
+            operations.append([left, left := [time, self.replica], character])
+        return self.local(operations)
+
+    def delete(self, index, count):
+        cells = self.visible()[self.position(index) : self.position(index + count)]
+        return self.local([[name, None, ""] for name, _ in cells])
+
+    def local(self, operations):
+        self.apply(update := os.urandom(4) + json.dumps(operations).encode())
+        return update
+
+    def apply(self, update):
+        self.waiting += json.loads(update[4:])
+        while ready := [each for each in self.waiting if each[0] in [None, *(cell[0] for cell in self.cells)]]:
+            self.waiting = [each for each in self.waiting if each not in ready]
+            for operation in ready:
+                if operation not in self.log:
+                    self.integrate(*operation)
+
+    def integrate(self, target, name, character):
+        self.log.append([target, name, character])
+        at = -1 if target is None else [cell[0] for cell in self.cells].index(target)
+        if name is None:
+            self.cells[at][1] = ""
+            return
+        at += 1
+        while at < len(self.cells) and self.cells[at][0] > name:
+            at += 1
+        self.cells.insert(at, [name, character])
+
+    def value(self):
+        return "".join(character for _, character in self.cells)
+
+    def save(self):
+        return json.dumps([self.cells, self.log])
+
+    def load(self, saved):
+        self.cells, self.log = json.loads(saved)
+
+
+# --- wrong, or promising too much
+
+
+class CounterWithDuplicates(SummingCounter):
+    duplicates = True
+
+
+class CounterWithOldIds(SessionCounter):
+    fresh_ids = False
+
+
+class SetInAnyOrder(TaggedSet):
+    delivery = "any"
+
+
+class SetSaidToBeRemoveWins(TaggedSet):
+    policy = "remove-wins"
+
+
+class MapInAnyOrder(SiblingMap):
+    delivery = "any"
+
+
+class RegisterWithTies(ClockRegister):
+    def merge(self, other):
+        self.latest = max(self.latest, other.latest, key=lambda latest: latest[0])
+
+
+class ListThatInterleaves(FractionList):
+    no_interleaving = True
+
+
+class ListThatForgetsDeletes(FractionList):
+    def save(self):
+        return self.places
+
+    def load(self, saved):
+        self.places = saved
+
+
+class TextThatInterleavesBackward(NativeText):
+    no_interleaving = "both"
+
+
+class TextThatCountsUnitsAsCharacters(NativeText):
+    def position(self, index):
+        return min(index, len(self.value()))
+
+
+class TextThatDropsEarlyDeletes(NativeText):
+    def apply(self, update):
+        super().apply(update)
+        self.waiting = [each for each in self.waiting if each[1]]
+
+
+class TextThatPanics(NativeText):
+    def integrate(self, target, name, character):
+        if name and target and name[1] != self.replica and [target, None, ""] in self.log:
+            raise type("PanicException", (BaseException,), {})(f"no origin in block {id(self):#x}")
+        super().integrate(target, name, character)

@@ -1,0 +1,165 @@
+"""The CRDT suites uphold correct libraries, refute wrong ones with a short explanation, and name mistakes in adapters."""
+
+from __future__ import annotations
+
+import itertools
+import json
+import threading
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from upheld.checkers.verdict import Refuted, Upheld, Verdict, is_vacuous
+from upheld.claims.conformance.crdts.kinds import KINDS
+from upheld.claims.conformance.crdts.suites import build
+from upheld.conformance import CounterAdapter, TextAdapter
+from upheld.harness.modules import import_plugin
+from upheld.harness.simulator.run import run_plan
+from upheld.harness.swarm import generate_plan
+from upheld.harness.system import kebab
+from upheld.histories.errors import UsageError
+from upheld.impl.convergence.crdts import adapters
+
+FILE = Path(__file__).with_name("crdt_libraries.py")
+LIBRARIES = import_plugin(str(FILE))
+SKELETON = import_plugin(str(Path(__file__).parents[2] / "examples" / "suites" / "crdts.py"))
+NAMES = [kind.base.__name__.removesuffix("Adapter") for kind in KINDS]
+REFERENCES = [getattr(adapters, name) for name in NAMES]
+OTHERS = "SummingCounter SessionCounter TaggedSet TwoPhaseSet ClockRegister SiblingMap FractionList NativeText"
+CORRECT = [*REFERENCES, *(getattr(LIBRARIES, name) for name in OTHERS.split())]
+
+
+@pytest.fixture(autouse=True)
+def short_preflight(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("upheld.claims.conformance.crdts.preflight.REPEATS", 2)
+    monkeypatch.setattr("upheld.claims.conformance.crdts.library.LibraryError.has_panicked", False)
+
+
+def verdicts(adapter: type[Any], seeds: int, *mutants: str) -> Iterator[tuple[str, Verdict]]:
+    system, claims = build(next(kind for kind in KINDS if issubclass(adapter, kind.base)), "library", adapter)
+    for seed in range(seeds):
+        evidence = run_plan(generate_plan(system, workload="rounds", seed=seed, mutants=mutants), system).evidence
+        yield from (
+            (claim.id.split(".")[1], claim.by.checker(evidence)) for claim in claims if not claim.not_applicable
+        )
+
+
+@pytest.mark.parametrize("seeds", [4, pytest.param(300, marks=pytest.mark.long)])
+@pytest.mark.parametrize("adapter", CORRECT, ids=lambda adapter: adapter.__name__)
+def test_a_correct_library_is_never_refuted(adapter: type[Any], seeds: int) -> None:
+    assert [each for _, each in verdicts(adapter, seeds) if not isinstance(each, Upheld) and not is_vacuous(each)] == []
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_the_skeleton_is_correct(name: str) -> None:
+    assert not any(isinstance(verdict, Refuted) for _, verdict in verdicts(getattr(SKELETON, name), 1))
+
+
+@pytest.mark.parametrize(
+    ("name", "claim"),
+    [
+        ("CounterWithDuplicates", "exactly_once"),
+        ("CounterWithOldIds", "local_effect"),
+        ("SetInAnyOrder", "converges"),
+        ("SetSaidToBeRemoveWins", "semantics"),
+        ("MapInAnyOrder", "delivers"),
+        ("RegisterWithTies", "merge_laws"),
+        ("ListThatInterleaves", "no_interleaving"),
+        ("ListThatForgetsDeletes", "save_and_load"),
+        ("TextThatInterleavesBackward", "no_interleaving"),
+        ("TextThatCountsUnitsAsCharacters", "local_effect"),
+        ("TextThatDropsEarlyDeletes", "converges"),
+        ("TextThatPanics", "no_exceptions"),
+    ],
+)
+def test_a_bug_refutes_its_claim(name: str, claim: str) -> None:
+    assert any(
+        each == claim and isinstance(verdict, Refuted) for each, verdict in verdicts(getattr(LIBRARIES, name), 40)
+    )
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("adapter", "mutant"), [(each, kebab(m.__name__)) for each in REFERENCES for m in each.mutants]
+)
+def test_every_mutant_of_a_reference_is_refuted(adapter: type[Any], mutant: str) -> None:
+    assert any(isinstance(verdict, Refuted) for _, verdict in verdicts(adapter, 60, mutant))
+
+
+def test_a_panic_is_shrunk_explained_and_replayed(upheld) -> None:
+    result = upheld("conform", "crdt-text", f"{FILE}:TextThatPanics", "--claim", "no_exceptions", "--json")
+    (claim,) = json.loads(result.out)["claims"]
+    assert (result.status, claim["anomaly"]) == (1, "exception-in-apply")
+    assert claim["plan_operations"] <= 6
+    assert "raised PanicException: no origin in block ... (crdt_libraries.py:" in claim["story"][0]
+    assert claim["story"][1].startswith("  1. n")
+    assert claim["story"][-2].endswith("-> PanicException")
+    replayed = upheld("replay", claim["plan"], "--json")
+    assert (replayed.status, json.loads(replayed.out)["claims"][0]["digest"]) == (1, claim["digest"])
+
+
+def test_an_explanation_names_the_steps_whose_states_are_merged(upheld) -> None:
+    result = upheld("conform", "crdt-register", f"{FILE}:RegisterWithTies", "--claim", "merge_laws", "--json")
+    story = json.loads(result.out)["claims"][0]["story"]
+    assert story[0].startswith("Merge must be commutative; merge(copy(n1 after step ")
+    assert [line.split()[2].split("(")[0] for line in story[1:-1]] == ["write", "write"]
+
+
+def test_a_claim_that_is_switched_off_is_not_applicable(upheld) -> None:
+    result = upheld("conform", "crdt-list", f"{FILE}:FractionList", "--claim", "no_interleaving")
+    assert result.status == 3
+    assert "set `no_interleaving = True`" in result.out
+
+
+def test_a_native_library_without_save_runs_without_restarts() -> None:
+    inherited = {"save": TextAdapter.save, "load": TextAdapter.load, "restarts": False}
+    results = list(verdicts(type("Unsaved", (LIBRARIES.NativeText,), inherited), 3))
+    assert not any(claim == "save_and_load" or isinstance(verdict, Refuted) for claim, verdict in results)
+
+
+def raising(error: Exception) -> Any:
+    def add(self, amount):
+        raise error
+
+    return add
+
+
+IDS = itertools.count()
+
+
+@pytest.mark.parametrize(
+    ("changes", "message"),
+    [
+        pytest.param({"add": CounterAdapter.add}, r"no method `add`; define `add\(self, amount\)`", id="missing edit"),
+        pytest.param({"apply": CounterAdapter.apply}, "cannot replicate", id="no replication"),
+        pytest.param({"save": lambda self: 1}, "must define `load", id="save without load"),
+        pytest.param({"add": lambda self: 1}, "must be a method of the form", id="missing parameter"),
+        pytest.param({"value": property(lambda self: 1)}, "must be a method of the form", id="property"),
+        pytest.param({"__init__": lambda self, replica: None}, "in `create`, not `__init__`", id="constructor"),
+        pytest.param({"delivery": "casual"}, "use one of 'any', 'fifo', 'causal'", id="invalid attribute"),
+        pytest.param({"duplicate": False}, "did you mean `duplicates`", id="misspelled attribute"),
+        pytest.param({"index_unit": "utf-8"}, "only these kinds have: text", id="attribute of another kind"),
+        pytest.param({"transports": ("states",)}, "allow a tuple of 'updates'", id="impossible transport"),
+        pytest.param({"export": lambda self, since: 0}, "states and deltas repeat", id="export without duplicates"),
+        pytest.param({"create": lambda self, replica: [0]}, "keep the library's object", id="create returns"),
+        pytest.param({"create": raising(KeyError("id"))}, r"create\(1\) raised KeyError", id="create raises"),
+        pytest.param({"add": lambda self, amount: None}, "return the update", id="edit returns nothing"),
+        pytest.param({"value": lambda self: "0"}, "must return a number; it returned the str", id="wrong type"),
+        pytest.param({"create": lambda self, replica: None}, "value raised AttributeError", id="unset attribute"),
+        pytest.param(
+            {"create": lambda self, replica: vars(self).update(total=0, lock=threading.Lock())},
+            "cannot be copied; define `save",
+            id="native object without save",
+        ),
+        pytest.param(
+            {"create": lambda self, replica: vars(self).update(total=next(IDS))},
+            "give it `self.replica` as its id",
+            id="id from outside",
+        ),
+    ],
+)
+def test_a_mistake_in_an_adapter_is_a_usage_error(changes: dict[str, Any], message: str) -> None:
+    with pytest.raises(UsageError, match=message):
+        next(verdicts(type("Mistaken", (LIBRARIES.SummingCounter,), changes), 1))
