@@ -4,7 +4,7 @@
 Give this file another name if your library is called `crdts`.
 """
 
-# ruff: noqa: ANN, D101, ERA001  # a template
+# ruff: noqa: ANN001, ANN002, ANN201, ANN204, D101
 
 from upheld import conformance
 
@@ -34,11 +34,9 @@ class Replica(conformance.CrdtAdapter):
     def merge(self, other):
         self.log.entries |= other.log.entries  # FILL IN, or remove it and define `apply`
 
-    # An operation-based library returns the update from each edit, and defines:
-    #     def apply(self, update): ...
-    # A delta-based library defines `apply`, and also:
-    #     def version(self): ...
-    #     def export(self, since): ...  # `since` is a version, or None for everything
+    # An operation-based library returns the update from each edit, and defines `apply(self, update)`.
+    # A delta-based library defines `apply`, `version(self)` and `export(self, since)`, where `since` is a version,
+    # or None for everything.
 
     def save(self):
         return list(self.log.entries)  # FILL IN, or remove `save` and `load` if the object can be deep-copied

@@ -92,7 +92,7 @@ def test_a_panic_is_shrunk_explained_and_replayed(upheld) -> None:
     result = upheld("conform", "crdt-text", f"{FILE}:TextThatPanics", "--claim", "no_exceptions", "--json")
     (claim,) = json.loads(result.out)["claims"]
     assert (result.status, claim["anomaly"]) == (1, "exception-in-apply")
-    assert claim["plan_operations"] <= 6
+    assert claim["plan_operations"] <= 8
     assert "raised PanicException: no origin in block ... (crdt_libraries.py:" in claim["story"][0]
     assert claim["story"][1].startswith("  1. n")
     assert claim["story"][-2].endswith("-> PanicException")

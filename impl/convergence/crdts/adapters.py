@@ -11,6 +11,7 @@ from ...node import Value
 from . import mutants
 from .counters import PnCounter
 from .lattices import DataType, Update
+from .reference import Replica
 from .registers import LwwMap, LwwRegister, MvRegister
 from .sets import OrSet
 from .text import Rga
@@ -100,7 +101,7 @@ class SaveDropsTombstones(DeltaReplica):
         return replace(state, entries=tuple(each for each in state.entries if not each[1][2])), self.number, self.time
 
 
-def _of_type(mutant: type[mutants.Replica], name: str) -> type[DeltaReplica]:
+def _of_type(mutant: type[Replica], name: str) -> type[DeltaReplica]:
     """Return the mutant that uses the broken data type of a mutant of the replica."""
     return type(mutant.__name__, (DeltaReplica,), {"data_type": mutant.types[name], "__doc__": mutant.__doc__})
 
@@ -176,7 +177,6 @@ class RgaReplica(DeltaReplica, adapter.SequenceAdapter):
     """An RGA. An element whose left neighbor has not arrived is held back."""
 
     data_type = Rga
-    no_interleaving = True
     mutants = (
         MergeReplaces,
         LoadForgetsCounters,
@@ -197,6 +197,8 @@ class RgaReplica(DeltaReplica, adapter.SequenceAdapter):
 
 class List(RgaReplica, adapter.ListAdapter):
     """An RGA of elements."""
+
+    no_interleaving = True
 
 
 class Text(RgaReplica, adapter.TextAdapter):
