@@ -187,7 +187,7 @@ TYPES: Final[Mapping[str, CrdtDescription]] = {
     "rga": CrdtDescription(
         "RGA",
         "the elements inserted and not deleted, each at its insertion position, in one order for all replicas (the strong list specification)",
-        StrongList(),
+        StrongList(may_hold_back=False),
         ("index-insert", "inserts-behind", "merge-revives"),
         LIST_PAPER,
     ),

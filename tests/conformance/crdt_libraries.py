@@ -239,6 +239,10 @@ class SetSaidToBeRemoveWins(TaggedSet):
     policy = "remove-wins"
 
 
+class SetThatLosesLaterAdds(TwoPhaseSet):
+    policy = ""
+
+
 class MapInAnyOrder(SiblingMap):
     delivery = "any"
 

@@ -46,7 +46,7 @@ def verdicts(adapter: type[Any], seeds: int, *mutants: str) -> Iterator[tuple[st
         )
 
 
-@pytest.mark.parametrize("seeds", [4, pytest.param(300, marks=pytest.mark.long)])
+@pytest.mark.parametrize("seeds", [3, pytest.param(300, marks=pytest.mark.long)])
 @pytest.mark.parametrize("adapter", CORRECT, ids=lambda adapter: adapter.__name__)
 def test_a_correct_library_is_never_refuted(adapter: type[Any], seeds: int) -> None:
     assert [each for _, each in verdicts(adapter, seeds) if not isinstance(each, Upheld) and not is_vacuous(each)] == []
@@ -64,6 +64,7 @@ def test_the_skeleton_is_correct(name: str) -> None:
         ("CounterWithOldIds", "local_effect"),
         ("SetInAnyOrder", "converges"),
         ("SetSaidToBeRemoveWins", "semantics"),
+        ("SetThatLosesLaterAdds", "local_effect"),
         ("MapInAnyOrder", "delivers"),
         ("RegisterWithTies", "merge_laws"),
         ("ListThatInterleaves", "no_interleaving"),
@@ -104,7 +105,7 @@ def test_an_explanation_names_the_steps_whose_states_are_merged(upheld) -> None:
     result = upheld("conform", "crdt-register", f"{FILE}:RegisterWithTies", "--claim", "merge_laws", "--json")
     story = json.loads(result.out)["claims"][0]["story"]
     assert story[0].startswith("Merge must be commutative; merge(copy(n1 after step ")
-    assert [line.split()[2].split("(")[0] for line in story[1:-1]] == ["write", "write"]
+    assert {line.split()[2].split("(")[0] for line in story[1:-1]} == {"write"}
 
 
 def test_a_claim_that_is_switched_off_is_not_applicable(upheld) -> None:

@@ -23,7 +23,11 @@ def conform(folder: Path, kind: str, adapter: str, *options: str, old: str = "")
     """Run a suite in a new process, optionally with an old library, and return its claims by short name."""
     paths = [str(Path(os.environ["UPHELD_OLD_LIBRARIES"], old))] if old else []
     assert all(Path(path).is_dir() for path in paths), f"{old} is not installed"
-    environment = {**os.environ, "PYTHONPATH": os.pathsep.join([*paths, *filter(None, [os.getenv("PYTHONPATH")])])}
+    environment = {
+        **os.environ,
+        "RUST_BACKTRACE": "0",
+        "PYTHONPATH": os.pathsep.join([*paths, *filter(None, [os.getenv("PYTHONPATH")])]),
+    }
     command = [sys.executable, "-m", "upheld", "conform", f"crdt-{kind}", str(HERE / adapter), "--json", "--jobs", "1"]
     before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
     done = subprocess.run([*command, *options], cwd=folder, env=environment, capture_output=True, check=False)

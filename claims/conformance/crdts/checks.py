@@ -89,7 +89,9 @@ class Delivered:
             return conclude(vacuous="a replica stopped after an exception, which another claim reports", **about)
         if sync is None:
             return conclude(undecided_reason="the final sync did not complete; leave more time after the heal", **about)
-        return conclude(_after_sync(sync, edits), vacuous="" if edits else "no edit was acknowledged", **about)
+        is_at_risk = edits and len(evidence.trace.nodes) > 1
+        vacuous = "" if is_at_risk else "no acknowledged edit had to reach another replica"
+        return conclude(_after_sync(sync, edits), vacuous=vacuous, **about)
 
 
 def _after_sync(sync: Operation, edits: list[Operation]) -> Anomaly | None:

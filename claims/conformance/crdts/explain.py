@@ -27,9 +27,15 @@ CALL_WIDTH_MAX: Final = 44
 
 @dataclass(frozen=True)
 class WithCalls:
-    """A checker whose explanations list the calls up to the anomaly, in place of their indented lines."""
+    """A checker whose explanations list the calls up to the anomaly, in place of their indented lines.
+
+    Attributes:
+        checker: The checker.
+        advice: A last line for explanations, about a promise that the adapter may have made by mistake.
+    """
 
     checker: RunChecker
+    advice: str = ""
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return the checker's verdict."""
@@ -38,7 +44,7 @@ class WithCalls:
             return verdict
         anomaly, calls = verdict.anomaly, _Calls(_until(evidence.trace, verdict.anomaly))
         headline, *rest = (calls.with_numbers(line) for line in anomaly.explanation if not line.startswith("  "))
-        lines = (headline, *calls.lines(), *rest)
+        lines = (headline, *calls.lines(), *rest, *filter(None, [self.advice]))
         return replace(verdict, anomaly=Anomaly(anomaly.kind, lines, anomaly.operations, facts=anomaly.facts))
 
 

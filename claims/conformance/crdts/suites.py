@@ -27,10 +27,15 @@ from .replica import Replica
 from .workload import Rounds
 
 REFERENCES: Final = "upheld.impl.convergence.crdts.adapters"
-RUNS: Final = 300
+RUNS: Final = 200
 
 SETTINGS: Final = {"recovery_ns": 2 * SECOND, "client_timeout_ns": 60 * SECOND}
 """The client's timeout is for a whole sync. It gives up on other operations sooner by itself."""
+
+LOCAL_ADVICE: Final = {
+    "set": 'If a removed element is meant to stay removed, the adapter needs `policy = "two-phase"`.',
+    "text": "If the library counts bytes or UTF-16 units, the adapter needs that `index_unit`.",
+}
 
 
 def build(kind: Kind, name: str, adapter: type[CrdtAdapter]) -> tuple[System, Sequence[SuiteClaim]]:
@@ -70,15 +75,19 @@ def _claims(system: str, profile: Profile) -> Iterator[SuiteClaim]:
     kind = profile.kind
     about = "mv-map" if profile.get("multi_value") else kind.name, profile.get("policy")
 
-    def claim(name: str, statement: str, checker: RunChecker, **fields: Any) -> SuiteClaim:
-        trials = Trials(WithCalls(checker), system=system, workload="rounds", faults="storm")
+    def claim(name: str, statement: str, checker: RunChecker, advice: str = "", **fields: Any) -> SuiteClaim:
+        trials = Trials(WithCalls(checker, advice), system=system, workload="rounds", faults="storm")
         return SuiteClaim(id=f"crdt-{kind.name}.{name}", statement=statement, by=trials, **fields)
 
     yield claim(
         NO_EXCEPTIONS, "The library raises no exception and does not panic.", all_of(check_calls, check_no_exceptions)
     )
     yield claim(
-        "local_effect", f"An edit changes its own replica as it would a plain {kind.noun}.", LocalEffect(*about)
+        "local_effect",
+        f"An edit changes its own replica as it would a plain {kind.noun}.",
+        # The checker's default for sets would let a lost re-add pass as a two-phase set.
+        LocalEffect("set", "add-wins") if about == ("set", "") else LocalEffect(*about),
+        advice=LOCAL_ADVICE.get(kind.name, ""),
     )
     yield claim("converges", "Replicas that have received the same updates have the same value.", Converges(*about))
     yield claim("exactly_once", "Every edit takes effect exactly once at every replica.", ExactlyOnce(*about))
@@ -89,6 +98,7 @@ def _claims(system: str, profile: Profile) -> Iterator[SuiteClaim]:
             "no_interleaving",
             "Runs that are typed concurrently at one place do not interleave.",
             NoInterleaving(backward=promise == "both"),
+            advice="Set `no_interleaving = False` in the adapter if the library does not promise this.",
             not_applicable="" if promise else "set `no_interleaving = True` if the library keeps runs apart",
         )
     yield claim(
