@@ -4,6 +4,16 @@ from __future__ import annotations
 
 from .claims.conformance.implementation import Implementation
 from .impl.conformance.broadcast import Broadcast, BroadcastClient, BroadcastNotes, ReadDelivered
+from .impl.conformance.crdts.adapter import (
+    CounterAdapter,
+    CrdtAdapter,
+    ListAdapter,
+    MapAdapter,
+    MultiValueRegisterAdapter,
+    RegisterAdapter,
+    SetAdapter,
+    TextAdapter,
+)
 from .impl.conformance.paxos import Learn, MultiPaxosNotes, PaxosNotes, Propose, ProposerClient
 from .impl.conformance.primary_backup import GetLocal, PrimaryBackupClient, PrimaryBackupNotes
 from .impl.conformance.raft import Join, Leave, RaftNotes
@@ -18,6 +28,8 @@ __all__ = [
     "BroadcastClient",
     "BroadcastNotes",
     "Cas",
+    "CounterAdapter",
+    "CrdtAdapter",
     "Delete",
     "Get",
     "GetLocal",
@@ -26,7 +38,10 @@ __all__ = [
     "KeyValueClient",
     "Learn",
     "Leave",
+    "ListAdapter",
+    "MapAdapter",
     "MultiPaxosNotes",
+    "MultiValueRegisterAdapter",
     "PaxosNotes",
     "PrimaryBackupClient",
     "PrimaryBackupNotes",
@@ -37,7 +52,10 @@ __all__ = [
     "RaftNotes",
     "ReadDelivered",
     "Redirect",
+    "RegisterAdapter",
     "Result",
+    "SetAdapter",
     "StoreNotes",
+    "TextAdapter",
     "Version",
 ]

@@ -55,9 +55,6 @@ nav:
       - client.md
       - node.md
       - pytest.md
-      - suites/raft.md
-      - suites/paxos.md
-      - suites/causal-broadcast.md
       - counterexamples.md
       - programs.md
       - stress.md
@@ -70,9 +67,14 @@ nav:
       - campaigns.md
       - extending.md
   - Conformance suites:
+      - conformance.md
+      - suites/raft.md
+      - suites/paxos.md
       - suites/linearizable-store.md
       - suites/primary-backup.md
       - suites/quorum-store.md
+      - suites/causal-broadcast.md
+      - suites/crdts.md
   - Background:
       - verdicts.md
       - limits.md

@@ -10,7 +10,16 @@ from typing import Final
 from ...histories.errors import UsageError, no_such
 from .suite import Suite
 
-MODULES: Final = ("raft", "paxos", "multi_paxos", "linearizable_store", "primary_backup", "quorum", "broadcast")
+MODULES: Final = (
+    "raft",
+    "paxos",
+    "multi_paxos",
+    "linearizable_store",
+    "primary_backup",
+    "quorum",
+    "broadcast",
+    "crdts",
+)
 """The modules of this package that export `SUITES`, a sequence of suites."""
 
 
