@@ -21,6 +21,9 @@ from .registry import Registry, load
 from .results import ClaimResult
 from .verification import Interrupted, check_fault_budget, verify
 
+SHRUNK_MAX: Final = 3
+"""The number of failures that are shrunk. One bug often refutes many claims, and shrinking takes longer than finding."""
+
 UNSHRUNK_SIZE: Final = 1_000_000
 """The size that ranks a failure without a shrunk plan after all others."""
 
@@ -56,7 +59,7 @@ def run_suite(
         origin: The implementation and the suite, from `loading.suite_origin`.
         options: How to run. `options.runs` is the number of conclusive runs that a claim needs.
         only: The claims to test, by id, by the last part of the id or by a pattern. Default: all. Each
-            one that is refuted is shrunk; by default only one of each tier is.
+            one that is refuted is shrunk; by default at most `SHRUNK_MAX` are.
         skip: The claims to leave out, named in the same way.
         tier: The only tier to test. With `white-box`, a missing note makes the verdict undecided.
 
@@ -113,14 +116,15 @@ def _matching(names: Collection[str], claims: Sequence[Claim]) -> set[str]:
 
 
 def _worth_shrinking(claims: Sequence[Claim], refuted: Collection[str]) -> list[str]:
-    """Return the refuted claim about exceptions, and the first refuted claim of each tier, safety before liveness.
+    """Return at most `SHRUNK_MAX` refuted claims: the one about exceptions, the first of each tier, then the next ones.
 
-    One bug often refutes many claims, and shrinking takes much longer than finding it.
+    Safety comes before liveness.
     """
+    ordered = sorted((each for each in claims if each.id in refuted), key=lambda each: each.kind == "eventually")
     first: dict[str, str] = {}
-    for claim in sorted((each for each in claims if each.id in refuted), key=lambda each: each.kind == "eventually"):
+    for claim in ordered:
         first.setdefault(NO_EXCEPTIONS if claim.id.endswith(f".{NO_EXCEPTIONS}") else tier_of(claim), claim.id)
-    return list(first.values())
+    return list(dict.fromkeys((*first.values(), *(each.id for each in ordered))))[:SHRUNK_MAX]
 
 
 def _rank(row: ClaimResult) -> tuple[int, ...]:

@@ -26,7 +26,7 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
     head = Text.assemble(verdict_word(result.verdict), "  ", (plain(display_path(result.implementation)), "bold"))
     parts: list[RenderableType] = [Headed(head, f"suite {result.suite}: {counts}")]
     if first is not None:
-        parts += [indented([f"{first.id}: {first.statement}"]), *render_failure(first), Text()]
+        parts += [indented([f"{first.id}: {first.statement}"]), *render_failure(first, is_whole=True), Text()]
     for tier in TIERS:
         parts += _tier(tier, result, first)
     undecided = [row for row in result.claims if row.verdict == "undecided" and first is None]

@@ -180,9 +180,9 @@ def explanation_lines(explanation: Sequence[str]) -> list[str]:
     return lines
 
 
-def render_failure(row: ClaimResult | FailureResult) -> Iterator[RenderableType]:
-    """Yield the explanation of a failure and its replay command."""
-    if lines := explanation_lines(row.story):
+def render_failure(row: ClaimResult | FailureResult, *, is_whole: bool = False) -> Iterator[RenderableType]:
+    """Yield the explanation of a failure, shortened unless `is_whole` is set, and its replay command."""
+    if lines := list(row.story) if is_whole else explanation_lines(row.story):
         yield indented(lines)
     if replay := replay_command(row):
         sizes = ((row.plan_operations, "operation"), (row.plan_faults, "fault"))

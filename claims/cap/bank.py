@@ -120,7 +120,9 @@ trials: Final = partial(Trials, system="bank", workload="transfers", faults="sto
 
 
 GUIDE: Final = "guide, chapter 1, Banking System"
-BOUND: Final = "20 maximum election timeouts plus one client timeout after the faults heal"
+BOUND: Final = (
+    "20 maximum election timeouts plus one client timeout and the delays of the network, after the faults heal"
+)
 
 _claim: Final = partial(Claim, chapter="cap", variants=tuple(SYSTEM.variants))
 

@@ -26,7 +26,12 @@ def check_no_exceptions(evidence: Evidence) -> Verdict:
 
 
 def with_exception_claim(claims: Sequence[SuiteClaim]) -> tuple[SuiteClaim, ...]:
-    """Return the claims, followed by the claim about exceptions. It shares the runs of the first applicable claim."""
+    """Return the claims, followed by the claim about exceptions, unless the suite has its own.
+
+    The claim shares the runs of the first applicable claim.
+    """
+    if any(claim.id.endswith(f".{NO_EXCEPTIONS}") for claim in claims):
+        return tuple(claims)
     first = next(claim for claim in claims if not claim.not_applicable and isinstance(claim.by, Trials))
     assert isinstance(first.by, Trials)
     added = SuiteClaim(

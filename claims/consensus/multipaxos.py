@@ -148,6 +148,6 @@ CLAIMS: Final = (
         statement="Liveness: operations complete once a majority is up and connected.",
         source=f"{PAXOS_MADE_SIMPLE}, 2.4 and 3; {GUIDE}",
         by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=must_succeed)),
-        bound="20 maximum election timeouts plus one client timeout after the heal",
+        bound="20 maximum election timeouts plus one client timeout and the delays of the network, after the heal",
     ),
 )
