@@ -114,7 +114,8 @@ REJECTS_UNKNOWN_PRODUCTS: Final = RefusesUnknown(
 
 GUIDE: Final = "guide, chapter 3, Data Replication"
 BOUND: Final = (
-    "20 maximum election timeouts plus one client timeout after the heal or the last write, whichever is later"
+    "20 maximum election timeouts plus one client timeout and the delays of the network, after the heal or the last "
+    "write, whichever is later"
 )
 
 _claim: Final = partial(Claim, chapter="replication")
