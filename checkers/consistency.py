@@ -6,11 +6,11 @@ violates every stronger one, and a history that satisfies a model satisfies ever
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from importlib import import_module
 from itertools import groupby
-from typing import Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from ..histories.columnar.columns import distinct_codes
 from ..histories.errors import UsageError
@@ -19,7 +19,11 @@ from ..specs.consistency.lattice import Conclusion, Frontier, frontier, propagat
 from ..specs.consistency.models import MODELS
 from .linearizability import Linearizable
 from .reads_from.relation import READS, WRITES, Outside
-from .verdict import Undecided, Upheld, Verdict, is_vacuous, undecided_on
+from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, undecided_on
+
+if TYPE_CHECKING:
+    from .inference import InferenceResult
+    from .visibility.stage import SearchStage
 
 __all__ = ["BOUNDS", "LINEARIZABLE", "READS_AND_WRITES", "UPDATES", "ConsistencyCheck", "ModelVerdict", "actions_of"]
 
@@ -28,6 +32,10 @@ READS_AND_WRITES: Final = READS | WRITES | {"cas", "delete", "txn"}
 BOUNDS: Final = ("k", "t_ns", "delta_ns")
 """The evidence keys that hold the measured bound of an upheld model. Such a model always holds for some bound."""
 UPDATES: Final = frozenset({"add", "broadcast"})
+SEARCHED: Final = frozenset(
+    name for name, model in MODELS.items() if model.checker in {"causality.decision", "sessions.decision"}
+) - {"isolation.causal"}
+"""The models that `visibility` decides by search if their own checker cannot match reads with writes."""
 
 
 class ModelVerdict(NamedTuple):
@@ -52,7 +60,8 @@ class ConsistencyCheck:
             state) or `anything` (also clients that were not recorded).
         linearizable: The function that decides linearizability, or None to use the model inferred from the history.
         problem: Why the operations cannot be interpreted as reads and writes, or "". Convergence is checked regardless.
-        steps_max: The step limit of the search for a sequential order, or None for the default.
+        steps_max: The step limit of each search, or None for the default.
+        inferred: How the history was interpreted, or None if its actions alone determine the data type.
         found: The checkers' verdicts so far, by model id. They survive an interruption.
     """
 
@@ -62,6 +71,8 @@ class ConsistencyCheck:
     problem: str = ""
     steps_max: int | None = None
     found: dict[str, Verdict] = field(default_factory=dict)
+    inferred: InferenceResult | None = None
+    _stage: SearchStage | None = field(default=None, init=False, repr=False)
 
     def ask(self, ids: Iterable[str]) -> None:
         """Run the checkers of these models, and no others. Raises the same errors as `decide`."""
@@ -77,8 +88,11 @@ class ConsistencyCheck:
         """
         requested = list(ids)
         self.ask(requested)
+        self._search(requested)
         related = self._related(requested)
         self.ask(name for name in self.applicable() if name in related - {LINEARIZABLE})
+        if requested != [LINEARIZABLE]:
+            self._search(related, for_sake_of=requested)
         if LINEARIZABLE in self._related(requested):  # last, since a search may take long
             self._try_linearizable()
 
@@ -93,6 +107,7 @@ class ConsistencyCheck:
         for checker, ids in _by_checker(self.applicable()):
             conclusions = self.conclusions()
             self._run(checker, [name for name in ids if name not in conclusions and name not in self.found])
+        self._search(self.applicable(), for_sake_of=self.applicable())
 
     def applicable(self) -> list[str]:
         """Return the models that have a checker and apply to the history's actions."""
@@ -178,12 +193,33 @@ class ConsistencyCheck:
             limits = {"steps_max": self.steps_max} if checker == MODELS["sequential"].checker else {}
             self.found.update(module.decide(self.history, ids, outside=self.outside, **limits))
 
+    def _search(self, ids: Collection[str], *, for_sake_of: Sequence[str] = ()) -> None:
+        """Search for executions of the models in `ids` that reads-from has not decided.
+
+        If the models matter only for what they imply, the searches are shorter, and stop once `for_sake_of` is decided.
+        """
+        if all(name not in SEARCHED or _is_final(self.found.get(name)) for name in ids):
+            return
+        if self._stage is None:
+            from .visibility.stage import SearchStage  # noqa: PLC0415  # most histories do not need it
+
+            self._stage = SearchStage(self.history, self.inferred, self.problem, self.outside, self.steps_max)
+        for name in self._stage.choose(ids, self.found):
+            conclusions = self.conclusions() if for_sake_of else {}
+            if name not in conclusions and not (for_sake_of and conclusions.keys() >= {*for_sake_of}):
+                self.found[name] = self._stage.decide(name, is_brief=bool(for_sake_of))
+
     def _try_linearizable(self) -> None:
         """Decide linearizability if a model can be inferred. The user did not request it, so failing is no error."""
         try:
             self.ask([LINEARIZABLE])
         except UsageError as error:
             self.found[LINEARIZABLE] = Undecided(f"not applicable: {error}", checker="linearizability")
+
+
+def _is_final(verdict: Verdict | None) -> bool:
+    """Return whether a search cannot change a verdict. A value that nobody wrote may turn out to be a list of siblings."""
+    return isinstance(verdict, Upheld) or (isinstance(verdict, Refuted) and verdict.anomaly.kind != "thin-air-read")
 
 
 def actions_of(history: History) -> frozenset[str]:

@@ -16,6 +16,7 @@ DEFAULTS: Final[Mapping[str, int]] = {
     "write-pairs": 4_000_000,  # pairs of concurrent writes that the session guarantees examine
     "clock-entries": 2**28,  # entries of all vector clocks of a history (1 GiB)
     "initial-states": 2_000,  # other initial states that must be ruled out before a refutation
+    "searched-operations": 20_000,  # operations of a history whose reads-from relation is searched for
     "unlogged-steps": 12,  # consecutive steps of a protocol that a trace may omit
     "trace-states": 5_000,  # states that a protocol may be in at one point of a trace
     "interleavings": 200_000,  # failed attempts to interleave several logs

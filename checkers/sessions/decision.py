@@ -26,10 +26,12 @@ from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .execution import WRITE_PAIRS_MAX, AbstractExecution, Outcome, SessionConflict, find_execution
 from .explain import explain_conflict, involved_rows
 from .graph import SessionGraph
-from .guarantees import MODELS, Guarantees, Scope, combinations
+from .guarantees import FAILS_WITH_MONOTONIC_WRITES, MODELS, OWN_WRITES_IN_ORDER, Guarantees, Scope, combinations
 from .lists import TooManyPairs
 from .vacuity import Vacuity
 from .witness import SessionWitness
+
+VACUOUS: Final = "nothing was proven: the guarantee would hold whichever writes these reads had returned"
 
 _METHOD: Final = "least visibility relation, and cycle detection in the arbitration constraints"
 _CAUSAL: Final = "causal convergence, which implies all session guarantees"
@@ -78,6 +80,8 @@ def _verdict(
             return Undecided(assumption, **metadata)
         metadata["evidence"] = {**metadata["evidence"], "refuted": list(violated_subset.names)}
         return Refuted(anomaly, **metadata)
+    if wanted == Guarantees(read_your_writes=True) and checker.fails_with_monotonic_writes:
+        metadata["notes"] = (FAILS_WITH_MONOTONIC_WRITES, *metadata["notes"])
     return _upheld(checker, wanted, SessionWitness(wanted, outcome), **metadata)
 
 
@@ -89,8 +93,7 @@ def _upheld(
     if not checker.vacuity.is_vacuous(wanted):
         return unless_vacuous(checker.relation, upheld)
     verdict = unless_vacuous(checker.relation, replace(upheld, evidence={**upheld.evidence, "vacuous": True}))
-    why = "nothing was proven: the guarantee would hold whichever writes these reads had returned"
-    return vacuous(verdict, why) if isinstance(verdict, Upheld) else verdict
+    return vacuous(verdict, VACUOUS) if isinstance(verdict, Upheld) else verdict
 
 
 class SessionChecker:
@@ -143,6 +146,15 @@ class SessionChecker:
     def read_anomaly(self) -> Anomaly | None:
         """The first read anomaly, which violates every set of guarantees."""
         return find_read_anomaly(self.relation)
+
+    @cached_property
+    def fails_with_monotonic_writes(self) -> bool:
+        """Whether read-your-writes and monotonic writes are refuted together."""
+        conflict = self.outcome(OWN_WRITES_IN_ORDER, "global")
+        if not isinstance(conflict, SessionConflict) or self.outside == "nothing":
+            return isinstance(conflict, SessionConflict)
+        anomaly = self.anomaly(OWN_WRITES_IN_ORDER, "global", conflict)
+        return self.explaining_assumption(OWN_WRITES_IN_ORDER, "global", anomaly) is None
 
     def outcome(self, wanted: Guarantees, scope: Scope) -> Outcome | TooManyPairs:
         """Check the guarantees, reusing an earlier result if possible. Requires a history without read anomalies."""

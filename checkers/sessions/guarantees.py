@@ -16,7 +16,7 @@ class Guarantees:
     """A set of constraints on visibility and arbitration (Terry et al. 1994; Viotti and Vukolic 2016, section 3.3).
 
     Attributes:
-        read_your_writes: A session sees its own earlier writes.
+        read_your_writes: A session sees its own earlier writes, which may be arbitrated in any order.
         monotonic_reads: A session keeps seeing the writes that it has seen.
         monotonic_writes: A session's writes are arbitrated in session order.
         strong_monotonic_writes: In addition, a read that sees a write sees the session's earlier writes.
@@ -62,6 +62,12 @@ class Guarantees:
         )
         return tuple(name for is_required, name in candidates if is_required)
 
+    @property
+    def title(self) -> str:
+        """The names as a phrase for a sentence, or "" if there are none."""
+        names = [name.replace("monotonic-", "monotonic ") for name in self.names]
+        return " and ".join(filter(None, (", ".join(names[:-1]), *names[-1:])))
+
 
 def combinations(*, weak: bool = False) -> Iterator[Guarantees]:
     """Yield all 16 subsets of the guarantees, smallest first, in their weak or strong forms."""
@@ -70,6 +76,12 @@ def combinations(*, weak: bool = False) -> Iterator[Guarantees]:
         yield Guarantees(ryw, mr, mw, mw and not weak, wfr, wfr and not weak)
 
 
+OWN_WRITES_IN_ORDER: Final = Guarantees(read_your_writes=True, monotonic_writes=True, strong_monotonic_writes=True)
+"""What is often meant by read-your-writes: a session never reads a value that it has overwritten itself."""
+FAILS_WITH_MONOTONIC_WRITES: Final = (
+    "read-your-writes fails together with monotonic writes: by itself it holds only because it lets a session's writes "
+    "take effect in any order. To check the combination, pass --consistency session.three.global"
+)
 THREE_GUARANTEES: Final = Guarantees(
     read_your_writes=True, monotonic_reads=True, monotonic_writes=True, strong_monotonic_writes=True
 )

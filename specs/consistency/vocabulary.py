@@ -113,6 +113,7 @@ ANOMALIES: Final[Mapping[str, AnomalyKind]] = {
         AnomalyKind("view-initial-read", "w(x) comes before r(x, initial) in the view of its session", "the initial value is read in a session whose reads imply an earlier write"),
         # sessions
         AnomalyKind("session-guarantee-cycle", "the writes that some guarantees order have a cycle", "the guarantees, taken together, contradict what was read"),
+        AnomalyKind("unexplained-read", "no choice of visible updates gives every read its result", "no updates that the reads may have seen produce their results"),
         # staleness
         AnomalyKind("stale-read", "w rb w'(x) rb r(x) reading w", "a read returns a value that was overwritten before the read was invoked"),
         AnomalyKind("future-read", "r reads w, and r rb w", "a read returns a value that was written after the read completed"),
