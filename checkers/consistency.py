@@ -8,21 +8,23 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from importlib import import_module
 from itertools import groupby
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from ..histories.columnar.columns import distinct_codes
+from ..histories.coverage import CoverageEntry
 from ..histories.errors import UsageError
 from ..histories.history import History
 from ..specs.consistency.lattice import Conclusion, Frontier, frontier, propagate, stronger, weaker
 from ..specs.consistency.models import MODELS
+from ..specs.model import Model
 from .linearizability import Linearizable
 from .reads_from.relation import READS, WRITES, Outside
 from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, undecided_on
 
 if TYPE_CHECKING:
-    from .inference import InferenceResult
     from .visibility.stage import SearchStage
 
 __all__ = ["BOUNDS", "LINEARIZABLE", "READS_AND_WRITES", "UPDATES", "ConsistencyCheck", "ModelVerdict", "actions_of"]
@@ -36,6 +38,7 @@ SEARCHED: Final = frozenset(
     name for name, model in MODELS.items() if model.checker in {"causality.decision", "sessions.decision"}
 ) - {"isolation.causal"}
 """The models that `visibility` decides by search if their own checker cannot match reads with writes."""
+_ARBITRATION_CYCLES: Final = frozenset({"cyclic-arbitration", "cyclic-time", "session-guarantee-cycle"})
 
 
 class ModelVerdict(NamedTuple):
@@ -61,7 +64,8 @@ class ConsistencyCheck:
         linearizable: The function that decides linearizability, or None to use the model inferred from the history.
         problem: Why the operations cannot be interpreted as reads and writes, or "". Convergence is checked regardless.
         steps_max: The step limit of each search, or None for the default.
-        inferred: How the history was interpreted, or None if its actions alone determine the data type.
+        model: The model of the object, or None if the actions alone determine the data type.
+        coverage: What inference interpreted or set aside.
         found: The checkers' verdicts so far, by model id. They survive an interruption.
     """
 
@@ -71,8 +75,8 @@ class ConsistencyCheck:
     problem: str = ""
     steps_max: int | None = None
     found: dict[str, Verdict] = field(default_factory=dict)
-    inferred: InferenceResult | None = None
-    _stage: SearchStage | None = field(default=None, init=False, repr=False)
+    model: Model[Any] | None = None
+    coverage: Sequence[CoverageEntry] = ()
 
     def ask(self, ids: Iterable[str]) -> None:
         """Run the checkers of these models, and no others. Raises the same errors as `decide`."""
@@ -191,23 +195,42 @@ class ConsistencyCheck:
         elif ids and checker:
             module = import_module(f".{checker}", __package__)
             limits = {"steps_max": self.steps_max} if checker == MODELS["sequential"].checker else {}
-            self.found.update(module.decide(self.history, ids, outside=self.outside, **limits))
+            verdicts = module.decide(self.history, ids, outside=self.outside, **limits)
+            self.found.update({name: self._reviewed(name, verdict) for name, verdict in verdicts.items()})
 
     def _search(self, ids: Collection[str], *, for_sake_of: Sequence[str] = ()) -> None:
         """Search for executions of the models in `ids` that reads-from has not decided.
 
         If the models matter only for what they imply, the searches are shorter, and stop once `for_sake_of` is decided.
         """
-        if all(name not in SEARCHED or _is_final(self.found.get(name)) for name in ids):
-            return
-        if self._stage is None:
-            from .visibility.stage import SearchStage  # noqa: PLC0415  # most histories do not need it
-
-            self._stage = SearchStage(self.history, self.inferred, self.problem, self.outside, self.steps_max)
-        for name in self._stage.choose(ids, self.found):
+        ids = [name for name in ids if name in SEARCHED and not isinstance(self.found.get(name), Upheld | Refuted)]
+        for name in self._stage.choose(ids) if ids else ():
             conclusions = self.conclusions() if for_sake_of else {}
             if name not in conclusions and not (for_sake_of and conclusions.keys() >= {*for_sake_of}):
                 self.found[name] = self._stage.decide(name, is_brief=bool(for_sake_of))
+
+    def _reviewed(self, name: str, verdict: Verdict) -> Verdict:
+        """Return the verdict, after a search if siblings or another rule for deletes may explain its anomaly."""
+        if name not in SEARCHED or not isinstance(verdict, Refuted):
+            return verdict
+        kind = verdict.anomaly.kind
+        is_doubtful = kind == "thin-air-read" or (
+            kind in _ARBITRATION_CYCLES and "delete" in self.history.columns.actions
+        )
+        return self._stage.review(name, verdict) if is_doubtful else verdict
+
+    @cached_property
+    def _stage(self) -> SearchStage:
+        from .visibility.stage import SearchStage  # noqa: PLC0415  # most histories do not need it
+
+        return SearchStage(
+            self.history,
+            self.model,
+            coverage=self.coverage,
+            problem=self.problem,
+            outside=self.outside,
+            steps_max=self.steps_max,
+        )
 
     def _try_linearizable(self) -> None:
         """Decide linearizability if a model can be inferred. The user did not request it, so failing is no error."""
@@ -215,11 +238,6 @@ class ConsistencyCheck:
             self.ask([LINEARIZABLE])
         except UsageError as error:
             self.found[LINEARIZABLE] = Undecided(f"not applicable: {error}", checker="linearizability")
-
-
-def _is_final(verdict: Verdict | None) -> bool:
-    """Return whether a search cannot change a verdict. A value that nobody wrote may turn out to be a list of siblings."""
-    return isinstance(verdict, Upheld) or (isinstance(verdict, Refuted) and verdict.anomaly.kind != "thin-air-read")
 
 
 def actions_of(history: History) -> frozenset[str]:

@@ -16,11 +16,10 @@ _CONCLUSIONS: Final = {
     "cyclic-time": "So no order that respects real time explains all of these reads",
 }
 
-_SUMMARIES: Final = {
-    "cyclic-causality": "A read returned a write that causally depends on that read.",
-    "cyclic-past": "No order of the writes in the causal past of a session explains all of its reads.",
-    "cyclic-arbitration": "Reads disagree on the order of writes: no single order that respects causality explains them.",
-    "cyclic-time": "No order of the writes that respects causality and real time explains the reads.",
+_WHY_LATER: Final = {
+    "cyclic-past": "its other reads order later",
+    "cyclic-arbitration": "other reads order later",
+    "cyclic-time": "is ordered later if real time is respected",
 }
 
 
@@ -45,7 +44,20 @@ def explain_pattern(relation: ReadsFrom, pattern: BadPattern) -> Anomaly:
 class _Explainer(Explainer):
     def summary(self, pattern: BadPattern) -> str:
         if pattern.read < 0:
-            return _SUMMARIES[pattern.kind]
+            if (hop := self.last_with_read(pattern.cycle, {"conflict"})) is not None:
+                return (
+                    f"{self.outcome(hop.read)}, although its causal past has {self.request(hop.before)}, "
+                    f"which {_WHY_LATER[pattern.kind]}."
+                )
+            hop = self.last_with_read(pattern.cycle, {"wr"})
+            if hop is None:
+                return "The order of a session's operations contradicts real time."
+            why = (
+                "comes after that read in real time"
+                if pattern.kind == "cyclic-time"
+                else "causally depends on that read"
+            )
+            return f"{self.outcome(hop.read)}, which {why}."
         reader, _, source = self.relation.reads[pattern.read].tolist()
         value = "the initial value" if source == INITIAL else "an overwritten value"
         return (

@@ -201,6 +201,17 @@ class Explainer:
         """Describe a transaction without its number."""
         return "an external write" if self.relation.numbers[row] < 0 else format_request(self.relation.operation(row))
 
+    def outcome(self, read: int) -> str:
+        """Describe a read and the write that it returned, without their numbers."""
+        reader, _, source = self.relation.reads[read].tolist()
+        value = "the initial value" if source == INITIAL else f"the value of {self.request(source)}"
+        return f"{self.request(reader)} returned {value}"
+
+    def last_with_read(self, hops: Iterable[Hop], kinds: Collection[str]) -> Hop | None:
+        """Return the edge of one of these kinds whose read was invoked last, or None."""
+        candidates = (hop for hop in hops if hop.kind in kinds and hop.read >= 0)
+        return max(candidates, key=lambda hop: int(self.relation.reads[hop.read, 0]), default=None)
+
     def key(self, read: int) -> str:
         """Return ` of key "x"` for a read, or an empty string if the history has no keys."""
         key = self.relation.keys[int(self.relation.reads[read, 1])]

@@ -127,6 +127,11 @@ def explain_view(relation: ReadsFrom, view: SessionView, proof: Proof) -> Anomal
     hops = [(link, explainer.link(link)) for link in dict.fromkeys((*proof.links, *proof.closing))]
     kind = "view-initial-read" if is_initial else "cyclic-view"
     summary = f"No order of the writes explains the reads of session {explainer.reader}."
+    if (link := explainer.last_with_read(proof.closing, {each.kind for each in proof.closing})) is not None:
+        summary = (
+            f"{explainer.outcome(link.read)}, but no order of the writes explains that together with the other "
+            f"operations of session {explainer.reader}."
+        )
     if is_initial:
         summary = (
             f"{explainer.request(last.before)} returned the initial value{explainer.key(last.read)}, "

@@ -69,10 +69,17 @@ class _Explainer(Explainer):
 
     @property
     def _names(self) -> str:
-        return " and ".join(name.replace("-", " ") for name in self.wanted.names) or "atomic visibility of transactions"
+        return self.wanted.title or "atomic visibility of transactions"
 
     def summary(self, conflict: SessionConflict) -> str:
         if conflict.initial < 0:
+            if (hop := self.last_with_read(conflict.cycle, {"conflict"})) is not None:
+                return (
+                    f"{self.outcome(hop.read)}, but under {self._names} it must see {self.request(hop.before)}, "
+                    "which is ordered later."
+                )
+            if (hop := self.last_with_read(conflict.cycle, {"wr"})) is not None:
+                return f"{self.outcome(hop.read)}, but under {self._names} that write comes after the read."
             return f"No order of the writes explains the reads under {self._names}."
         reader = self.request(int(self.relation.reads[conflict.initial, 0]))
         return (

@@ -15,4 +15,5 @@ and the problem is then NP-hard (Bouajjani, Enea, Guerraoui and Hamza, "On Verif
     witness          validates an execution, and shares no logic with the search
     shrinking, explain, decision
                      produce the counterexample and the verdict
+    stage            says when `ConsistencyCheck` searches
 """

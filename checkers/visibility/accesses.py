@@ -34,7 +34,7 @@ class Access(NamedTuple):
     session: int
     cell: int = -1
     written: Content = ()
-    results: Mapping[int, Content] = {}  # noqa: RUF012  # never changed
+    results: Mapping[int, Content] = {}  # never changed
 
     @property
     def is_update(self) -> bool:
@@ -66,6 +66,7 @@ class Accesses:
         items: The accesses.
         cells: The cells, by number.
         may_accumulate: Whether arrays that look like siblings may instead list all writes that the read sees.
+        may_wrap: Whether no such array has several values, so that they may only wrap the value of a map.
         unchecked: An operation whose result is not among the accesses, so that they can refute but not uphold.
         hidden: An update and a read that must not see it. An explanation uses this to prove that the read must.
     """
@@ -74,6 +75,7 @@ class Accesses:
     items: Sequence[Access]
     cells: Sequence[Cell]
     may_accumulate: bool = False
+    may_wrap: bool = False
     unchecked: Operation | None = None
     hidden: tuple[int, int] | None = None
 
@@ -128,6 +130,11 @@ class AccessIndex:
         ended = access.operation.ended
         count = bisect_left(self._earliest_start, ended) if in_real_time and ended is not None else len(self.items)
         return ((1 << count) - 1) & ~(self.members[access.session] >> number << number)
+
+
+def split(content: Content) -> list[Content]:
+    """Return the contents that single updates must have written: each value, or absence if there is none."""
+    return [(each,) for each in content] if content else [content]
 
 
 def descending(accesses: int) -> Iterator[int]:

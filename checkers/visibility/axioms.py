@@ -50,10 +50,10 @@ def plausible_readings(accesses: Accesses) -> tuple[Reading, ...]:
             return ("observed-remove", "remove-wins")
         case "set":
             return ("observed-remove",)
-        case "siblings" if accesses.may_accumulate:
-            return ("multi-value", "lossy-multi-value", "all-writes")
         case "siblings":
-            return ("multi-value", "lossy-multi-value")
+            readings: tuple[Reading, ...] = ("multi-value", "lossy-multi-value")
+            readings += ("all-writes",) if accesses.may_accumulate else ()
+            return (*readings, "observed-remove") if accesses.may_wrap else readings
         case "counter":
             return ("sum",)
 

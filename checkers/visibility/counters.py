@@ -1,7 +1,7 @@
 """The needs of reads of counters: the visible updates must add up to the result.
 
 A sum that is too low stays so unless the read sees another increment, and likewise for one that is too high. That
-clause makes the search complete. A short look-ahead for the fewest further updates that reach the sum makes it fast.
+clause makes the search complete. A short look-ahead for a view that has the sum makes it fast.
 """
 
 from __future__ import annotations
@@ -9,16 +9,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import cached_property
 from heapq import heappop, heappush
-from itertools import chain
+from itertools import chain, islice
 from typing import Final, cast
 
 from .accesses import Content, Observation, ascending, descending
 from .execution import Execution
-from .solver import Fact, Need
+from .solver import Need
 
 LOOKAHEAD_VIEWS_MAX: Final = 300
-"""The number of larger views that are tried for one need, if a read sees a prefix of each session's updates."""
-LOOKAHEAD_SUMS_MAX: Final = 5_000
+"""The number of views that are tried for one need, if a read sees a prefix of each session's updates."""
+SUBSET_UPDATES_MAX: Final = 24
+"""If no such view has the sum, it is looked for in all subsets of at most this many updates."""
+LOOKAHEAD_SUMS_MAX: Final = 30_000
 """The number of subset sums that are computed for one need."""
 
 
@@ -31,6 +33,11 @@ class Sum(Execution):
     """A read returns the initial value plus the amounts of the visible updates."""
 
     is_monotonic = True
+
+    @cached_property
+    def _plans(self) -> dict[Observation, int]:
+        """The updates that the last look-ahead proposed for each observation."""
+        return {}
 
     @cached_property
     def _planes(self) -> list[dict[int, int]]:
@@ -78,12 +85,16 @@ class Sum(Execution):
         helpful, harmful = unseen & self._signed(cell, missing), seen & self._signed(cell, -missing)
         if abs(self._sum(cell, helpful)) < abs(missing):
             return Need(self.view.paths(harmful, read))
-        step = self._nearest_view(observation, target, unseen) if self.view.flow.update_to_update else None
-        if step is None and (step := self._subset_member(read, missing, unseen)) == -1:
-            return Need(self.view.paths(seen & self.index.updates[cell], read))
-        steps = chain(() if step is None else (step,), self._first_steps(helpful, read))
-        options: Iterator[Fact] = (("sees", each, read, None) for each in steps)
-        return Need(self.view.paths(harmful, read), options)
+        plan = self._plans.get(observation, 0) & unseen
+        if self._sum(cell, plan) != missing or self._is_excluded(plan, read):
+            if (found := self._plan(observation, missing, unseen)) == 0:
+                return Need(self.view.paths(seen & self.index.updates[cell], read))
+            plan = self._plans[observation] = found or 0
+        steps = chain([plan.bit_length() - 1] if plan else [], self._first_steps(helpful, read))
+        return Need(self.view.paths(harmful, read), (("sees", each, read, None) for each in steps))
+
+    def _is_excluded(self, plan: int, read: int) -> bool:
+        return self.is_excluded(("sees", plan.bit_length() - 1, read, None))
 
     def _first_steps(self, updates: int, read: int) -> Iterator[int]:
         """Yield some of these updates, such that a read that sees any of the others also sees one of them."""
@@ -96,34 +107,44 @@ class Sum(Execution):
             access = self.index.items[first]
             updates &= ~(1 << first if access.operation.is_pending else self.index.members[access.session])
 
-    def _nearest_view(self, observation: Observation, target: int, unseen: int) -> int | None:
-        """Return the first update on the way to the smallest larger view with this sum, or None if none is found."""
+    def _plan(self, observation: Observation, missing: int, unseen: int) -> int | None:
+        """Return unseen updates that add up to `missing`, 0 if there are none, or None if the look-ahead finds none."""
         read, cell, _ = observation
         past = unseen & ((1 << read) - 1)
-        queue, visited = [(0, self.view[read], -1)], set[int]()
-        while queue and len(visited) < LOOKAHEAD_VIEWS_MAX:
-            _, view, first = heappop(queue)
-            if first >= 0 and self._sum(cell, view) == target:
-                return first
-            for update in self._first_steps(past & ~view, read):
-                self.journal.steps += 1
-                larger = view | self.view[update] | 1 << update
-                if larger not in visited and (first >= 0 or not self.is_excluded(("sees", update, read, None))):
-                    visited.add(larger)
-                    heappush(queue, (larger.bit_count(), larger, update if first < 0 else first))
-        return None
-
-    def _subset_member(self, read: int, missing: int, unseen: int) -> int | None:
-        """Return a member of a subset with this sum, -1 if there is no such subset, or None if it takes too long."""
-        first_members = {0: -1}
-        past = unseen & ((1 << read) - 1)
-        for update in chain((ascending if self.preference == "oldest" else descending)(past), ascending(unseen ^ past)):
-            amount = amount_of(self.index.items[update].written)
-            self.journal.steps += 1 + len(first_members) // 16
-            for total, first in [*first_members.items()]:
-                first_members.setdefault(total + amount, update if first < 0 else first)
-            if missing in first_members:
-                return first_members[missing]
-            if len(first_members) > LOOKAHEAD_SUMS_MAX:
+        if self.view.flow.update_to_update:
+            lookaheads = [self._smallest_first(past, read), self._largest_first(past)]
+            for plans in lookaheads if self.preference == "oldest" else lookaheads[::-1]:
+                for plan in islice(plans, LOOKAHEAD_VIEWS_MAX):
+                    self.journal.steps += 1
+                    if self._sum(cell, plan) == missing and not self._is_excluded(plan, read):
+                        return plan
+            if unseen.bit_count() > SUBSET_UPDATES_MAX:
                 return None
-        return -1
+        subsets = {0: 0}
+        for update in chain((ascending if self.preference == "oldest" else descending)(past), ascending(unseen ^ past)):
+            amount, bit = amount_of(self.index.items[update].written), 1 << update
+            self.journal.steps += 1 + len(subsets) // 16
+            subsets = {total + amount: subset | bit for total, subset in subsets.items()} | subsets
+            if missing in subsets or len(subsets) > LOOKAHEAD_SUMS_MAX:
+                return subsets.get(missing)
+        return 0
+
+    def _smallest_first(self, updates: int, read: int) -> Iterator[int]:
+        """Yield the subsets of these updates that include the past of each member, smallest first."""
+        queue, visited = [(0, 0)], {0}
+        while queue:
+            yield (plan := heappop(queue)[1])
+            for update in self._first_steps(updates & ~plan, read):
+                self.journal.steps += 1
+                if (larger := plan | self.view[update] & updates | 1 << update) not in visited:
+                    visited.add(larger)
+                    heappush(queue, (larger.bit_count(), larger))
+
+    def _largest_first(self, updates: int) -> Iterator[int]:
+        """Yield the same subsets, largest first."""
+        queue, visited = [updates], {updates}
+        for plan in queue:
+            yield plan
+            smaller = [plan ^ 1 << each for each in self.view.maximal(plan) if plan ^ 1 << each not in visited]
+            visited.update(smaller)
+            queue.extend(smaller)

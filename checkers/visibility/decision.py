@@ -11,11 +11,12 @@ import msgspec
 
 from ...histories.coverage import Coverage, CoverageEntry
 from ...histories.history import History
+from ...specs.consistency.lattice import weaker
 from ...specs.model import Model
 from ..causality import decision as causality
 from ..reads_from.explain import vacuity_reason, vacuous
 from ..reads_from.inference import reads_from
-from ..reads_from.relation import NO_CLOCK, READS, NotApplicable, Outside
+from ..reads_from.relation import NO_CLOCK, NotApplicable, Outside
 from ..sessions import decision as sessions
 from ..sessions.guarantees import FAILS_WITH_MONOTONIC_WRITES, OWN_WRITES_IN_ORDER
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
@@ -24,10 +25,9 @@ from .axioms import AXIOMS, Axioms, Reading, plausible_readings
 from .explain import explain, find_unwritten
 from .initial_state import with_any_start, with_likely_start
 from .interpretation import interpret
-from .search import SearchResult, search
+from .search import SearchResult, search, witness_of
 from .shrinking import shrink
 from .vacuity import is_vacuous
-from .witness import VisibilityWitness
 
 STEPS_DEFAULT: Final = 1_000_000
 STEPS_PER_RESULT: Final = 200
@@ -36,6 +36,7 @@ SHRINK_STEPS_MIN: Final = 300_000
 VALIDATED_ACCESSES_MAX: Final = 300
 """The size up to which every witness is validated before it is returned. Validation takes quadratic time."""
 
+_CAUSAL: Final = "causal.convergence"
 _METHOD: Final = "searching for the updates that each read saw"
 _READINGS: Final[dict[Reading, str]] = {
     "last-writer-wins": "the last update wins, in one order of all updates",
@@ -65,11 +66,17 @@ class VisibilitySearch:
         self.history, self.model, self.outside, self.set_aside = history, model, outside, set_aside or Coverage()
         self.accesses = interpret(history, model)
         self.index = AccessIndex(self.accesses)
+        self._causal: SearchResult | None = None
 
     @cached_property
     def has_compound_reads(self) -> bool:
         """Whether reads return siblings or a whole map, which the other checkers would take for single values."""
-        return _has_compound_reads(self.accesses)
+        accesses = self.accesses
+        return accesses.data_type == "siblings" or any(
+            each.operation.key is None and accesses.cells[cell].key is not None
+            for each in accesses.items
+            for cell in each.results
+        )
 
     def default_steps(self) -> int:
         return STEPS_DEFAULT + STEPS_PER_RESULT * (len(self.index.items) + len(self.index.observations))
@@ -82,8 +89,7 @@ class VisibilitySearch:
             return Undecided(f"not applicable: {NO_CLOCK}", **about)
         if self.outside == "nothing" and (anomaly := find_unwritten(self.history, self.index)) is not None:
             return Refuted(anomaly, **about)
-        accesses = self.accesses
-        result = search(accesses, axioms, steps_max)
+        accesses, result = self.accesses, self._search(name, steps_max)
         if result.execution is None and self.outside != "nothing":
             result = search(accesses := with_likely_start(self.index), axioms, steps_max)
         if result.execution is not None:
@@ -101,6 +107,19 @@ class VisibilitySearch:
         index = self.index if accesses is self.accesses else AccessIndex(accesses)
         counterexample = shrink(index, axioms, result.core, max(steps_max, SHRINK_STEPS_MIN))
         return Refuted(self._simplest(name, explain(self.history, index, axioms, counterexample)), **about)
+
+    def _search(self, name: str, steps_max: int) -> SearchResult:
+        """Search for an execution. A causal one satisfies the weaker models too, and is often easier to find."""
+        if name not in weaker(_CAUSAL):
+            return search(self.accesses, AXIOMS[name], steps_max)
+        if self._causal is None:
+            self._causal = search(self.accesses, AXIOMS[_CAUSAL], steps_max // 4)
+        causal = self._causal
+        if causal.execution is not None and not causal.excluded:
+            return causal
+        result = search(self.accesses, AXIOMS[name], steps_max)
+        is_open = result.execution is None and result.core is None
+        return causal._replace(excluded=result.excluded) if is_open and causal.execution is not None else result
 
     def _metadata(self, name: str) -> dict[str, Any]:
         items = self.accesses.items
@@ -141,7 +160,7 @@ class VisibilitySearch:
                 "write each value only once, or check linearizability",
                 **about,
             )
-        witness = self._witness(accesses, axioms, result)
+        witness = replace(witness_of(result), model=self.model)
         if len(accesses.items) <= VALIDATED_ACCESSES_MAX:
             witness.validate(accesses)
         about["evidence"] |= {"steps": result.steps, "reading": witness.reading}
@@ -153,24 +172,10 @@ class VisibilitySearch:
             return vacuous(replace(upheld, evidence={**upheld.evidence, "vacuous": True}), sessions.VACUOUS)
         return upheld
 
-    def _witness(self, accesses: Accesses, axioms: Axioms, result: SearchResult) -> VisibilityWitness:
-        execution, numbers = result.execution, range(len(accesses.items))
-        assert execution is not None and result.reading is not None  # noqa: PT018
-        return VisibilityWitness(
-            axioms,
-            result.reading,
-            accesses.cells,
-            visible=[execution.view[each] for each in numbers],
-            earlier=[execution.forced[each] for each in numbers],
-            orders={name: [order[each] for each in numbers] for name, order in execution.orders.items()},
-            removed={(at, scope): puts[0] for (kind, at, scope), puts in execution.chosen.items() if kind == "removes"},
-            model=self.model,
-        )
-
     def _notes(self, name: str, accesses: Accesses, result: SearchResult, steps_max: int) -> Iterator[str]:
         readings = plausible_readings(accesses)
         if result.reading is not None and result.reading != readings[0]:
-            outcome = "was ruled out" if readings[0] in result.excluded else "was not found within the step limit"
+            outcome = "was ruled out" if readings[0] in result.excluded else "was not found"
             yield (
                 f"this holds if {_READINGS[result.reading]} ({result.reading}); "
                 f"an execution in which {_READINGS[readings[0]]} ({readings[0]}) {outcome}"
@@ -182,8 +187,8 @@ class VisibilitySearch:
             )
         if accesses is not self.accesses:
             yield "the initial state is assumed to be what the first reads suggest"
-        if name == "session.read-your-writes" and self.outside == "nothing":
-            together = search(accesses, Axioms(OWN_WRITES_IN_ORDER, "global"), steps_max // 4)
+        if name == "session.read-your-writes" and self.outside == "nothing" and result is not self._causal:
+            together = search(accesses, Axioms(OWN_WRITES_IN_ORDER, "global"), steps_max // 10, only_existence=True)
             yield from [FAILS_WITH_MONOTONIC_WRITES] if together.core is not None else []
 
     def _simplest(self, name: str, anomaly: Anomaly) -> Anomaly:
@@ -202,13 +207,3 @@ def has_reads_from(history: History, outside: Outside) -> bool:
     except NotApplicable:
         return False
     return True
-
-
-def _has_compound_reads(accesses: Accesses) -> bool:
-    if accesses.data_type != "map":
-        return accesses.data_type == "siblings"
-    return any(
-        each.operation.action in READS and each.operation.key is None and accesses.cells[cell].key is not None
-        for each in accesses.items
-        for cell in each.results
-    )

@@ -25,7 +25,7 @@ from .solver import Fact, Need
 Preference: TypeAlias = Literal["oldest", "newest"]
 """Which of the updates that a read does not see yet is tried first."""
 
-ACCESSES_PER_STEP: Final = 8_000
+ACCESSES_PER_STEP: Final = 4_000
 """Operations on sets of accesses take longer in a long history. Each step counts once more for this many accesses."""
 
 
@@ -55,7 +55,7 @@ class Execution:
         is_shared = wanted == FOUR_GUARANTEES or (self.view.flow == self._order_flow and not self.chooses_follows)
         self.forced = self.view if is_shared else self._add_closure(self._order_flow)
         if axioms.is_acyclic:
-            self._add_closure(Flow(True, True, True, True, axioms.has_real_time))  # noqa: FBT003
+            self._add_closure(Flow(True, True, True, True, axioms.has_real_time))
         self.orders: dict[Hashable, Closure] = {}
         self.chosen: dict[tuple[str, int, Hashable], list[int]] = {}
         self._active, self._is_verified = [0], False

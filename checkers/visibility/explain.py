@@ -16,7 +16,7 @@ from ..operation_table import format_operation_table, number_operations
 from ..reads_from.explain_listing import format_request
 from ..sessions.guarantees import FOUR_GUARANTEES
 from ..verdict import Anomaly
-from .accesses import AccessIndex, Observation, ascending, descending
+from .accesses import AccessIndex, Observation, ascending, descending, split
 from .axioms import Axioms
 from .search import search
 from .shrinking import Counterexample
@@ -89,7 +89,7 @@ def explain(history: History, whole: AccessIndex, axioms: Axioms, counterexample
         *_rules(axioms),
         *([f"So {writer.name(culprit.read)} sees {writer.names(seen, 'and')}."] if seen else []),
         writer.conclusion(culprit, has_others=bool(others)),
-        *([f"The other updates ({omitted:,}) do not explain these results either."] if omitted else []),
+        *([f"The updates that are not listed ({omitted:,}) do not explain the results either."] if omitted else []),
     )
     explanation = (summary, *format_operation_table(table, history, summary=summary), *filter(None, lines))
     return Anomaly(KIND, explanation, operations, _part(history, operations))
@@ -149,12 +149,12 @@ def _summary(index: AccessIndex, axioms: Axioms, culprit: Observation, seen: Seq
     under = f"under {'causality' if is_causal else axioms.guarantees.title}"
     under += " and real-time order" if axioms.has_real_time else ""
     others = [each for each in index.observations if each != culprit]
-    if seen and not (others and index.accesses.data_type == "counter"):
+    if seen and (index.accesses.data_type != "counter" or (len(seen) == 1 and not others)):
         update = format_request(index.items[seen[-1]].operation)
         why = f"{update} is in its causal past" if is_causal else f"{under} it must see {update}"
         return f"{opening}, although {why}."
     if not others:
-        return f"{opening}, which no updates that it can see produce {under}."
+        return f"{opening}, which is impossible {under}."
     other = others[-1]
     reader = "it" if other.read == culprit.read else format_request(index.items[other.read].operation)
     return f"{opening}, although {reader} {_format_result(index, other)}: no execution explains the reads {under}."
@@ -185,11 +185,11 @@ class _Writer:
     def sources(self, observation: Observation) -> str:
         """Say which updates a read must see for its result."""
         read, cell, content = observation
-        groups = [self.index.sources(cell, each) for each in [*zip(content)] or [()]]
+        groups = [self.index.sources(cell, each) for each in split(content)]
         sees = [" and ".join(self.names(ascending(each), "or") for each in groups)] if all(groups) else []
-        sees += ["no update of it"] if self.index.accesses.cells[cell].initial in {None, content} else []
+        sees += ["the initial state"] if self.index.accesses.cells[cell].initial in {None, content} else []
         opening = f"{self.name(read).capitalize()} {_format_result(self.index, observation)}"
-        return f"{opening}, so it sees {', or '.join(sees)}." if sees else ""
+        return f"{opening}, so it sees {' or '.join(sees)}." if sees else ""
 
     def conclusion(self, culprit: Observation, *, has_others: bool) -> str:
         read, cell, content = culprit

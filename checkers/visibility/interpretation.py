@@ -133,7 +133,9 @@ class _Registers(_Translation):
 
     def accesses(self) -> Accesses:
         may_accumulate = {each.action for each in self.operations} <= {"write", "read"}
-        return replace(super().accesses(), may_accumulate=may_accumulate)
+        accesses = super().accesses()
+        may_wrap = all(len(content) <= 1 for each in accesses.items for content in each.results.values())
+        return replace(accesses, may_accumulate=may_accumulate, may_wrap=may_wrap)
 
     def _has_siblings(self, results: Iterable[Value], has_arrays: bool) -> bool:  # noqa: FBT001
         """Return whether some array that was read was never written, and all such arrays consist of written values."""

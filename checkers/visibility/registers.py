@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import chain
 
-from .accesses import Content, Observation, descending
+from .accesses import Content, Observation, descending, split
 from .closure import Closure
 from .execution import Execution
 from .solver import Fact, Need
@@ -63,7 +63,8 @@ class _Cells(Execution):
                     overwritten.append((rival, order[rival] & sources))
                     sources &= ~order[rival]
             given = chain(self.why_not_initial(observation), self._why_overwritten(overwritten, read, order))
-            return Need(given, (("source", each, read, (cell, content)) for each in self.candidates(sources, read)))
+            options = (("source", each, read, (cell, content)) for each in self.candidates(sources, read))
+            return Need(given, options, is_costly=bool(overwritten))
         chosen: Fact = ("source", source, read, (cell, content))
         if not self.view[read] >> source & 1:
             return Need([chosen], [("sees", source, read, None)])
@@ -235,5 +236,5 @@ class AllWrites(_Cells):
         read, cell, content = observation
         if unlisted := seen & ~self.index.sources(cell, content):
             return Need(self.view.path(unlisted.bit_length() - 1, read))
-        needs = (self.need_any(observation, self.index.sources(cell, each)) for each in [*zip(content)] or [()])
+        needs = (self.need_any(observation, self.index.sources(cell, each)) for each in split(content))
         return next(filter(None, needs), None)

@@ -17,6 +17,7 @@ from .counters import Sum
 from .execution import Execution, Preference
 from .registers import AllWrites, LastWriterWins, LossyMultiValue, MultiValue, ObservedRemove, RemoveWins
 from .solver import Solver
+from .witness import VisibilityWitness
 
 FIRST_TURN_STEPS: Final = 30_000
 FIRST_TURN_STEPS_PER_RESULT: Final = 60
@@ -40,7 +41,7 @@ class SearchResult(NamedTuple):
         execution: An execution that explains all reads, or None.
         reading: The reading of that execution.
         core: Observations that no execution explains under any reading, or None.
-        excluded: The readings that have no execution which respects the real future.
+        excluded: The readings that have no execution in which no access sees its real future.
     """
 
     steps: int
@@ -113,6 +114,23 @@ def search(accesses: Accesses, axioms: Axioms, steps_max: int, *, only_existence
             if used >= steps_max:
                 return SearchResult(used, excluded=frozenset(excluded))
         turn *= 2
+
+
+def witness_of(result: SearchResult) -> VisibilityWitness:
+    """Return the witness of a search that found an execution."""
+    execution, reading = result.execution, result.reading
+    assert execution is not None
+    assert reading is not None
+    numbers = range(len(execution.index.items))
+    return VisibilityWitness(
+        execution.axioms,
+        reading,
+        execution.index.accesses.cells,
+        visible=[execution.view[each] for each in numbers],
+        earlier=[execution.forced[each] for each in numbers],
+        orders={name: [order[each] for each in numbers] for name, order in execution.orders.items()},
+        removed={(at, scope): puts[0] for (kind, at, scope), puts in execution.chosen.items() if kind == "removes"},
+    )
 
 
 def _preferences(axioms: Axioms) -> tuple[Preference, Preference]:

@@ -1,7 +1,8 @@
 """Shrinking a refutation of the search to a few reads and updates.
 
 Results are removed first, while all updates of their cells stay, so the remaining results contradict each other in the
-whole history. Then updates are removed, but never the last one that could have produced a result.
+whole history. Then updates are removed, as long as each result stays necessary and keeps an update that could have
+produced it. Otherwise the counterexample could be refuted for a reason that the whole history does not have.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from dataclasses import replace
 from typing import Final, NamedTuple, TypeVar
 
 from ..minimal import ddmin, run_proposals
-from .accesses import Accesses, AccessIndex, Observation, ascending
+from .accesses import Accesses, AccessIndex, Observation, ascending, split
 from .axioms import Axioms
 from .search import search
 
@@ -62,22 +63,25 @@ def shrink(index: AccessIndex, axioms: Axioms, core: Sequence[Observation], step
         return run_proposals(ddmin(items, lambda rest: rest), accepts)
 
     core = shrunk(core[::-1], lambda rest: is_refuted(rest, updates_of(rest)))[::-1]
-    steps_left = steps_max
+    is_minimal, steps_left = steps_left > 0, steps_max
     updates = updates_of(core)
     total, last = len(updates), core[-1].read
-    sources = [index.sources(cell, part) for _, cell, content in core for part in [*zip(content)] or [()]]
+    sources = [index.sources(cell, part) for _, cell, content in core for part in split(content)]
 
-    def keeps_sources(rest: Sequence[int]) -> bool:
+    def is_faithful(rest: Collection[int]) -> bool:
         kept = sum(1 << each for each in rest)
-        return all(kept & each for each in sources if each) and is_refuted(core, rest)
+        if not all(kept & each for each in sources if each) or not is_refuted(core, rest):
+            return False
+        fewer = ([other for other in core if other != each] for each in core if is_minimal)
+        return not any(is_refuted(each, rest) for each in fewer) and steps_left > 0
 
     if accesses.data_type == "counter":  # without an earlier update, a sum would be wrong for another reason
         past = [each for each in updates if index.reachable(last, in_real_time=True) >> each & 1 or each < last]
-        updates = past if len(updates) > SOURCES_KEPT_MAX and is_refuted(core, past) else updates
+        updates = past if len(updates) > SOURCES_KEPT_MAX and is_faithful(past) else updates
     else:
         fixed = {update for each in sources for update in ascending(each)}
-        others = shrunk([each for each in updates if each not in fixed], lambda rest: is_refuted(core, {*rest, *fixed}))
+        others = shrunk([each for each in updates if each not in fixed], lambda rest: is_faithful({*rest, *fixed}))
         updates, steps_left = sorted({*others, *fixed}), steps_max
         if len(fixed) > SOURCES_KEPT_MAX:
-            updates = [*shrunk(sorted(updates, key=lambda each: (each < last, each)), keeps_sources)]
+            updates = [*shrunk(sorted(updates, key=lambda each: (each < last, each)), is_faithful)]
     return Counterexample(restrict(accesses, core, updates), total - len(updates))

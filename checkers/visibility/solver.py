@@ -30,11 +30,13 @@ class Need(NamedTuple):
         given: Chosen facts that cause the need. They are consumed only if at most one option is left.
         options: Facts of which one must hold, the most promising first.
         cause: Another observation that the need follows from, or -1.
+        is_costly: Whether `given` takes so long that even a single option is a choice, which needs no reason.
     """
 
     given: Iterable[Fact]
     options: Iterable[Fact] = ()
     cause: int = -1
+    is_costly: bool = False
 
 
 class Theory(Protocol):
@@ -115,7 +117,7 @@ class Solver:
                 closed.append(literal)
             elif literal not in open_options:
                 open_options.append(literal)
-                if len(open_options) == 2:
+                if len(open_options) == 2 or need.is_costly:
                     self._levels.append((len(self._trail), self.theory.mark()))
                     self._assign(open_options[0], None)
                     return None

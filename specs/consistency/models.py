@@ -18,6 +18,9 @@ from typing import Final
 import msgspec
 
 UNIQUE: Final = "unique writes: each write to a key has a distinct value, other than the initial one"
+MATCHED: Final = (
+    "registers, maps, sets or counters; a read that may have seen several writes needs a search, which has a step limit"
+)
 QUIET: Final = "a declared and verified quiescent period"
 STATES: Final = "recorded replica states"
 CLOCK: Final = "one clock, or a known bound on clock error"
@@ -63,10 +66,10 @@ class Consistency(msgspec.Struct, frozen=True, kw_only=True):
 
 _session: Final = partial(
     Consistency,
-    refuted_by=("session-guarantee-cycle",),
+    refuted_by=("session-guarantee-cycle", "unexplained-read"),
     checker="sessions.decision",
-    cost="O(n k log n) for n operations in k sessions",
-    assumes=(UNIQUE,),
+    cost="O(n k log n) for n operations in k sessions with unique writes, otherwise exponential at worst",
+    assumes=(MATCHED,),
 )
 _by_views: Final = partial(
     Consistency,
@@ -75,7 +78,10 @@ _by_views: Final = partial(
     assumes=(UNIQUE,),
 )
 _causal: Final = partial(
-    Consistency, checker="causality.decision", cost="O(n k) for n operations in k sessions", assumes=(UNIQUE,)
+    Consistency,
+    checker="causality.decision",
+    cost="O(n k) for n operations in k sessions with unique writes, otherwise exponential at worst",
+    assumes=(MATCHED,),
 )
 _register: Final = partial(
     Consistency, checker="staleness", cost="O(n log n) for n operations", assumes=(UNIQUE, CLOCK)
@@ -112,7 +118,7 @@ CONVERGENCE: Final = (
 SESSIONS: Final = (
     _session(
         id="session.read-your-writes",
-        description="a session reads what it wrote, or something newer",
+        description="a read sees its session's earlier writes, which may take effect in any order unless monotonic writes also holds",
         axioms=("return-value", "read-your-writes"),
         source=f"{TERRY}; {VIOTTI}, 3.3",
     ),
@@ -153,7 +159,7 @@ SESSIONS: Final = (
         description="three session guarantees (read-your-writes, monotonic reads and monotonic writes), for each session separately",
         source=VIOTTI,
     ),
-    Consistency(
+    _session(
         id="session.three.global",
         description="three session guarantees (read-your-writes, monotonic reads and monotonic writes), with one write order for all sessions",
         implies=(
@@ -162,10 +168,6 @@ SESSIONS: Final = (
             "session.monotonic-reads",
             "session.monotonic-writes",
         ),
-        refuted_by=("session-guarantee-cycle",),
-        checker="sessions.decision",
-        cost="O(n k log n) for n operations in k sessions",
-        assumes=(UNIQUE,),
         source=VIOTTI,
     ),
     _session(
@@ -207,8 +209,8 @@ CAUSALITY: Final = (
         id="causal.no-circularity",
         description="every value read was written, and not as a consequence of that read",
         axioms=("no-circular-causality",),
-        refuted_by=("cyclic-causality", "thin-air-read", "own-future-read", "G1a"),
-        cost="O(n) for n operations",
+        refuted_by=("cyclic-causality", "thin-air-read", "own-future-read", "G1a", "unexplained-read"),
+        cost="O(n) for n operations with unique writes, otherwise exponential at worst",
         source=f"{BURCKHARDT}, 5.1",
     ),
     _causal(
@@ -241,7 +243,7 @@ CAUSALITY: Final = (
         axioms=("real-time",),
         implies=("causal.convergence",),
         refuted_by=("cyclic-time",),
-        assumes=(UNIQUE, CLOCK),
+        assumes=(MATCHED, CLOCK),
         source="Mahajan, Alvisi and Dahlin, Consistency, Availability, and Convergence, 2011",
     ),
 )
@@ -383,6 +385,7 @@ ISOLATION: Final = (
         description="causal convergence of transactions: a transaction sees whole transactions, and all of its causes",
         axioms=("causal-visibility", "causal-arbitration"),
         implies=("isolation.read-atomic", "causal.convergence"),
+        cost="O(n k) for n operations in k sessions",
         assumes=(TRANSACTIONS, UNIQUE),
         source=f"{BISWAS}, CC; {CERONE}",
     ),

@@ -40,7 +40,7 @@ AXIOMS: Final[Mapping[str, Axiom]] = {
         Axiom("eventual-visibility", "finitely many r with not (w vis r)", "every write is seen by all but finitely many reads"),
         Axiom("no-circular-causality", "hb is acyclic", "nothing is its own cause"),
         Axiom("strong-convergence", "same vis^-1 of updates => same state", "replicas that have the same updates have the same state"),
-        Axiom("read-your-writes", "so|w->r in vis", "a session sees what it has written"),
+        Axiom("read-your-writes", "so|w->r in vis", "a read sees every earlier write of its session, and returns whichever visible write is arbitrated last"),
         Axiom("monotonic-reads", "vis ; so|r->r in vis", "a write that a session has seen stays visible to it"),
         Axiom("monotonic-writes-weak", "so|w->w in ar", "a session's writes are arbitrated in its order"),
         Axiom(

@@ -68,6 +68,11 @@ class Case:
     ops: list[Op]
     initial: int | None = None
 
+    @property
+    def may_wrap(self) -> bool:
+        """Whether no read returns several siblings."""
+        return all(len(each) < 2 for op in self.ops if op.outcome == "ok" for each in op.results.values())
+
 
 # --- the definitions
 
@@ -116,11 +121,12 @@ def _visibilities(case: Case, model: Model, updates: list[int], reads: list[int]
 
 def _readings(case: Case) -> Sequence[str]:
     has_deletes = any(op.cell and op.value is None and op.outcome != "fail" for op in case.ops)
+    if case.kind == "siblings":
+        return ["siblings", "wrapped"] if case.may_wrap else ["siblings"]
     return {
         "register": ["last"],
         "map": ["last", "observed-remove"] if has_deletes else ["last"],
         "whole-map": ["last", "observed-remove"],
-        "siblings": ["siblings"],
         "set": ["last", "observed-remove", "remove-wins"],
         "counter": ["sum"],
     }[case.kind]
@@ -139,6 +145,8 @@ def _explains(case: Case, model: Model, reading: str, views: Views, order: Pairs
 def _resolves(case: Case, reading: str, group: list[tuple[list[int], Any]], order: Pairs, arbitrated: Pairs) -> bool:
     """Whether one way to resolve conflicts gives each read its result. `group` has each one's visible updates and result."""
     value = [op.value for op in case.ops]
+    if reading == "wrapped":
+        reading, group = "observed-remove", [(seen, min(result, default=None)) for seen, result in group]
     if reading == "sum":
         return all(result == (case.initial or 0) + sum(value[each] or 0 for each in seen) for seen, result in group)
     initial = {case.initial} - {None} if reading == "siblings" else case.initial

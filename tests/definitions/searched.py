@@ -9,13 +9,13 @@ from upheld.checkers.assess import assess
 from upheld.checkers.verdict import is_vacuous
 from upheld.checkers.visibility.axioms import AXIOMS
 from upheld.checkers.visibility.decision import VisibilitySearch, has_reads_from
-from upheld.checkers.visibility.search import search
+from upheld.checkers.visibility.search import search, witness_of
 from upheld.histories.header import Header
 from upheld.histories.history import History
 
 from .data_types import KINDS, MODELS, a_case, holds, to_notation
 
-EXPLAINED_EVERY = 7
+EXPLAINED_EVERY = 5
 """One history in this many goes through `assess`, with inference, shrinking and a check of its counterexample."""
 
 
@@ -32,12 +32,10 @@ def compare(seed: int) -> tuple[str, str, str]:
         if checker.has_compound_reads if is_compound else not has_reads_from(history, "nothing"):
             break
     expected = "upheld" if holds(case, MODELS[name]) else "refuted"
-    if expected == "refuted":  # this skips the explanation, which takes most of the time
-        result = search(checker.accesses, AXIOMS[name], checker.default_steps())
-        outcome = "upheld" if result.execution else "undecided" if result.core is None else "refuted"
-    else:  # this validates the witness
-        verdict = checker.decide(name)
-        outcome = "upheld" if isinstance(verdict, Upheld) or is_vacuous(verdict) else type(verdict).__name__.lower()
+    result = search(checker.accesses, AXIOMS[name], checker.default_steps())
+    outcome = "upheld" if result.execution else "undecided" if result.core is None else "refuted"
+    if result.execution is not None:
+        witness_of(result).validate(checker.accesses)
     problem = "" if outcome in {expected, "undecided"} else f"the search says {outcome}"
     problem = problem or (_assess(history, name, expected) if seed % EXPLAINED_EVERY == 0 else "")
     return kind, outcome, problem and f"{name} is {expected}, but {problem}; the initial value is {initial}\n{text}"

@@ -36,12 +36,12 @@ def main() -> int:
         kind, outcome, problem = compare(seed)
         counts[kind].update((outcome, "disagreements") if problem else (outcome,))
         if problem and (disagreements := disagreements + 1) <= SHOWN_MAX:
-            print(f"seed {seed}: {problem}", flush=True)
+            print(f"seed {seed}: {problem}", flush=True)  # noqa: T201
     total = sum(counts.values(), Counter[str]())
-    print(f"{'':10}", *(f"{each:>14}" for each in COLUMNS))
+    print(f"{'':10}", *(f"{each:>14}" for each in COLUMNS))  # noqa: T201
     for kind, row in {**counts, "total": total}.items():
-        print(f"{kind:10}", *(f"{row[each]:>14,}" for each in COLUMNS))
-    print(f"{asked.histories:,} histories in {time.process_time():.0f} CPU s")
+        print(f"{kind:10}", *(f"{row[each]:>14,}" for each in COLUMNS))  # noqa: T201
+    print(f"{asked.histories:,} histories in {time.process_time():.0f} CPU s")  # noqa: T201
     return int(bool(total["undecided"] or disagreements))
 
 

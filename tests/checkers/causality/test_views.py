@@ -118,7 +118,10 @@ def test_a_cycle_is_told_by_the_reads_that_imply_it() -> None:
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "cyclic-view"
     assert verdict.anomaly.explanation == (
-        "No order of the writes explains the reads of session 1.",
+        (
+            'read("x") by process 1 returned the value of write("x", 2) by process 1, but no order of the writes '
+            "explains that together with the other operations of session 1."
+        ),
         '  1. process 0  key "x"  write(1) -> ok  events 0-1',
         '  2. process 1  key "x"  write(2) -> ok  events 2-3',
         '  3. process 1  key "x"  read() -> 1     events 4-5',
