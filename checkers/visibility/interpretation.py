@@ -38,6 +38,7 @@ def interpret(history: History, model: Model[Any] | None = None) -> Accesses:
     Raises:
         NotApplicable: The history is not one of registers, maps, sets or counters.
         TooLarge: It has too many operations.
+        MalformedHistory: An amount of a counter is not an integer.
     """
     actions = {history.columns.actions[code] for code in {*history.columns.action[history.pairing.invocation].tolist()}}
     is_register = actions <= _REGISTER_ACTIONS and (model is None or type(model) in _REGISTER_MODELS)
@@ -150,7 +151,9 @@ class _Registers(_Translation):
         """Yield each key that a read lists, with its value."""
         if self._reads_all_keys(read) and isinstance(read.result, Map):
             yield from ((self.keys.get(name, name), value) for name, value in read.result.items())
-        elif not isinstance(read.result, Missing):
+        elif isinstance(read.result, Missing):
+            raise NotApplicable("a completed read has no result", (read,))
+        else:
             yield read.key, read.result
 
     def _content(self, value: Value) -> Content:

@@ -10,6 +10,7 @@ from collections.abc import Collection, Sequence
 from typing import Any, Final
 
 from ...histories.coverage import Coverage, CoverageEntry
+from ...histories.errors import MalformedHistory
 from ...histories.history import History
 from ...specs.model import Model
 from ..reads_from.relation import NotApplicable, Outside
@@ -46,7 +47,7 @@ class SearchStage:
             )
         except TooLarge as error:
             self._too_large = str(error)
-        except NotApplicable:
+        except (NotApplicable, MalformedHistory):
             self._is_needed = False  # the other checkers have said why
         else:
             self._is_needed |= self._search.has_compound_reads
