@@ -6,20 +6,26 @@ violates every stronger one, and a history that satisfies a model satisfies ever
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from importlib import import_module
 from itertools import groupby
-from typing import Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from ..histories.columnar.columns import distinct_codes
+from ..histories.coverage import CoverageEntry
 from ..histories.errors import UsageError
 from ..histories.history import History
 from ..specs.consistency.lattice import Conclusion, Frontier, frontier, propagate, stronger, weaker
 from ..specs.consistency.models import MODELS
+from ..specs.model import Model
 from .linearizability import Linearizable
 from .reads_from.relation import READS, WRITES, Outside
-from .verdict import Undecided, Upheld, Verdict, is_vacuous, undecided_on
+from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, undecided_on
+
+if TYPE_CHECKING:
+    from .visibility.stage import SearchStage
 
 __all__ = ["BOUNDS", "LINEARIZABLE", "READS_AND_WRITES", "UPDATES", "ConsistencyCheck", "ModelVerdict", "actions_of"]
 
@@ -28,6 +34,11 @@ READS_AND_WRITES: Final = READS | WRITES | {"cas", "delete", "txn"}
 BOUNDS: Final = ("k", "t_ns", "delta_ns")
 """The evidence keys that hold the measured bound of an upheld model. Such a model always holds for some bound."""
 UPDATES: Final = frozenset({"add", "broadcast"})
+SEARCHED: Final = frozenset(
+    name for name, model in MODELS.items() if model.checker in {"causality.decision", "sessions.decision"}
+) - {"isolation.causal"}
+"""The models that `visibility` decides by search if their own checker cannot match reads with writes."""
+_ARBITRATION_CYCLES: Final = frozenset({"cyclic-arbitration", "cyclic-time", "session-guarantee-cycle"})
 
 
 class ModelVerdict(NamedTuple):
@@ -52,7 +63,9 @@ class ConsistencyCheck:
             state) or `anything` (also clients that were not recorded).
         linearizable: The function that decides linearizability, or None to use the model inferred from the history.
         problem: Why the operations cannot be interpreted as reads and writes, or "". Convergence is checked regardless.
-        steps_max: The step limit of the search for a sequential order, or None for the default.
+        steps_max: The step limit of each search, or None for the default.
+        model: The model of the object, or None if the actions alone determine the data type.
+        coverage: What inference interpreted or set aside.
         found: The checkers' verdicts so far, by model id. They survive an interruption.
     """
 
@@ -62,6 +75,8 @@ class ConsistencyCheck:
     problem: str = ""
     steps_max: int | None = None
     found: dict[str, Verdict] = field(default_factory=dict)
+    model: Model[Any] | None = None
+    coverage: Sequence[CoverageEntry] = ()
 
     def ask(self, ids: Iterable[str]) -> None:
         """Run the checkers of these models, and no others. Raises the same errors as `decide`."""
@@ -77,8 +92,11 @@ class ConsistencyCheck:
         """
         requested = list(ids)
         self.ask(requested)
+        self._search(requested)
         related = self._related(requested)
         self.ask(name for name in self.applicable() if name in related - {LINEARIZABLE})
+        if requested != [LINEARIZABLE]:
+            self._search(related, for_sake_of=requested)
         if LINEARIZABLE in self._related(requested):  # last, since a search may take long
             self._try_linearizable()
 
@@ -93,6 +111,7 @@ class ConsistencyCheck:
         for checker, ids in _by_checker(self.applicable()):
             conclusions = self.conclusions()
             self._run(checker, [name for name in ids if name not in conclusions and name not in self.found])
+        self._search(self.applicable(), for_sake_of=self.applicable())
 
     def applicable(self) -> list[str]:
         """Return the models that have a checker and apply to the history's actions."""
@@ -176,7 +195,42 @@ class ConsistencyCheck:
         elif ids and checker:
             module = import_module(f".{checker}", __package__)
             limits = {"steps_max": self.steps_max} if checker == MODELS["sequential"].checker else {}
-            self.found.update(module.decide(self.history, ids, outside=self.outside, **limits))
+            verdicts = module.decide(self.history, ids, outside=self.outside, **limits)
+            self.found.update({name: self._reviewed(name, verdict) for name, verdict in verdicts.items()})
+
+    def _search(self, ids: Collection[str], *, for_sake_of: Sequence[str] = ()) -> None:
+        """Search for executions of the models in `ids` that reads-from has not decided.
+
+        If the models matter only for what they imply, the searches are shorter, and stop once `for_sake_of` is decided.
+        """
+        ids = [name for name in ids if name in SEARCHED and not isinstance(self.found.get(name), Upheld | Refuted)]
+        for name in self._stage.choose(ids) if ids else ():
+            conclusions = self.conclusions() if for_sake_of else {}
+            if name not in conclusions and not (for_sake_of and conclusions.keys() >= {*for_sake_of}):
+                self.found[name] = self._stage.decide(name, is_brief=bool(for_sake_of))
+
+    def _reviewed(self, name: str, verdict: Verdict) -> Verdict:
+        """Return the verdict, after a search if siblings or another rule for deletes may explain its anomaly."""
+        if name not in SEARCHED or not isinstance(verdict, Refuted):
+            return verdict
+        kind = verdict.anomaly.kind
+        is_doubtful = kind == "thin-air-read" or (
+            kind in _ARBITRATION_CYCLES and "delete" in self.history.columns.actions
+        )
+        return self._stage.review(name, verdict) if is_doubtful else verdict
+
+    @cached_property
+    def _stage(self) -> SearchStage:
+        from .visibility.stage import SearchStage  # noqa: PLC0415  # most histories do not need it
+
+        return SearchStage(
+            self.history,
+            self.model,
+            coverage=self.coverage,
+            problem=self.problem,
+            outside=self.outside,
+            steps_max=self.steps_max,
+        )
 
     def _try_linearizable(self) -> None:
         """Decide linearizability if a model can be inferred. The user did not request it, so failing is no error."""

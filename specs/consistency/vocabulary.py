@@ -40,7 +40,7 @@ AXIOMS: Final[Mapping[str, Axiom]] = {
         Axiom("eventual-visibility", "finitely many r with not (w vis r)", "every write is seen by all but finitely many reads"),
         Axiom("no-circular-causality", "hb is acyclic", "nothing is its own cause"),
         Axiom("strong-convergence", "same vis^-1 of updates => same state", "replicas that have the same updates have the same state"),
-        Axiom("read-your-writes", "so|w->r in vis", "a session sees what it has written"),
+        Axiom("read-your-writes", "so|w->r in vis", "a read sees every earlier write of its session, and returns whichever visible write is arbitrated last"),
         Axiom("monotonic-reads", "vis ; so|r->r in vis", "a write that a session has seen stays visible to it"),
         Axiom("monotonic-writes-weak", "so|w->w in ar", "a session's writes are arbitrated in its order"),
         Axiom(
@@ -113,6 +113,7 @@ ANOMALIES: Final[Mapping[str, AnomalyKind]] = {
         AnomalyKind("view-initial-read", "w(x) comes before r(x, initial) in the view of its session", "the initial value is read in a session whose reads imply an earlier write"),
         # sessions
         AnomalyKind("session-guarantee-cycle", "the writes that some guarantees order have a cycle", "the guarantees, taken together, contradict what was read"),
+        AnomalyKind("unexplained-read", "no choice of visible updates gives every read its result", "no updates that the reads may have seen produce their results"),
         # staleness
         AnomalyKind("stale-read", "w rb w'(x) rb r(x) reading w", "a read returns a value that was overwritten before the read was invoked"),
         AnomalyKind("future-read", "r reads w, and r rb w", "a read returns a value that was written after the read completed"),

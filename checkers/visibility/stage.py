@@ -1,0 +1,75 @@
+"""The place of the search among the other checkers.
+
+It takes over where reads cannot be matched with writes. It also reviews the refutations that rest on taking each key for
+a last-writer-wins register with a single value.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from typing import Any, Final
+
+from ...histories.coverage import Coverage, CoverageEntry
+from ...histories.errors import MalformedHistory
+from ...histories.history import History
+from ...specs.model import Model
+from ..reads_from.relation import NotApplicable, Outside
+from ..verdict import Refuted, Verdict, undecided_on
+from .axioms import AXIOMS
+from .decision import VisibilitySearch, has_reads_from
+from .interpretation import TooLarge
+
+BRIEF_STEPS_DIVISOR: Final = 10
+"""A model that was not requested gets this fraction of the default step limit."""
+
+
+class SearchStage:
+    """The searches on one history. The arguments are those of `ConsistencyCheck`."""
+
+    def __init__(
+        self,
+        history: History,
+        model: Model[Any] | None,
+        *,
+        coverage: Sequence[CoverageEntry],
+        problem: str,
+        outside: Outside,
+        steps_max: int | None,
+    ) -> None:
+        self.history, self.steps_max = history, steps_max
+        self._search: VisibilitySearch | None = None
+        self._too_large = ""
+        self._was_brief: dict[str, bool] = {}
+        self._is_needed = not problem and not has_reads_from(history, outside)
+        try:
+            self._search = VisibilitySearch(
+                history, model, outside=outside, set_aside=Coverage().with_entries(coverage)
+            )
+        except TooLarge as error:
+            self._too_large = str(error)
+        except (NotApplicable, MalformedHistory):
+            self._is_needed = False  # the other checkers have said why
+        else:
+            self._is_needed |= self._search.has_compound_reads
+
+    def choose(self, ids: Collection[str]) -> list[str]:
+        """Return the models in `ids` that a search may still decide, strongest first."""
+        return [name for name in AXIOMS if self._is_needed and name in ids and self._was_brief.get(name, True)]
+
+    def decide(self, name: str, *, is_brief: bool = False) -> Verdict:
+        """Return the verdict on a model that `choose` returned."""
+        self._was_brief[name] = is_brief
+        if self._search is None:
+            return undecided_on(self.history, self._too_large, checker="consistency")
+        default = self._search.default_steps() // (BRIEF_STEPS_DIVISOR if is_brief else 1)
+        return self._search.decide(name, default if self.steps_max is None else self.steps_max)
+
+    def review(self, name: str, refuted: Refuted) -> Verdict:
+        """Return the verdict on a model that the reads-from relation refutes, under every plausible reading."""
+        if self._search is None:
+            return refuted
+        if self._search.has_compound_reads:
+            return self.decide(name)
+        if self._search.accesses.data_type != "map" or refuted.anomaly.kind == "thin-air-read":
+            return refuted
+        return refuted if isinstance(verdict := self.decide(name), Refuted) else verdict
