@@ -155,6 +155,8 @@ class _Assessor:
             linearizable=self._linearizable,
             problem=self._read_write_problem(),
             steps_max=question.steps_max,
+            model=self.inferred.model,
+            coverage=self.inferred.coverage,
         )
         self.assessment = Assessment(question=question, about=self.inferred, models=self.models)
         if is_whole:

@@ -36,8 +36,15 @@ def interpret_values(view: OperationView, model: Model[Any] | None) -> None:
     _unwrap_cas_arguments(view)
     _unwrap_collections(view, model, view.has_action(*collections))
     _unwrap_writes(view, model)
-    _unwrap_reads(view, model, view.has_action(*READ_ACTIONS - collections))
+    _unwrap_reads(view, model, view.has_action(*READ_ACTIONS - collections) & ~_reads_whole_map(view))
     _interpret_placeholders(view, model)
+
+
+def _reads_whole_map(view: OperationView) -> Mask:
+    """Return the operations that have no key and return an object, if every write has a key."""
+    write_keys = view.key[view.has_action(*VALUE_ACTIONS)]
+    has_keys = len(write_keys) > 0 and bool(view.has_value(write_keys).all())
+    return ~view.has_value(view.key) & view.has_type(view.result, Map) & has_keys
 
 
 # --- writes
@@ -142,6 +149,13 @@ def _unwrap_reads(view: OperationView, model: Model[Any] | None, reads: Mask) ->
     rows = containers & view.among(view.result, foreign)
     contents = _open_envelopes(view, rows)
     opened = [each for each in contents if not isinstance(each, Missing)]
+    arrays = (
+        each
+        for each, content in zip(view.values_at(view.result, rows), contents, strict=True)
+        if isinstance(each, tuple) and isinstance(content, Missing)
+    )
+    if model is None and any(each and all(part in stored for part in each) for each in arrays):
+        return  # these are siblings, so an array that starts with the key is no pair of key and value
     if model is not None and any(each in stored for each in results.values()):
         _reject_mixed_forms(view, rows, contents, stored)
     elif model is not None and opened and len(opened) < len(contents):

@@ -19,6 +19,7 @@ from ..reads_from.inference import reads_from
 from ..reads_from.relation import NO_CLOCK, NotApplicable, Outside
 from ..sessions import decision as sessions
 from ..sessions.guarantees import FAILS_WITH_MONOTONIC_WRITES, OWN_WRITES_IN_ORDER
+from ..step_limits import scaled_limit
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .accesses import Accesses, AccessIndex
 from .axioms import AXIOMS, Axioms, Reading, plausible_readings
@@ -83,7 +84,7 @@ class VisibilitySearch:
 
     def decide(self, name: str, steps_max: int | None = None) -> Verdict:
         """Return the verdict on a model. The search takes at most about `steps_max` steps."""
-        axioms, steps_max = AXIOMS[name], self.default_steps() if steps_max is None else steps_max
+        axioms, steps_max = AXIOMS[name], scaled_limit(self.default_steps() if steps_max is None else steps_max)
         about = self._metadata(name)
         if axioms.has_real_time and not self.history.header.has_real_time:
             return Undecided(f"not applicable: {NO_CLOCK}", **about)
