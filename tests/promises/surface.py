@@ -27,6 +27,7 @@ DOCUMENTED: Final = (
     "upheld.checkers.exploration",
     "upheld.checkers.frontier",
     "upheld.checkers.invariants",
+    "upheld.conformance",
     "upheld.harness.plan",
     "upheld.harness.system",
     "upheld.harness.workloads",
