@@ -45,6 +45,10 @@ COMMANDS: dict[str, tuple[list[object], set[str]]] = {
     "list": (["list", "models"], {"models"}),
     "runs": (["runs"], {"store", "runs"}),
     "verify": (["verify", CELL, "--runs", "3", "--engine", "inline"], {"claims", "report"}),
+    "conform": (
+        ["conform", "crdt-counter", "--reference", "--runs", "1", "--claim", "converges"],
+        {"suite", "implementation", "verdict", "claims", "tiers", "not_applicable", "skipped"},
+    ),
     "run": (["run", CELL, "--runs", "3", "--engine", "inline", "--variant", "as-written"], {"claims", "groups"}),
     "replay": (["replay", "runs/latest/plan.json", CELL], {"plan", "digest", "expected", "differs_at", "claims"}),
 }
