@@ -9,9 +9,9 @@ that later notes no longer determine happens-before.
 
 from __future__ import annotations
 
+import dataclasses
 from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from itertools import takewhile
 
 from msgspec.structs import replace
@@ -21,10 +21,10 @@ from ...histories.evidence import Evidence
 from ...histories.trace import Note, Trace
 from ...histories.values import Value, to_json
 from ..causality.explain_messages import format_message
-from ..verdict import TraceChecker, Undecided, Upheld, Verdict
+from ..verdict import Refuted, TraceChecker, Undecided, Upheld, Verdict
 
 
-@dataclass(frozen=True)
+@dataclasses.dataclass(frozen=True)
 class OnBroadcastNotes:
     """An adapter that applies a trace checker to the normalized notes of a run."""
 
@@ -44,7 +44,18 @@ class OnBroadcastNotes:
         if isinstance(verdict, Upheld) and not verdict.evidence["deliveries"]:
             reason = "nothing to check: no node noted the delivery of another node's message before the first crash"
             return Undecided(reason, is_vacuous=True, checker=verdict.checker)
-        return verdict
+        return _with_headline(verdict) if isinstance(verdict, Refuted) else verdict
+
+
+def _with_headline(verdict: Refuted) -> Refuted:
+    """Return the verdict with an explanation that opens with the violation, and speaks only of deliveries."""
+    anomaly = verdict.anomaly
+    first, second = (format_message(note.facts[0]) for note in anomaly.facts[:2])
+    headline = f"The clocks of {first} and {second} contradict their causal order:"
+    if anomaly.facts[-1].kind == "shown":
+        headline = f"{anomaly.facts[-1].node} delivers {second} before its cause {first}:"
+    lines = (f"  {line.replace(' shows ', ' delivers ')}" for line in anomaly.explanation)
+    return dataclasses.replace(verdict, anomaly=dataclasses.replace(anomaly, explanation=(headline, *lines)))
 
 
 def _require_posts(notes: Sequence[Note]) -> None:

@@ -25,7 +25,13 @@ FAULTS: Final = frozenset(
 )
 """The faults that Paxos tolerates. They exclude the loss of synced data."""
 
-BUDGET: Final = Budget(faults=FAULTS, permanent_crashes=True)
+BUDGET: Final = Budget(
+    faults=frozenset(
+        {"loss", "duplication", "delay", "reordering", "partition", "crash", "crash-loop", "pause", "disk-slow"}
+    ),
+    permanent_crashes=True,
+)
+"""The default budget. It has few kinds of fault, so that each one has an effect even in a few runs."""
 
 PROMISES_KEPT: Final = (
     "An acceptor never accepts a ballot below its promise, and its promise never decreases, even across restarts."

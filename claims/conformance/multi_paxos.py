@@ -12,7 +12,7 @@ from typing import Final
 from ...checkers.consensus.antecedents import retried_writes
 from ...checkers.runs.final_phase import KeepsWrites
 from ...checkers.verdict import Undecided, Verdict
-from ...harness.system import Budget, System
+from ...harness.system import System
 from ...histories.errors import UsageError
 from ...histories.evidence import Evidence
 from ...impl.conformance.store import KeyValueClient
@@ -21,7 +21,7 @@ from ...impl.consensus.paxos.conforming import MULTI_MUTANTS, ConformingMultiPax
 from ..claim import Trials
 from ..parameters import LOG_SETTINGS
 from . import raft
-from .acceptors import acceptor_claims
+from .acceptors import BUDGET, acceptor_claims
 from .durations import check_durations
 from .implementation import Implementation
 from .raft_plans import RaftWorkload
@@ -49,7 +49,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
     check_durations(settings, *raft.SETTINGS)
     if settings["election_min_ns"] > settings["election_max_ns"]:
         raise UsageError("the setting election_min_ns exceeds election_max_ns; set both")
-    budget = implementation.budget or Budget(faults=raft.TOLERATED_FAULTS, permanent_crashes=True)
+    budget = implementation.budget or BUDGET
     actions = ("get", "put", *(action for action in ("delete", "cas") if action in features))
     system = system_of(
         name,

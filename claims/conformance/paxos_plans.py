@@ -67,6 +67,7 @@ class Proposals:
         else:
             hop_ns = rng.choice((1, 5, 15)) * HOP_NS
             steps = list(_overlapping_ballots(plan, rng, begin_ns, hop_ns))
+            steps += [fault for fault in plan.faults if fault.fault not in {"crash", "partition"}]
         later = [operation for operation in plan.operations if operation.at_ns >= plan.phases.heal_ns]
         first_client = 1 + max(operation.client for operation in plan.operations)
         requests = sorted(step for step in steps if isinstance(step, tuple))
