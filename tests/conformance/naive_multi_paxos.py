@@ -140,7 +140,8 @@ class Leader:
             case Accepted() if self.is_leader and message.ballot == self.ballot and message.slot in self.open:
                 self.open[message.slot][1][sender] = None
                 if self.is_chosen(len(self.open[message.slot][1])):
-                    self.send_all(Decisions((self.open.pop(message.slot)[0],)), out)
+                    self.learn(self.open.pop(message.slot)[0], out)
+                    self.send_all(Decisions((self.chosen[message.slot],)), out)
             case _:
                 self.on_learning(sender, message, out)
 
