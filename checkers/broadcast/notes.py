@@ -10,9 +10,11 @@ that later notes no longer determine happens-before.
 from __future__ import annotations
 
 import dataclasses
+import re
 from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import takewhile
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -22,6 +24,9 @@ from ...histories.trace import Note, Trace
 from ...histories.values import Value, to_json
 from ..causality.explain_messages import format_message
 from ..verdict import Refuted, TraceChecker, Undecided, Upheld, Verdict
+
+REPEATED_TEXT: Final = re.compile(r'(\S+) \("\1"\)')
+"""A message followed by its text, where the text is also its id."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -54,7 +59,7 @@ def _with_headline(verdict: Refuted) -> Refuted:
     headline = f"The clocks of {first} and {second} contradict their causal order:"
     if anomaly.facts[-1].kind == "shown":
         headline = f"{anomaly.facts[-1].node} delivers {second} before its cause {first}:"
-    lines = (f"  {line.replace(' shows ', ' delivers ')}" for line in anomaly.explanation)
+    lines = ("  " + REPEATED_TEXT.sub(r"\1", line).replace(" shows ", " delivers ") for line in anomaly.explanation)
     return dataclasses.replace(verdict, anomaly=dataclasses.replace(anomaly, explanation=(headline, *lines)))
 
 

@@ -30,8 +30,7 @@ def format_note(note: Note) -> str:
         case "posted":
             reply_to = note.fact("reply_to")
             reply = "" if reply_to is None else f", in reply to {format_message(reply_to)}"
-            text = "" if note.fact("text") == note.fact("message") else f" ({to_json(note.fact('text'))})"
-            return f"{note.node} posts {_message(note)}{text}{reply}"
+            return f"{note.node} posts {_message(note)} ({to_json(note.fact('text'))}){reply}"
         case "delivered":
             return f"{note.node} delivers {_message(note)}"
         case "shown":

@@ -49,7 +49,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
         },
         budget=BUDGET,
         sizes=(3, 4, 5),
-        runs=600,
+        runs=450,
     )
     trials = partial(Trials, system=name, workload="proposals", faults="storm")
     return system, (

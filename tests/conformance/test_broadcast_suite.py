@@ -186,7 +186,9 @@ def test_clock_conventions(first: Any, concurrent: Any, reply: Any, expected: st
 def test_a_post_may_be_noted_after_its_delivery() -> None:
     steps = [("n2", "a"), ("n2", "b", [1, 1, 0]), ("n1", "a"), ("n1", "a", [1, 0, 0])]
     assert outcome(check_notes(ClockCondition(), *steps)) == "upheld"
-    assert outcome(check_notes(CausallyDelivered(), *steps, ("n3", "b"))) == "shown-before-its-cause"
+    verdict = check_notes(CausallyDelivered(), *steps, ("n3", "b"))
+    assert isinstance(verdict, Refuted)
+    assert verdict.anomaly.explanation[:2] == ("n3 delivers b before its cause a:", "  n1 posts a at 3 ns")
 
 
 def test_notes_after_a_crash_are_ignored() -> None:
