@@ -11,11 +11,11 @@ from typing import Any, Final
 
 import msgspec
 
-from ..checkers.verdict import Verdict, describe
+from ..checkers.verdict import Anomaly, Refuted, Verdict, describe
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.results_file import open_results_file
-from ..harness.campaigns.run_group import RunGroup
+from ..harness.campaigns.run_group import Property, RunGroup
 from ..harness.campaigns.runner import Runner, SelectFailures
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
@@ -275,7 +275,7 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
     claims = [registry.claim(name) for name in plan.claims] or applicable
     groups = run_groups(claims, registry, Options(variant=plan.variant, mutants=plan.mutants))
     run = groups[0].run(plan, trace="full") if groups else run_plan(plan, system, trace="full")
-    verdicts = {prop.claim: group.check(prop, run) for group in groups for prop in group.properties}
+    verdicts = {prop.claim: _recheck(group, prop, run) for group in groups for prop in group.properties}
     coverage = Coverage(tuple(error_entries((error, 1, plan.seed) for error in run.errors)))
     rows = [
         msgspec.structs.replace(result_of_replay(registry.claim(name), plan, verdict, run.digest), coverage=coverage)
@@ -294,6 +294,17 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
         is_same_code=source == code_digest([registry.origin_of(system.name)]) if source else None,
         differs_at=_first_difference(path.with_name("history.jsonl"), run.evidence.history),
     )
+
+
+def _recheck(group: RunGroup, prop: Property, run: Run) -> Verdict:
+    """Check a replayed run. A saved failure that ends before today's liveness bound is decided by a longer run."""
+    if prop.claim not in run.plan.expect.anomaly:
+        return group.check(prop, run)
+    checked, verdict = group.decide(prop, run)
+    if checked is run or not isinstance(verdict, Refuted):
+        return verdict
+    explanation = (*verdict.anomaly.explanation, "The saved run ends before this bound, so it was extended.")
+    return replace(verdict, anomaly=Anomaly(kind=verdict.anomaly.kind, explanation=explanation))
 
 
 def _first_difference(path: Path, history: History) -> int | None:

@@ -48,7 +48,7 @@ def conform(
     mutant: Annotated[str | None, Option(metavar="A+B", help="Mutants (planted bugs) to apply.")] = None,
     options: CampaignOptions,
 ) -> Status:
-    """Test your Raft, Paxos, store, causal broadcast or CRDT against a conformance suite.
+    """Run a conformance suite on your Raft, Paxos, store or CRDT.
 
     The black-box tier needs only the client protocol. The white-box tier checks internal invariants from notes that your
     nodes record. A claim that lacks a note or a feature is not applicable, and does not affect the exit status.

@@ -58,7 +58,7 @@ def list_entries(
     matrix: Annotated[bool, Option("--matrix", help="With mutants, show the claims that detect each one.")] = False,
     details: Annotated[bool, Option("--details", help="Show the full list, however long.")] = False,
 ) -> Status:
-    """List systems, claims, suites, models, faults, mutants or formats.
+    """List systems, claims, suites, models, faults or formats.
 
     A list longer than a page is abbreviated. Use `upheld explain NAME` for details on one entry.
     """
@@ -136,7 +136,8 @@ def _systems(modules: list[str]) -> Rows:
 
 
 def _claims(modules: list[str]) -> Rows:
-    registry = registry_of(modules)
+    prefixes = {name.partition(".")[0] for name in registry_of(()).claims} if modules else set()
+    registry = registry_of(name for name in modules if name not in prefixes)
     claims = registry.claims.values()
     requested = set(modules) & {*registry.systems, *(claim.id.partition(".")[0] for claim in claims)}
     return [

@@ -112,7 +112,7 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
         parts.append(Headed(_verdict_heading(row), about))
         if row.verdict == "refuted":
             parts += [indented([f"Claim: {row.statement}"]), *render_failure(row)]
-        elif row.id in plan.expect.anomaly:
+        elif row.id in plan.expect.anomaly and (row.verdict == "upheld" or replayed.differs_at is not None):
             parts.append(indented([f"This failure no longer occurs{_format_divergence(replayed)}."]))
         if row.verdict == "undecided" and row.reason:
             parts.append(indented([row.reason]))

@@ -58,12 +58,15 @@ class Progress(BoundedLiveness):
         too_long = [outage for outage, length_ns in zip(outages, lengths_ns, strict=True) if length_ns > bound_ns]
         if too_long:
             return self._check_outage(next((outage for outage in too_long if outage.recovered), too_long[0]), evidence)
+        unfinished_ns = [length for outage, length in zip(outages, lengths_ns, strict=True) if outage.recovered is None]
+        # Postponing the final reads by this much lets an outage that never ends exceed the bound.
+        until_ns = timeline.ended_ns + bound_ns - min(unfinished_ns) + 1 if unfinished_ns else 0
         if not succeeded:
             reason = "nothing to check: no operation invoked after the heal succeeded, and none waited past the bound"
-            return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
-        if heal_ns + bound_ns > timeline.ended_ns and any(outage.recovered is None for outage in outages):
+            return Undecided(reason, is_vacuous=True, until_ns=until_ns, checker=self.name, method=METHOD)
+        if heal_ns + bound_ns > timeline.ended_ns and unfinished_ns:
             reason = "nothing to check: the run ended during an outage, before any operation could miss the bound"
-            return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
+            return Undecided(reason, is_vacuous=True, until_ns=until_ns, checker=self.name, method=METHOD)
         measured = {"bound_ns": bound_ns, "answered": len(succeeded), "took_ns": max(lengths_ns)}
         return Upheld(checker=self.name, method=METHOD, operations=len(required), evidence=measured)
 

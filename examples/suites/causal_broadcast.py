@@ -1,4 +1,4 @@
-"""A skeleton for the suite for causal broadcast. Fill in the TODOs, and run `upheld conform causal-broadcast FILE`.
+"""A skeleton for the suite `causal-broadcast`. Fill in the TODOs.
 
 As it is, it delivers messages on arrival, so the suite refutes it. The notes are optional: they enable the white-box tier.
 """

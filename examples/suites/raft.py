@@ -1,4 +1,4 @@
-"""A skeleton for the Raft suite. Fill in the TODOs, and run `upheld conform raft raft.py`.
+"""A skeleton for the suite `raft`. Fill in the TODOs.
 
 As it is, it works only as a cluster of one node. The notes are optional: they enable the white-box tier.
 """

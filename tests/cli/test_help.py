@@ -30,6 +30,7 @@ LONG = {
     "upheld run raft-kv --mutant votes-twice",
     "upheld run raft-kv --faults crash,loss --runs 20",
     "upheld stress queue:Queue --model queue",
+    *EXAMPLES["conform"],
     *EXAMPLES["live"],
 }
 """Examples that take a minute or more."""
@@ -47,6 +48,8 @@ def mine(upheld: Callable[..., Any]) -> None:
     shutil.copytree(PROMISES / "kept" / "store", "runs", symlinks=True)
     shutil.copy(PROMISES / "programs" / "lamp.py", "my_system.py")
     shutil.copy(PROMISES.parents[1] / "examples" / "servers" / "kv.py", "kv.py")
+    shutil.copy(PROMISES.parents[1] / "examples" / "suites" / "raft.py", "my_raft.py")
+    shutil.copy(PROMISES.parents[1] / "examples" / "suites" / "crdts.py", "adapters.py")
     for name, page, title in (
         ("my_protocol.py", "protocols.md", "lock.py"),
         ("my_map.py", "logs.md", "elections.py"),
