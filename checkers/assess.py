@@ -313,9 +313,9 @@ class _Assessor:
 
     def _mark_undecided(self, reason: str) -> None:
         """Mark every model without a verdict as undecided."""
-        for name in (*self.question.ids, *self.models.applicable()):
+        for name in filter(self.models.is_unfinished, (*self.question.ids, *self.models.applicable())):
             checker = "linearizability" if name == LINEARIZABLE else "consistency"
-            self.models.found.setdefault(name, undecided_on(self.history, reason, checker=checker))
+            self.models.found[name] = undecided_on(self.history, reason, checker=checker)
 
     # --- linearizability
 

@@ -39,6 +39,10 @@ SEARCHED: Final = frozenset(
 ) - {"isolation.causal"}
 """The models that `visibility` decides by search if their own checker cannot match reads with writes."""
 _ARBITRATION_CYCLES: Final = frozenset({"cyclic-arbitration", "cyclic-time", "session-guarantee-cycle"})
+_NEEDS_SINGLE_VALUES: Final = (
+    "not applicable: this model needs reads of single values, not of arrays of siblings or of whole maps; "
+    "pass --consistency causal.convergence, session or eventual"
+)
 
 
 class ModelVerdict(NamedTuple):
@@ -77,6 +81,7 @@ class ConsistencyCheck:
     found: dict[str, Verdict] = field(default_factory=dict)
     model: Model[Any] | None = None
     coverage: Sequence[CoverageEntry] = ()
+    _searched: set[str] = field(default_factory=set, init=False, repr=False, compare=False)
 
     def ask(self, ids: Iterable[str]) -> None:
         """Run the checkers of these models, and no others. Raises the same errors as `decide`."""
@@ -112,6 +117,11 @@ class ConsistencyCheck:
             conclusions = self.conclusions()
             self._run(checker, [name for name in ids if name not in conclusions and name not in self.found])
         self._search(self.applicable(), for_sake_of=self.applicable())
+
+    def is_unfinished(self, name: str) -> bool:
+        """Return whether a model has no verdict yet, or an undecided one that a search may still replace."""
+        awaits_search = name in SEARCHED and name not in self._searched
+        return name not in self.found or (awaits_search and isinstance(self.found[name], Undecided))
 
     def applicable(self) -> list[str]:
         """Return the models that have a checker and apply to the history's actions."""
@@ -204,20 +214,33 @@ class ConsistencyCheck:
         If the models matter only for what they imply, the searches are shorter, and stop once `for_sake_of` is decided.
         """
         ids = [name for name in ids if name in SEARCHED and not isinstance(self.found.get(name), Upheld | Refuted)]
-        for name in self._stage.choose(ids) if ids else ():
+        chosen = self._stage.choose(ids) if ids else []
+        self._searched |= {*ids} - {*chosen}
+        for name in chosen:
             conclusions = self.conclusions() if for_sake_of else {}
             if name not in conclusions and not (for_sake_of and conclusions.keys() >= {*for_sake_of}):
                 self.found[name] = self._stage.decide(name, is_brief=bool(for_sake_of))
+            self._searched.add(name)
 
     def _reviewed(self, name: str, verdict: Verdict) -> Verdict:
         """Return the verdict, after a search if siblings or another rule for deletes may explain its anomaly."""
-        if name not in SEARCHED or not isinstance(verdict, Refuted):
+        if not isinstance(verdict, Refuted) or name.startswith("eventual."):
             return verdict
         kind = verdict.anomaly.kind
+        if name not in SEARCHED:
+            if kind != "thin-air-read" or self._reads_single_values:
+                return verdict
+            return undecided_on(self.history, _NEEDS_SINGLE_VALUES, checker=verdict.checker)
         is_doubtful = kind == "thin-air-read" or (
             kind in _ARBITRATION_CYCLES and "delete" in self.history.columns.actions
         )
         return self._stage.review(name, verdict) if is_doubtful else verdict
+
+    @cached_property
+    def _reads_single_values(self) -> bool:
+        from .visibility.interpretation import reads_single_values  # noqa: PLC0415  # most histories do not need it
+
+        return reads_single_values(self.history, self.model)
 
     @cached_property
     def _stage(self) -> SearchStage:

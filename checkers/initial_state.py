@@ -17,16 +17,17 @@ from ..histories.errors import UpheldError, UsageError
 from ..histories.event import MISSING, Missing
 from ..histories.header import key_name
 from ..histories.history import History
-from ..histories.values import Value, to_json
+from ..histories.values import Value, identity, to_json
 from ..specs.model import Model
 from .assumptions import EXPLAINED_BY_INITIAL_STATE, possible_initial_values, with_initial_value
 from .inference import InferenceResult
-from .reads_from.relation import Outside
+from .reads_from.relation import READS, Outside
 from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, verdict_name
 
 INITIAL_VALUES_MAX: Final = 3
 """Maximum number of alternative initial values to try for a refuted history."""
 
+_UNWRITTEN: Final = frozenset({"thin-air-read", "G1a"})
 _OPTIONS: Final = "pass --initial VALUE, --initial-by-key '{\"KEY\": VALUE}' or --initial unknown"
 _ASSUMES_EMPTY: Final = f"this violation assumes that each object starts absent or empty; if not, {_OPTIONS}"
 
@@ -89,6 +90,8 @@ def account_for_start(verdict: Refuted, history: History, model: Model[Any] | No
         ):
             return _with_note(verdict, _reversal(f"with --initial {_shell_word(value)}", "upheld"))
     match attempt(history, "start", explains=True):
+        case Refuted() as other if _takes_for_initial(other, verdict):
+            return _with_note(verdict, "the history is refuted for every initial value, including the value read")
         case Refuted() as other:
             first = verdict.anomaly.explanation[0].rstrip(".:")
             note = f"this violation holds for every initial value. Another depends on it, and --initial may explain it: {first}"
@@ -120,6 +123,17 @@ def _depends_on_start(verdict: Refuted, recheck: Recheck) -> bool:
     return _allows(other, is_whole=False) or (
         isinstance(other, Undecided) and anomaly.kind in EXPLAINED_BY_INITIAL_STATE
     )
+
+
+def _takes_for_initial(other: Refuted, verdict: Refuted) -> bool:
+    """Return whether `other` would present the unwritten value that `verdict` reports as the initial value."""
+    if verdict.anomaly.kind not in _UNWRITTEN or other.anomaly.kind in _UNWRITTEN:
+        return False
+    unwritten, listed = (
+        {(identity(each.key), identity(each.result)) for each in refuted.anomaly.operations if each.action in READS}
+        for refuted in (verdict, other)
+    )
+    return not unwritten.isdisjoint(listed)
 
 
 def _last_event(verdict: Refuted) -> int:

@@ -5,9 +5,11 @@ Only what last-writer-wins, multi-value, add-wins and remove-wins maps agree on 
 - The final reads of a key return the same values. They need not if an update of the key was still running.
 - No final read returns a value of which every put is covered by a delete.
 - No final read finds a key absent if a put that was acknowledged or observed covers every delete of the key.
+- If some read returns several siblings, no final read lacks a put that covers all of its values, unless a delete may
+  have removed that put. Only a later put can replace it, and some later put would then be among the siblings.
 - No read returns a value more often than it was put.
 
-As for registers, the puts of a key may take effect in any order. O(n log n) for n operations and entries read.
+Otherwise, as for registers, the puts of a key may take effect in any order. O(n log n) for n operations and entries read.
 """
 
 from __future__ import annotations
@@ -152,6 +154,45 @@ class MapRecord:
                 updates = (each for each in (*puts, *removals.values()) if each.precedes(read))
                 if may_be_initial and not sources and (update := next(updates, None)):
                     yield f"returned {to_json(value)}, the initial value, although it was updated", read, [update]
+            if self._several is not None and (lost := self._find_lost_put(read)):
+                put, proof = lost
+                if key not in self._late and all(each.precedes(put) for each in deletes):
+                    headline = f"lacks {to_json(put.argument)}, and has only values that this put came after"
+                    yield headline, read, [*{each.invocation: each for each in (self._several, *proof)}.values()]
+
+    @cached_property
+    def _several(self) -> Operation | None:
+        """A read that returned several siblings, which shows that the last writer does not simply win."""
+        return next((each for each in self._reads if len({*identities(values_of(each))}) > 1), None)
+
+    def _find_lost_put(self, read: Operation) -> tuple[Operation, list[Operation]] | None:
+        """Return a put that `read` lacks although it covers every value that `read` returned, and the proof."""
+        key, values = identity(read.key), {identity(each): each for each in values_of(read)}
+        puts = (each for each in self._puts_by_key.get(key, ()) if values and each.precedes(read))
+        for replica, put in last_by_replica(puts).items():
+            proof: list[Operation] = []
+            for name, value in values.items():
+                sources, seen = self._puts.get((key, name), []), self._sightings[key, name].get(replica)
+                is_put = seen is not None and self._is_initial_known and not self._is_initial(read, value)
+                steps = prove_removal(sources, {replica: put}, [seen] if seen and is_put else [])
+                if not steps or name == identity(put.argument):
+                    break
+                proof += [*sources, *steps]
+            else:
+                return put, proof
+        return None
+
+    def note_lost_put(self) -> tuple[str, ...]:
+        """Return a note if a final read lacks a put that covers its siblings, which a delete or a clock may explain."""
+        for read, *_ in self.finals.values():
+            if lost := self._find_lost_put(read):
+                note = (
+                    f"the final read{format_place(read)} lacks {to_json(lost[0].argument)}, and has only values that "
+                    "its writer had read or written before. Eventual consistency allows any order of the writes; to "
+                    "forbid this, pass --consistency causal.convergence"
+                )
+                return (note,)
+        return ()
 
     def _prove_presence(
         self, read: Operation, puts: Sequence[Operation], deletes: Sequence[Operation]

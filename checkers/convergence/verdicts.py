@@ -38,7 +38,7 @@ def check_map(history: History, outside: Outside, metadata: dict[str, Any]) -> V
     if operations.has_siblings and all(each.action != "contains" for each in history.operations):
         entries.append(CoverageEntry(kind="value", name="siblings", treatment="ignored", reason=_SIBLINGS))
     finals = ((reads[0], value) for reads in record.finals.values() for value in values_of(reads[0]))
-    notes = () if operations.has_siblings else note_overwritten(finals, operations.puts)
+    notes = record.note_lost_put() if operations.has_siblings else note_overwritten(finals, operations.puts)
     evidence = {"writes": len(operations.puts), "deletes": len(operations.deletes)}
     metadata |= {"method": "final reads after quiescence, checked against the puts and deletes", "evidence": evidence}
     return _conclude(

@@ -84,8 +84,12 @@ def _interpret_whole_numbers(view: OperationView) -> None:
     reads = view.result[
         view.has_action(*actions_named(view, READ_NAMES)) & view.has_type(view.result, float, tuple, Map)
     ]
-    if not any(map(_has_float, view.distinct(reads[-_EXAMINED_VALUES_MAX:]).values())):
-        return
+    if any(map(_has_float, view.distinct(reads[-_EXAMINED_VALUES_MAX:]).values())):
+        convert_whole_numbers(view)
+
+
+def convert_whole_numbers(view: OperationView) -> None:
+    """Replace numbers such as 2.0 with integers in all arguments and results."""
     reason = "a number such as 2.0 is treated as 2"
     arguments, results = (
         view.translate(codes, {code: _whole(each) for code, each in view.distinct(codes).items()})

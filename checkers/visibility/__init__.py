@@ -12,6 +12,7 @@ and the problem is then NP-hard (Bouajjani, Enea, Guerraoui and Hamza, "On Verif
                      find a result that the facts do not explain yet, and the facts that could help
     solver           chooses among those facts, and learns from conflicts
     search           runs solvers for all readings within one step limit
+    excerpts         looks for a violation in two results of one session, if that limit is reached
     witness          validates an execution, and shares no logic with the search
     shrinking, explain, decision
                      produce the counterexample and the verdict

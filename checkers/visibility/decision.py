@@ -23,6 +23,7 @@ from ..step_limits import scaled_limit
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .accesses import Accesses, AccessIndex
 from .axioms import AXIOMS, Axioms, Reading, plausible_readings
+from .excerpts import find_local_core
 from .explain import explain, find_unwritten
 from .initial_state import with_any_start, with_likely_start
 from .interpretation import interpret
@@ -102,11 +103,11 @@ class VisibilitySearch:
                 reason = f"no execution was found, but {cause} may explain the reads; check the whole history with"
                 return Undecided(f"{reason} --initial VALUE or --initial-by-key", **about)
         about["evidence"] |= {"steps": result.steps}
-        if result.core is None:
+        index = self.index if accesses is self.accesses else AccessIndex(accesses)
+        if (core := result.core) is None and (core := find_local_core(index, axioms, steps_max // 3)) is None:
             reason = f"the search for the updates that each read saw reached its limit of {steps_max:,} steps"
             return Undecided(f"{reason}; raise it with --steps, or write each value only once", **about)
-        index = self.index if accesses is self.accesses else AccessIndex(accesses)
-        counterexample = shrink(index, axioms, result.core, max(steps_max, SHRINK_STEPS_MIN))
+        counterexample = shrink(index, axioms, core, max(steps_max, SHRINK_STEPS_MIN))
         return Refuted(self._simplest(name, explain(self.history, index, axioms, counterexample)), **about)
 
     def _search(self, name: str, steps_max: int) -> SearchResult:

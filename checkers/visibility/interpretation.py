@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
@@ -40,8 +40,7 @@ def interpret(history: History, model: Model[Any] | None = None) -> Accesses:
         TooLarge: It has too many operations.
         MalformedHistory: An amount of a counter is not an integer.
     """
-    actions = {history.columns.actions[code] for code in {*history.columns.action[history.pairing.invocation].tolist()}}
-    is_register = actions <= _REGISTER_ACTIONS and (model is None or type(model) in _REGISTER_MODELS)
+    actions, is_register = _actions_of(history), _is_register(history, model)
     is_counter = isinstance(model, Counter | ConfigurableCounter) and type(model) in {Counter, ConfigurableCounter}
     is_set = actions <= _SET_ACTIONS and (model is None or type(model) is ElementSet)
     if not (is_register or is_set or (is_counter and model is not None and actions <= model.actions)):
@@ -52,6 +51,24 @@ def interpret(history: History, model: Model[Any] | None = None) -> Accesses:
     if model is None and actions <= Counter.actions and any(type(each.result) is int for each in history.operations):
         return _Counters(history, Counter()).accesses()
     return (_Counters(history, model) if is_counter else _Sets(history, model)).accesses()
+
+
+def reads_single_values(history: History, model: Model[Any] | None) -> bool:
+    """Return False if reads of registers return siblings, whole maps or other arrays. It works at any size."""
+    if {tuple, Map}.isdisjoint(map(type, history.columns.values)) or not _is_register(history, model):
+        return True
+    try:
+        return _Registers(history, model).reads_single_values
+    except NotApplicable:
+        return True
+
+
+def _actions_of(history: History) -> set[str]:
+    return {history.columns.actions[code] for code in {*history.columns.action[history.pairing.invocation].tolist()}}
+
+
+def _is_register(history: History, model: Model[Any] | None) -> bool:
+    return _actions_of(history) <= _REGISTER_ACTIONS and (model is None or type(model) in _REGISTER_MODELS)
 
 
 def _require_size(count: int, factor: int) -> None:
@@ -126,10 +143,16 @@ class _Registers(_Translation):
         self.keys = {key_name(each.key): each.key for each in updates}
         self.has_keys = bool(updates) and all(each.key is not None for each in updates)
         written = [each.argument for each in history.operations if each.action in WRITES]
-        self.values = {*map(identity, (*written, default, *self.header.initial_by_key.values()))}
+        stored = (*written, default, *self.header.initial_by_key.values())
+        self.values = {*map(identity, stored)}
         has_arrays = any(isinstance(each, tuple) for each in written)
-        has_siblings = self._has_siblings((value for each in reads for _, value in self._pairs(each)), has_arrays)
-        is_map = any(map(self._reads_all_keys, reads)) or any(each.action == "delete" for each in updates)
+        results = [value for each in reads for _, value in self._pairs(each) if value is not None]
+        arrays = [each for each in results if isinstance(each, tuple) and identity(each) not in self.values]
+        has_siblings = self._has_siblings(arrays, has_arrays) or self._has_unwritten_siblings(arrays, stored)
+        has_whole_reads = any(map(self._reads_all_keys, reads))
+        has_only_arrays = bool(arrays and written) and not has_arrays and all(type(each) is tuple for each in results)
+        self.reads_single_values = not (has_siblings or has_whole_reads or has_only_arrays)
+        is_map = has_whole_reads or any(each.action == "delete" for each in updates)
         self.data_type = "siblings" if has_siblings else "map" if is_map else "register"
 
     def accesses(self) -> Accesses:
@@ -138,11 +161,23 @@ class _Registers(_Translation):
         may_wrap = all(len(content) <= 1 for each in accesses.items for content in each.results.values())
         return replace(accesses, may_accumulate=may_accumulate, may_wrap=may_wrap)
 
-    def _has_siblings(self, results: Iterable[Value], has_arrays: bool) -> bool:  # noqa: FBT001
+    def _has_siblings(self, arrays: Sequence[tuple[Value, ...]], has_arrays: bool) -> bool:  # noqa: FBT001
         """Return whether some array that was read was never written, and all such arrays consist of written values."""
-        arrays = [each for each in results if isinstance(each, tuple) and identity(each) not in self.values]
         is_composed = all(self.values.issuperset(identities(each)) for each in arrays)
         return bool(arrays) and is_composed and (any(arrays) or not has_arrays)
+
+    def _has_unwritten_siblings(self, arrays: Sequence[tuple[Value, ...]], stored: Sequence[Value]) -> bool:
+        """Return whether arrays are siblings although some have a value that was not written.
+
+        Arrays that all have the same length may instead be records, such as `[value, version]`.
+        """
+        types, lengths = {*map(type, stored)}, {*map(len, arrays)} - {0}
+        return (
+            tuple not in types
+            and (len(lengths) > 1 or lengths == {1})
+            and all(types.issuperset(map(type, each)) for each in arrays)
+            and any(each and self.values.issuperset(identities(each)) for each in arrays)
+        )
 
     def _reads_all_keys(self, read: Operation) -> bool:
         return self.has_keys and read.key is None and isinstance(read.result, Map)

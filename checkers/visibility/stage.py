@@ -17,10 +17,15 @@ from ..reads_from.relation import NotApplicable, Outside
 from ..verdict import Refuted, Verdict, undecided_on
 from .axioms import AXIOMS
 from .decision import VisibilitySearch, has_reads_from
-from .interpretation import TooLarge
+from .interpretation import TooLarge, reads_single_values
 
 BRIEF_STEPS_DIVISOR: Final = 10
 """A model that was not requested gets this fraction of the default step limit."""
+
+_UNKNOWN_ARRAYS: Final = (
+    "not applicable: the reads return arrays that are neither written values nor lists of them; "
+    "record reads in the same form as writes"
+)
 
 
 class SearchStage:
@@ -36,7 +41,7 @@ class SearchStage:
         outside: Outside,
         steps_max: int | None,
     ) -> None:
-        self.history, self.steps_max = history, steps_max
+        self.history, self._model, self.steps_max = history, model, steps_max
         self._search: VisibilitySearch | None = None
         self._too_large = ""
         self._was_brief: dict[str, bool] = {}
@@ -66,10 +71,12 @@ class SearchStage:
 
     def review(self, name: str, refuted: Refuted) -> Verdict:
         """Return the verdict on a model that the reads-from relation refutes, under every plausible reading."""
+        if self._search is not None and self._search.has_compound_reads:
+            return self.decide(name)
+        if not reads_single_values(self.history, self._model):
+            return undecided_on(self.history, self._too_large or _UNKNOWN_ARRAYS, checker="consistency")
         if self._search is None:
             return refuted
-        if self._search.has_compound_reads:
-            return self.decide(name)
         if self._search.accesses.data_type != "map" or refuted.anomaly.kind == "thin-air-read":
             return refuted
         return refuted if isinstance(verdict := self.decide(name), Refuted) else verdict

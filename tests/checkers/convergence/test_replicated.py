@@ -305,3 +305,24 @@ def test_a_field_index_that_does_not_number_the_events_is_a_position(upheld, tmp
         events += [{**read, "type": "invoke"}, {**read, "type": "ok", "value": result}]
     (tmp_path / "list.jsonl").write_text("\n".join(map(json.dumps, events)))
     assert upheld("check", "list.jsonl", "--consistency", "eventual").status == status
+
+
+BOTH_READ = "0 put x: 1; 1 put x: 2; 0 get x: -> [1,2]"
+
+
+@pytest.mark.parametrize(
+    ("text", "final", "expected", "has_note"),
+    [
+        pytest.param(f"{BOTH_READ}; 0 put x: 9", "[1,2]", LOST, False, id="lost to siblings that it had read"),
+        pytest.param(f"{BOTH_READ}; 0 put x: 9", "[2]", LOST, False, id="lost to one of them"),
+        pytest.param(f"{BOTH_READ}; 0 put x: 9 -> ?", "[1,2]", "upheld", False, id="the put timed out"),
+        pytest.param(f"{BOTH_READ}; 0 put x: 9; 1 put x: 2", "[2]", "upheld", False, id="a later put may replace it"),
+        pytest.param(f"{BOTH_READ}; 1 put x: 9", "[1]", "upheld", False, id="its replica had not read the winner"),
+        pytest.param(f"{BOTH_READ}; 0 put x: 9; 2 delete x:", "[1,2]", "upheld", True, id="a delete may remove it"),
+        pytest.param("1 put x: 2; 0 get x: -> [2]; 0 put x: 9", "[2]", "upheld", True, id="a clock may decide"),
+    ],
+)
+def test_a_put_that_is_lost_to_older_siblings(text: str, final: str, expected: str, *, has_note: bool) -> None:
+    recorded = history(text, *[f"get x: -> {final}"] * 3)
+    expect(recorded, expected)
+    assert any("lacks 9" in each for each in check(recorded).notes) == has_note

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -11,8 +12,11 @@ from upheld import Refuted, Undecided, Upheld, parse
 from upheld.checkers.assess import assess
 from upheld.checkers.causality.witness import InvalidWitness
 from upheld.checkers.limits import search_limits
+from upheld.checkers.time_limit import TimeUp
 from upheld.checkers.verdict import Verdict, is_vacuous
+from upheld.checkers.visibility import decision
 from upheld.checkers.visibility.axioms import AXIOMS
+from upheld.checkers.visibility.search import SearchResult
 from upheld.histories.history import History
 from upheld.specs.consistency.lattice import stronger
 
@@ -67,6 +71,11 @@ UNCOVERED = "0 put k: 1; 1 put k: 2; 0 put f: 1; 1 get f: -> 1; 1 get k: -> 2; 2
         pytest.param('0 put k: 1; 1 put k: 2; 0 get -> {"k":[1,2]}', CAUSAL, Upheld, id="a whole map with siblings"),
         pytest.param("0 write 1; 0 write 2; 0 read -> [1,2]", CAUSAL, Upheld, id="reads may list all writes"),
         pytest.param("0 put k: 1; 0 put k: 1; 0 get k: -> [1,99]", CAUSAL, Undecided, id="an array of something else"),
+        pytest.param("0 put k: 1; 0 get k: -> [1]; 0 get k: -> [1,99]", CAUSAL, Refuted, id="a sibling was never written"),
+        pytest.param("0 write 1; 0 write 2; 0 read -> [2,1]; 0 read -> [2,7]", CAUSAL, Undecided, id="arrays may be records"),
+        pytest.param("0 increment 1; 0 read -> 1.0", CAUSAL, Upheld, id="a sum is a whole float"),
+        pytest.param("0 add 1.0; 0 add 2.0; 0 read -> 2.0", OWN, Refuted, id="such a sum is wrong"),
+        pytest.param("0 increment 1; 0 read -> 1.5", CAUSAL, Undecided, id="a sum has a fraction"),
         pytest.param("0 add 1; 0 remove 1; 0 read -> [1]", CAUSAL, Refuted, id="a removed element stays"),
         pytest.param("0 add 1; 0 contains 1 -> false", OWN, Refuted, id="an own add is missing"),
         pytest.param("0 add 1; 0 read -> [1,1]", CAUSAL, Refuted, id="an element is doubled"),
@@ -91,6 +100,48 @@ def test_verdict(text: str, name: str, expected: type) -> None:
         assert verdict.anomaly.history is not None
         assert isinstance(assess(verdict.anomaly.history, consistency=name).verdict, Refuted)
         assert " by process " in verdict.anomaly.explanation[0]
+
+
+@pytest.mark.parametrize(
+    "name", ["causal.memory", "sequential", "fifo", "register", "isolation.causal", "linearizable"]
+)
+def test_siblings_are_not_unwritten_values(name: str) -> None:
+    assert isinstance(check("0 write 4; 0 read -> [4]", name), Undecided)
+
+
+def test_siblings_beyond_the_size_limit_are_undecided() -> None:
+    with search_limits({"searched-operations": 1}):
+        assert isinstance(check("0 write 4; 0 read -> [4]", CAUSAL), Undecided)
+
+
+@pytest.mark.parametrize(
+    ("text", "result"),
+    [
+        pytest.param("0 put a: 1; 0 delete a:; 0 get a: -> null; 0 get a: -> 9", "9", id="after a delete"),
+        pytest.param("0 write 4; 0 read -> [4]; 0 read -> [9]", "[9]", id="among siblings"),
+    ],
+)
+def test_an_unwritten_value_is_blamed(text: str, result: str) -> None:
+    verdict = check(text, "session.three.global")
+    assert isinstance(verdict, Refuted)
+    assert f"returned {result}, which no operation in this history wrote" in verdict.anomaly.explanation[0]
+
+
+@pytest.mark.parametrize("text", ["0 add 1; 0 remove 1; 0 read -> []", '0 put a: 1; 0 get -> {"a":1}', RESURRECTED])
+def test_a_search_that_times_out_says_so(text: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(decision, "search", Mock(side_effect=TimeUp))
+    verdict = check(text, CAUSAL, timeout_s=60)
+    assert isinstance(verdict, Undecided)
+    assert "--timeout" in verdict.reason
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [("0 put k: 9; 0 get k: -> null; 0 get k: -> 9; 1 delete k:", Refuted), (UNCOVERED, Undecided)],
+)
+def test_excerpts_follow_an_exhausted_search(text: str, expected: type, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(decision, "search", Mock(return_value=SearchResult(steps=0)))
+    assert isinstance(check(text, CAUSAL), expected)
 
 
 def test_a_counterexample_leaves_out_unrelated_operations() -> None:
@@ -139,6 +190,7 @@ def test_limits_name_the_next_step() -> None:
         pytest.param("0 put k: 1; 0 put k: 1; 0 put k: 2; 0 get k: -> 1", "start", Refuted, id="no initial value helps"),
         pytest.param("0 put k: 1; 0 put k: 1; 0 put k: 2; 0 get k: -> 1", "anything", Undecided, id="another client may"),
         pytest.param("0 add 1; 0 read -> 41; 0 add 1; 0 read -> 42", "start", Upheld, id="an initial sum"),
+        pytest.param("0 read -> [0]; 0 write 4; 0 read -> [4]", "start", Upheld, id="an initial sibling"),
     ],
 )  # fmt: skip
 def test_an_incomplete_history(text: str, outside: str, expected: type) -> None:
