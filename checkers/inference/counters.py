@@ -106,7 +106,7 @@ def _interpret_whole_floats(view: OperationView) -> None:
         return
     values = (*view.distinct_arguments(*view.actions), *view.distinct_results(*view.actions))
     if all(each.is_integer() and abs(each) < _EXACT_FLOAT_MAX for each in values if type(each) is float):
-        from .replicated import convert_whole_numbers  # noqa: PLC0415  # rarely needed
+        from .whole_numbers import convert_whole_numbers  # noqa: PLC0415  # rarely needed
 
         convert_whole_numbers(view)
 

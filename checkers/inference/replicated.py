@@ -17,6 +17,7 @@ from .counters import parse_counter_action
 from .decisions import Decision, ignored, interpreted
 from .names import plain_name
 from .view import NOTHING, OperationView
+from .whole_numbers import convert_whole_numbers
 
 READ_NAMES: Final = frozenset(
     "read get r load fetch value values list text items entries elements members content contents state snapshot "  # noqa: SIM905
@@ -88,28 +89,9 @@ def _interpret_whole_numbers(view: OperationView) -> None:
         convert_whole_numbers(view)
 
 
-def convert_whole_numbers(view: OperationView) -> None:
-    """Replace numbers such as 2.0 with integers in all arguments and results."""
-    reason = "a number such as 2.0 is treated as 2"
-    arguments, results = (
-        view.translate(codes, {code: _whole(each) for code, each in view.distinct(codes).items()})
-        for codes in (view.argument, view.result)
-    )
-    view.apply(interpreted("argument", reason), arguments != view.argument, argument=arguments)
-    view.apply(interpreted("result", reason), results != view.result, result=results)
-
-
 def _has_float(value: Value) -> bool:
     parts = value.values() if isinstance(value, Map) else value if isinstance(value, tuple) else ()
     return type(value) is float or any(map(_has_float, islice(parts, _EXAMINED_VALUES_MAX)))
-
-
-def _whole(value: Value) -> Value:
-    if isinstance(value, Map):
-        return Map({name: _whole(each) for name, each in value.items()})
-    if isinstance(value, tuple):
-        return tuple(map(_whole, value))
-    return int(value) if type(value) is float and value.is_integer() else value
 
 
 def _rename_counter_actions(view: OperationView) -> None:
