@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import json
+import os
 import threading
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,7 +13,10 @@ from typing import Any
 import pytest
 
 from upheld.checkers.verdict import Refuted, Upheld, Verdict, is_vacuous
+from upheld.claims.conformance.crdts.causes import suggest_causes
+from upheld.claims.conformance.crdts.host import PARENT
 from upheld.claims.conformance.crdts.kinds import KINDS
+from upheld.claims.conformance.crdts.profile import profile_of
 from upheld.claims.conformance.crdts.suites import build
 from upheld.conformance import CounterAdapter, TextAdapter
 from upheld.harness.modules import import_plugin
@@ -20,6 +24,7 @@ from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
 from upheld.harness.system import kebab
 from upheld.histories.errors import UsageError
+from upheld.histories.trace import Note
 from upheld.impl.convergence.crdts import adapters
 
 FILE = Path(__file__).with_name("crdt_libraries.py")
@@ -96,9 +101,60 @@ def test_a_panic_is_shrunk_explained_and_replayed(upheld) -> None:
     assert claim["plan_operations"] <= 8
     assert "raised PanicException: no origin in block ... (crdt_libraries.py:" in claim["story"][0]
     assert claim["story"][1].startswith("  1. n")
-    assert claim["story"][-2].endswith("-> PanicException")
+    assert [line for line in claim["story"] if line.startswith("  ")][-1].endswith("-> PanicException")
     replayed = upheld("replay", claim["plan"], "--json")
     assert (replayed.status, json.loads(replayed.out)["claims"][0]["digest"]) == (1, claim["digest"])
+
+
+@pytest.mark.parametrize("is_worker", [False, True])
+def test_a_worker_discards_standard_error_before_its_first_panic(monkeypatch, capfd, *, is_worker: bool) -> None:
+    def value(self):
+        os.write(2, b"panicked")
+        return self.total
+
+    monkeypatch.setenv(PARENT, str(os.getppid()) if is_worker else "")
+    list(verdicts(type("Noisy", (LIBRARIES.SummingCounter,), {"value": value}), 1))
+    assert ("panicked" in capfd.readouterr().err) != is_worker
+
+
+def notes_of(script: str) -> Iterator[Note]:
+    """Yield the notes of calls such as `n1 apply(n2/1)`. A call that ends with `!` raises an exception."""
+    for step in script.split("; "):
+        node, call = step.split(" ", 1)
+        if call.endswith("!"):
+            yield Note(0, node, "raised", (call[:-1], "apply", "KeyError", "KeyError"))
+            continue
+        yield Note(0, node, "called", ("", call))
+        if " as " in call:
+            yield Note(0, node, "edited", (call.split(" as ")[1], "insert", 0, ""))
+        else:
+            yield Note(0, node, "received", ((call[6:-1],) if call.startswith("apply") else (), ()))
+
+
+EDITS = "n1 insert(0, a) as n1/1; n1 insert(0, b) as n1/2"
+
+
+@pytest.mark.parametrize(
+    ("script", "expected"),
+    [
+        pytest.param(f"{EDITS}; n2 apply(n1/1); n2 apply(n1/2); n2 apply(n1/1)", [], id="ASCII in order"),
+        pytest.param("n1 insert(0, é) as n1/1", ["`index_unit"], id="beyond ASCII"),
+        pytest.param("n1 insert(0, é) as n1/1!", ["`characters`"], id="exception beyond ASCII"),
+        pytest.param(f"{EDITS}; n2 apply(n1/2); n3 apply(n1/2)", ["n2 gets n1/2 before n1/1"], id="early twice"),
+        pytest.param(f"{EDITS}; n2 apply(n1/2)!", ['`delivery = "causal"`'], id="exception when early"),
+        pytest.param(f"{EDITS}; n2 apply(n1/1); n2 restarts; n2 apply(n1/2)", ["before n1/1"], id="lost in a restart"),
+        pytest.param(
+            "n1 insert(0, a) as n1/1; n2 apply(n1/1); n2 insert(0, b) as n2/1; n3 apply(n2/1)",
+            ["n3 gets n2/1 before n1/1"],
+            id="dependency from another origin",
+        ),
+        pytest.param(f"{EDITS}; n1 apply(n1/1)!", ["`duplicates = False`"], id="exception on a repeat"),
+    ],
+)
+def test_an_attribute_is_named_only_if_it_may_be_the_cause(script: str, expected: list[str]) -> None:
+    adapter = type("Updates", (LIBRARIES.NativeText,), {"export": TextAdapter.export, "version": TextAdapter.version})
+    lines = list(suggest_causes(profile_of(KINDS[-1], adapter), list(notes_of(script))))
+    assert all(part in line for part, line in zip(expected, lines, strict=True))
 
 
 def test_an_explanation_names_the_steps_whose_states_are_merged(upheld) -> None:

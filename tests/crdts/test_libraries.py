@@ -1,4 +1,7 @@
-"""The CRDT suites uphold correct libraries and find known bugs, with their default settings. Run by `tox -e crdts`."""
+"""The CRDT suites uphold correct libraries and find known bugs, with their default settings. Run by `tox -e crdts`.
+
+Only the first few refuted claims are shrunk, so the tests of bugs look at one of those.
+"""
 
 from __future__ import annotations
 
@@ -61,23 +64,20 @@ def test_a_correct_library_is_upheld(tmp_path: Path, library: str, kind: str) ->
 
 
 def test_old_pycrdt_loses_a_delete_that_arrives_before_its_put(tmp_path: Path) -> None:
-    claim = conform(tmp_path, "map", "pycrdt_adapters.py:Map", old="pycrdt-0.8.17")["exactly_once"]
+    claim = conform(tmp_path, "map", "pycrdt_adapters.py:Map", old="pycrdt-0.8.17")["converges"]
     assert claim["verdict"] == "refuted"
     assert claim["plan_operations"] <= OPERATIONS_MAX
     deliveries = [line.split("apply(")[1] for line in claim["story"] if "apply(" in line]
+    assert 'delivery = "causal"' in claim["story"][-1]
     assert deliveries == sorted(deliveries, reverse=True) != sorted(deliveries)
 
 
-def test_old_pycrdt_diverges_on_emoji(tmp_path: Path) -> None:
-    claim = conform(tmp_path, "text", "pycrdt_adapters.py:Text", old="pycrdt-0.10.9")["converges"]
+def test_old_pycrdt_diverges_on_characters_beyond_ascii(tmp_path: Path) -> None:
+    """Causal delivery rules out the bug with early deletes. The same adapter is upheld with ASCII, see below."""
+    claim = conform(tmp_path, "text", "pycrdt_adapters.py:CausalText", old="pycrdt-0.10.9")["converges"]
     assert claim["verdict"] == "refuted"
     assert claim["plan_operations"] <= OPERATIONS_MAX
-    assert not "".join(claim["story"]).isascii()
-
-
-def test_the_divergence_on_emoji_needs_no_reordering(tmp_path: Path) -> None:
-    claims = conform(tmp_path, "text", "pycrdt_adapters.py:CausalText", "--claim", "converges", old="pycrdt-0.10.9")
-    assert claims["converges"]["verdict"] == "refuted"
+    assert "`index_unit" in claim["story"][-1]
 
 
 def test_the_pn_counter_of_crdts_loses_concurrent_increments(tmp_path: Path) -> None:

@@ -23,9 +23,7 @@ def check_calls(evidence: Evidence) -> Verdict:
     anomaly, calls = None, len(evidence.trace.of_kind("called"))
     for note in evidence.trace.of_kind("raised")[:1]:
         headline = f"The library must accept every call; `{note.fact('method')}` raised {note.fact('error')}."
-        advice = "If the library needs causal order or no duplicates, set `delivery` or `duplicates` in the adapter."
-        lines = (headline, advice) if note.fact("method") == "apply" else (headline,)
-        anomaly = Anomaly(f"exception-in-{note.fact('method')}", lines, facts=(note,))
+        anomaly = Anomaly(f"exception-in-{note.fact('method')}", (headline,), facts=(note,))
     return conclude(anomaly, checker="crdt-no-exceptions", method="every call of the adapter", operations=calls)
 
 

@@ -11,6 +11,8 @@ from ....checkers.crdt.black_box.explain import show
 from ....checkers.verdict import Anomaly, Refuted, RunChecker, Verdict
 from ....histories.evidence import Evidence
 from ....histories.trace import Note, Trace
+from .causes import suggest_causes
+from .profile import Profile
 
 STEP: Final = re.compile(r"<n\d+#\d+>")
 """The placeholder `Snapshot.step`."""
@@ -31,10 +33,12 @@ class WithCalls:
 
     Attributes:
         checker: The checker.
+        profile: The adapter, whose attributes are named if they may be the cause.
         advice: A last line for explanations, about a promise that the adapter may have made by mistake.
     """
 
     checker: RunChecker
+    profile: Profile
     advice: str = ""
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
@@ -42,9 +46,10 @@ class WithCalls:
         verdict = self.checker(evidence)
         if not isinstance(verdict, Refuted):
             return verdict
-        anomaly, calls = verdict.anomaly, _Calls(_until(evidence.trace, verdict.anomaly))
+        anomaly, notes = verdict.anomaly, _until(evidence.trace, verdict.anomaly)
+        calls = _Calls(notes)
         headline, *rest = (calls.with_numbers(line) for line in anomaly.explanation if not line.startswith("  "))
-        lines = (headline, *calls.lines(), *rest, *filter(None, [self.advice]))
+        lines = (headline, *calls.lines(), *rest, *suggest_causes(self.profile, notes), *filter(None, [self.advice]))
         return replace(verdict, anomaly=Anomaly(anomaly.kind, lines, anomaly.operations, facts=anomaly.facts))
 
 

@@ -19,11 +19,18 @@ from .library import LibraryError
 STDERR: Final = 2
 PACKAGE: Final = __name__.partition(".")[0]
 
+PARENT: Final = "UPHELD_CRDT_PARENT"
+"""The environment variable with the id of the process that loaded the suite, by which its workers recognize themselves."""
+
 
 class LibraryHost:
     """A `Host` that runs every plan with the virtual determinism guards, since no library is written for a simulator."""
 
     def __init__(self) -> None:
+        # A worker cannot wait for its first panic, because each worker that the library aborts is replaced by a new one.
+        self._is_worker = os.getenv(PARENT) == str(os.getppid())
+        if not self._is_worker:
+            os.environ[PARENT] = str(os.getpid())
         guarded = {id(function) for each in GUARDED if (function := each.find()[1]) is not None}
         # The guards patch names such as that of `from time import time` in the modules of the objects they are given.
         self._importers = [
@@ -38,7 +45,7 @@ class LibraryHost:
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # part of the interface
         """Span one run."""
         guards = determinism_guards(replace(plan, fences="virtual"), self._importers)
-        with _without_stderr() if LibraryError.has_panicked else nullcontext(), guards:
+        with _without_stderr() if self._is_worker or LibraryError.has_panicked else nullcontext(), guards:
             yield
 
     def crash(self, node: str) -> None:

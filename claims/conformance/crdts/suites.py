@@ -32,10 +32,7 @@ RUNS: Final = 200
 SETTINGS: Final = {"recovery_ns": 2 * SECOND, "client_timeout_ns": 60 * SECOND}
 """The client's timeout is for a whole sync. It gives up on other operations sooner by itself."""
 
-LOCAL_ADVICE: Final = {
-    "set": 'If a removed element is meant to stay removed, the adapter needs `policy = "two-phase"`.',
-    "text": "If the library counts bytes or UTF-16 units, the adapter needs that `index_unit`.",
-}
+SET_ADVICE: Final = 'If a removed element is meant to stay removed, the adapter needs `policy = "two-phase"`.'
 
 
 def build(kind: Kind, name: str, adapter: type[CrdtAdapter]) -> tuple[System, Sequence[SuiteClaim]]:
@@ -76,7 +73,7 @@ def _claims(system: str, profile: Profile) -> Iterator[SuiteClaim]:
     about = "mv-map" if profile.get("multi_value") else kind.name, profile.get("policy")
 
     def claim(name: str, statement: str, checker: RunChecker, advice: str = "", **fields: Any) -> SuiteClaim:
-        trials = Trials(WithCalls(checker, advice), system=system, workload="rounds", faults="storm")
+        trials = Trials(WithCalls(checker, profile, advice), system=system, workload="rounds", faults="storm")
         return SuiteClaim(id=f"crdt-{kind.name}.{name}", statement=statement, by=trials, **fields)
 
     yield claim(
@@ -87,7 +84,7 @@ def _claims(system: str, profile: Profile) -> Iterator[SuiteClaim]:
         f"An edit changes its own replica as it would a plain {kind.noun}.",
         # The checker's default for sets would let a lost re-add pass as a two-phase set.
         LocalEffect("set", "add-wins") if about == ("set", "") else LocalEffect(*about),
-        advice=LOCAL_ADVICE.get(kind.name, ""),
+        advice=SET_ADVICE if kind.name == "set" else "",
     )
     yield claim("converges", "Replicas that have received the same updates have the same value.", Converges(*about))
     yield claim("exactly_once", "Every edit takes effect exactly once at every replica.", ExactlyOnce(*about))

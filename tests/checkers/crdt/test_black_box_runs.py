@@ -103,6 +103,10 @@ def test_the_add_of_a_present_element_may_lose_unless_the_policy_is_add_wins():
 
 
 BACKWARD = 'a insert 0 "y" -> "y"; a insert 0 "x" -> "xy"; b insert 0 "p" -> "p"; b gets 1 2 -> "xpy"'
+FORCED = (
+    'a insert 0 "y" -> "y"; b insert 0 "p" -> "p"; c insert 0 "w" -> "w"; a gets 3 -> "wy"; a insert 1 "x" -> "wxy"; '
+    'a gets 2 -> "wxpy"'
+)
 
 
 @pytest.mark.parametrize(
@@ -114,6 +118,7 @@ BACKWARD = 'a insert 0 "y" -> "y"; a insert 0 "x" -> "xy"; b insert 0 "p" -> "p"
         pytest.param(TYPED + 'b gets 1 -> "x"; b insert 1 "p" -> "xp"; b gets 2 -> "xpy"', False, "vacuous", id="seen"),
         pytest.param(BACKWARD, False, "vacuous", id="backward, by default"),
         pytest.param(BACKWARD, True, "interleaved-runs", id="backward"),
+        pytest.param(FORCED, True, "vacuous", id="backward, but after different elements"),
     ],
 )
 def test_interleaving(script, backward, expected):
