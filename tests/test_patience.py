@@ -32,6 +32,7 @@ def test_of_something_else(): ...
 """
 
 
+@pytest.mark.long
 def test_a_test_that_hangs_is_ended_with_all_its_stacks(tmp_path: Path) -> None:
     pytest.importorskip("xdist")
     shutil.copy(Path(__file__).parent / "conftest.py", tmp_path)

@@ -1,4 +1,4 @@
-"""Skeletons of adapters for the suites `crdt-counter`, `crdt-map` and the other kinds.
+"""Skeletons of adapters for the CRDT suites, one for each kind.
 
 `Log` stands in for your library. Keep `Replica` and the adapter of your kind, and fill in their methods.
 Give this file another name if your library is called `crdts`.

@@ -1,4 +1,6 @@
-"""A skeleton for the suite `linearizable-store`: one node serves all requests, and nothing is replicated yet.
+"""A skeleton for the suite `linearizable-store`.
+
+As it is: one node serves all requests, and nothing is replicated yet.
 
 upheld conform linearizable-store examples/suites/linearizable_store.py
 """

@@ -1,4 +1,4 @@
-"""Skeletons for the suites `paxos` and `multi-paxos`. Fill in the TODOs, and name one as `FILE:PAXOS`.
+"""Skeletons for the suites `paxos` (FILE:PAXOS) and `multi-paxos`.
 
 For the store, run `upheld conform multi-paxos FILE:MULTI_PAXOS`. As they are, both work only as a cluster of one node.
 The notes are optional: they enable the white-box tier.

@@ -1,4 +1,6 @@
-"""A skeleton for the suite `primary-backup`: a fixed primary that periodically sends all its data to the backups.
+"""A skeleton for the suite `primary-backup`.
+
+As it is: a fixed primary that periodically sends all its data to the backups.
 
 upheld conform primary-backup examples/suites/primary_backup.py
 """

@@ -1,4 +1,6 @@
-"""A skeleton for the suite `quorum-store`: one round for each request, with timestamps and without any repair.
+"""A skeleton for the suite `quorum-store`.
+
+As it is: one round for each request, with timestamps and without any repair.
 
 upheld conform quorum-store examples/suites/quorum_store.py
 """

@@ -65,6 +65,7 @@ def expected(campaign: dict[str, Any], registry: Registry, tmp_path_factory: pyt
 
 
 @pytest.mark.parametrize(("name", "jobs"), ENGINES)
+@pytest.mark.long
 def test_the_file_is_the_same_whoever_works_the_seeds_off(
     name: str, jobs: int, campaign: dict[str, Any], expected: bytes, registry: Registry, tmp_path: Path
 ) -> None:

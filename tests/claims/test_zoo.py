@@ -213,6 +213,7 @@ def test_a_failure_that_is_not_found_again_is_told_and_left_alone(
     assert (folder / OUTDATED).read_bytes() == b"{}"
 
 
+@pytest.mark.long
 def test_keeping_again_on_other_processes_writes_the_same_bytes(
     registry: Registry, corpus: tuple[Path, list[Path], list[Path]], tmp_path: Path
 ) -> None:
@@ -239,6 +240,7 @@ def test_the_benchmark_says_which_systems_there_are() -> None:
     assert "there is no system 'nothing'; there are " in done.stderr
 
 
+@pytest.mark.long
 def test_the_benchmark_prints_the_table_and_fails_when_a_mutant_was_not_found(registry: Registry) -> None:
     origin = registry.origin_of("cell")
     done = benchmark(origin, "--seeds-max", "5")

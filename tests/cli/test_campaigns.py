@@ -74,6 +74,7 @@ def _wait_for_lines(path: Path, least: int, process: subprocess.Popen[bytes]) ->
 
 
 @needs_dask
+@pytest.mark.long
 def test_a_cluster_gives_the_same_file(
     upheld: Callable[..., Any], start: Callable[..., subprocess.Popen[bytes]], tmp_path: Path
 ) -> None:

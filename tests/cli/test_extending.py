@@ -22,6 +22,7 @@ def apply_diff(path, diff):
     path.write_text(source.replace(before, after))
 
 
+@pytest.mark.long
 def test_following_the_page_adds_a_model_a_format_a_fault_a_checker_and_a_world(tmp_path):
     skipped = shutil.ignore_patterns(".*", "tests", "target", "build", "corpus")
     shutil.copytree(Path(upheld.__file__).parent, tmp_path / "upheld", ignore=skipped)

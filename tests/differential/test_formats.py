@@ -61,6 +61,7 @@ def test_every_format_keeps_verdicts_and_stories(tmp_path: Path, codec: Any) -> 
 
 @pytest.mark.parametrize("codec", WRITERS, ids=lambda codec: codec.NAME)
 @pytest.mark.parametrize("values", ALIKE, ids=lambda values: repr(values[0]))
+@pytest.mark.long
 def test_every_format_tells_values_apart_that_look_alike(tmp_path: Path, codec: Any, values: tuple[Any, ...]) -> None:
     """One client wrote the first and another read the second; clients have names that look alike, too."""
     for written, found in permutations(values, 2):

@@ -150,6 +150,7 @@ def test_the_operations_of_a_story_are_refuted_when_they_are_judged_alone(worklo
 
 @pytest.mark.parametrize("question", QUESTIONS)
 @pytest.mark.parametrize("workload", ["register with cas", "keys in arguments", "transactions"])
+@pytest.mark.long
 def test_so_they_are_whatever_is_asked(workload: str, question: str) -> None:
     for seed in range(HISTORIES // 2):
         proves_itself(random_history(workload, seed), consistency=question)

@@ -105,6 +105,7 @@ def renaming(rng):
 
 
 @pytest.mark.parametrize("name", COMPARE_ONLY)
+@pytest.mark.long
 def test_renaming_values_never_changes_the_verdict(name, tmp_path):
     for number, format_name in enumerate(formats_of(name)):
         for seed in (101 * number + each for each in SEEDS):

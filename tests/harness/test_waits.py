@@ -69,12 +69,14 @@ def test_a_cluster_that_never_has_a_worker_is_not_waited_for(cluster: Any) -> No
     assert (done, said) == ([], "the cluster has had no worker for 0.5 s")
 
 
+@pytest.mark.long
 def test_a_cluster_that_loses_its_workers_is_not_waited_for(cluster: Any) -> None:
     done, said = until_nobody_works(dask(cluster.scheduler_address, no_worker_s=0.5), lambda: cluster.scale(0))
     assert len(done) >= 10
     assert said == "the cluster has had no worker for 0.5 s"
 
 
+@pytest.mark.long
 def test_a_scheduler_that_is_gone_is_not_waited_for(distributed: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(importlib.import_module("upheld.harness.campaigns.executors.dask"), "CONNECT_S", 1)
     known = {**os.environ, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}

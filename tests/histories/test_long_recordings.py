@@ -119,6 +119,7 @@ FORMS = [as_csv, as_dates, as_events, as_objects, as_one_array, as_logfmt, as_po
 
 @pytest.mark.parametrize("form", FORMS, ids=lambda form: form.__name__)
 @given(rows=ROWS, size=st.integers(1, 5), options=st.sampled_from([ReadingOptions(), ReadingOptions(lenient=True)]))
+@pytest.mark.long
 def test_operations_that_are_sorted_part_by_part_are_those_that_are_sorted_at_once(
     tmp_path_factory: pytest.TempPathFactory,
     form: Callable[[Sequence[Row]], str],
@@ -140,6 +141,7 @@ def test_operations_that_are_sorted_part_by_part_are_those_that_are_sorted_at_on
 
 
 @pytest.mark.parametrize("form", FORMS, ids=lambda form: form.__name__)
+@pytest.mark.long
 def test_ten_times_as_many_operations_need_no_more_memory(tmp_path: Path, form: Callable[[Sequence[Row]], str]) -> None:
     def peak(size: int) -> int:
         source = tmp_path / "source"

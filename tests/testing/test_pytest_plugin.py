@@ -160,6 +160,7 @@ def test_a_failure_is_a_story_and_no_traceback(section: Callable[[str], str]) ->
     assert not re.search(r"\.py:\d", told)
 
 
+@pytest.mark.long
 def test_both_lines_of_a_failure_show_it_again(section: Callable[[str], str], folder: Path, tmp_path: Path) -> None:
     replay, test = (
         shlex.split(line)
