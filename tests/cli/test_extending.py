@@ -8,6 +8,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 import upheld
 
 PAGE = (Path(__file__).resolve().parents[2] / "docs" / "extending.md").read_text()
