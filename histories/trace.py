@@ -189,7 +189,9 @@ class Note(msgspec.Struct, frozen=True):
     def __str__(self) -> str:
         names = FACTS.get(self.kind, ())
         shown = (fact if isinstance(fact, str) else to_json(fact) for fact in self.facts)
-        text = ", ".join(f"{name} {fact}" for name, fact in zip(names, shown, strict=False))
+        text = ", ".join(
+            f"{name} {fact}" for name, fact in zip(names, shown, strict=False) if (name, fact) != ("slot", "null")
+        )
         return f"{self.node} {self.kind}" + (f" ({text})" if text else "")
 
 

@@ -23,7 +23,7 @@ from ...histories.evidence import Evidence
 from ...histories.trace import Note, Trace
 from ...histories.values import Value, to_json
 from ..causality.explain_messages import format_message
-from ..verdict import Refuted, TraceChecker, Undecided, Upheld, Verdict
+from ..verdict import Anomaly, Refuted, TraceChecker, Undecided, Upheld, Verdict
 
 REPEATED_TEXT: Final = re.compile(r'(\S+) \("\1"\)')
 """A message followed by its text, where the text is also its id."""
@@ -45,22 +45,40 @@ class OnBroadcastNotes:
         notes = list(_posts_first([note for note in before_crash if note.kind in {"posted", "delivered"}]))
         if len(before_crash) == len(evidence.trace):
             _require_posts(before_crash)
-        verdict = self.checker.check(Trace(_normalized(notes, evidence.trace.nodes), nodes=evidence.trace.nodes))
+        pairs = list(_normalized(notes, evidence.trace.nodes))
+        verdict = self.checker.check(Trace((note for note, _ in pairs), nodes=evidence.trace.nodes))
         if isinstance(verdict, Upheld) and not verdict.evidence["deliveries"]:
             reason = "nothing to check: no node noted the delivery of another node's message before the first crash"
             return Undecided(reason, is_vacuous=True, checker=verdict.checker)
-        return _with_headline(verdict) if isinstance(verdict, Refuted) else verdict
+        if not isinstance(verdict, Refuted):
+            return verdict
+        recorded = {id(note): original for note, original in pairs}
+        facts = tuple(recorded[id(note)] for note in verdict.anomaly.facts)
+        is_cut_short = len(before_crash) < len(evidence.trace)
+        anomaly = _reworded(verdict.anomaly, facts, evidence.trace.nodes, is_cut_short=is_cut_short)
+        return dataclasses.replace(verdict, anomaly=anomaly)
 
 
-def _with_headline(verdict: Refuted) -> Refuted:
-    """Return the verdict with an explanation that opens with the violation, and speaks only of deliveries."""
-    anomaly = verdict.anomaly
+def _reworded(anomaly: Anomaly, recorded: tuple[Note, ...], nodes: Sequence[str], *, is_cut_short: bool) -> Anomaly:
+    """Return the anomaly with a headline, in terms of deliveries and of the notes as they were recorded.
+
+    Args:
+        anomaly: An anomaly in the normalized notes.
+        recorded: The originals of its notes.
+        nodes: The nodes of the cluster.
+        is_cut_short: Whether the checker saw only the notes before a crash.
+    """
     first, second = (format_message(note.facts[0]) for note in anomaly.facts[:2])
     headline = f"The clocks of {first} and {second} contradict their causal order:"
+    lines = [REPEATED_TEXT.sub(r"\1", line).replace(" shows ", " delivers ") for line in anomaly.explanation]
     if anomaly.facts[-1].kind == "shown":
         headline = f"{anomaly.facts[-1].node} delivers {second} before its cause {first}:"
-    lines = ("  " + REPEATED_TEXT.sub(r"\1", line).replace(" shows ", " delivers ") for line in anomaly.explanation)
-    return dataclasses.replace(verdict, anomaly=dataclasses.replace(anomaly, explanation=(headline, *lines)))
+        if is_cut_short:
+            lines[-1] = lines[-1].replace("the run ends", "a node crashes")
+    elif _counts(anomaly.facts[0], nodes) != _counts(recorded[0], nodes):
+        clocks = " and ".join(to_json(note.fact("clock")) for note in recorded)
+        lines.append(f"The recorded clocks are {clocks}; each is compared with its own message added")
+    return dataclasses.replace(anomaly, explanation=(headline, *(f"  {line}" for line in lines)), facts=recorded)
 
 
 def _require_posts(notes: Sequence[Note]) -> None:
@@ -100,8 +118,8 @@ def _posts_first(notes: Sequence[Note]) -> Iterator[Note]:
                     yield first
 
 
-def _normalized(notes: Sequence[Note], nodes: Sequence[str]) -> Iterator[Note]:
-    """Yield the notes with clocks as pairs, and a `shown` note after each one.
+def _normalized(notes: Sequence[Note], nodes: Sequence[str]) -> Iterator[tuple[Note, Note]]:
+    """Yield the notes with clocks as pairs, and a `shown` note after each one. Each comes with its original.
 
     If the first clock is zero, clocks do not count their own message, which is then added.
     """
@@ -115,10 +133,10 @@ def _normalized(notes: Sequence[Note], nodes: Sequence[str]) -> Iterator[Note]:
                 index = str(nodes.index(note.node))
                 own = index if index in clock else note.node
                 clock[own] = clock.get(own, 0) + 1
-            yield replace(note, facts=(note.facts[0], tuple(clock.items()), *note.facts[2:]))
+            yield replace(note, facts=(note.facts[0], tuple(clock.items()), *note.facts[2:])), note
         else:
-            yield note
-        yield replace(note, kind="shown", facts=note.facts[:1])
+            yield note, note
+        yield replace(note, kind="shown", facts=note.facts[:1]), note
 
 
 def _counts(note: Note, nodes: Sequence[str]) -> dict[str, int]:

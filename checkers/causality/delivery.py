@@ -105,7 +105,9 @@ def _explain_early_show(notes: Sequence[Note], order: HappensBefore, post: Poste
     later = next((note for note in shown_at_node if order.post_of(note) is missing_cause), None)
     edges = [(post.note, shown, "its message")]
     edges += [(shown, later, f"earlier at {shown.node}")] if later else []
-    ending = f"shows {missing_cause} only {format_time(later)}" if later else f"never shows {missing_cause}"
+    ending = (
+        f"shows {missing_cause} only {format_time(later)}" if later else f"the run ends before it shows {missing_cause}"
+    )
     return Anomaly(
         kind="shown-before-its-cause",
         explanation=(*explain_path(path), f"But {format_note(shown)} {format_time(shown)}, and {ending}"),

@@ -62,12 +62,12 @@ class Agreement(LogProperty):
 
 
 def _explain_disagreement(first: _Decision, second: _Decision) -> Anomaly:
-    slot = to_json(first.slot)
+    where, each = ("", "") if first.slot is None else (f" for slot {to_json(first.slot)}", " for a slot")
     headline = (
-        f"{first.note.node} decides {to_json(first.value)} for slot {slot}, "
+        f"{first.note.node} decides {to_json(first.value)}{where}, "
         f"and {second.note.node} decides {to_json(second.value)}:"
     )
-    rule = "All nodes must decide the same value for a slot."
+    rule = f"All nodes must decide the same value{each}."
     return anomaly_from_notes("two-decisions", headline, first.note, second.note, because=rule)
 
 

@@ -49,6 +49,18 @@ def format_ballot(ballot: Ballot) -> str:
     return f"({', '.join(str(part) for part in ballot if part != '')})"
 
 
+def slot_of(note: Note) -> int | None:
+    """Return the slot of a note, or None if it applies to all slots or is a note of single-decree Paxos."""
+    applies_to_all_slots = note.kind == "restored" or (note.kind == "promised" and len(note.facts) == 1)
+    has_null_slot = note.kind in {"accepted", "decided"} and note.facts[:1] == (None,)
+    return None if applies_to_all_slots or has_null_slot else number(note, "slot")
+
+
+def _in_slot(slot: int | None, clause: str) -> str:
+    """Return a sentence that begins with the slot, if there is one."""
+    return clause[0].upper() + clause[1:] if slot is None else f"In slot {slot}, {clause}"
+
+
 class _Promise(NamedTuple):
     ballot: Ballot
     note: Note
@@ -66,7 +78,7 @@ class PromisesKept(SafetyProperty):
 
     def _begin(self) -> None:
         self._promises: dict[str, dict[int | None, _Promise]] = {}
-        self._accepted: set[tuple[str, int, Ballot]] = set()
+        self._accepted: set[tuple[str, int | None, Ballot]] = set()
 
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind not in {"promised", "accepted", "restored"}:
@@ -74,7 +86,7 @@ class PromisesKept(SafetyProperty):
         ballot, promises = ballot_of(note), self._promises.setdefault(note.node, {})
         if note.kind == "accepted" and self._is_repeated(note, ballot):
             return None
-        slot = _slot_of(note)
+        slot = slot_of(note)
         applicable = [
             promise
             for promised_slot, promise in promises.items()
@@ -89,16 +101,10 @@ class PromisesKept(SafetyProperty):
         return None
 
     def _is_repeated(self, note: Note, ballot: Ballot) -> bool:
-        key = (note.node, number(note, "slot"), ballot)
+        key = (note.node, slot_of(note), ballot)
         is_repeated = key in self._accepted
         self._accepted.add(key)
         return is_repeated
-
-
-def _slot_of(note: Note) -> int | None:
-    """Return the slot of a note, or None if it applies to all slots."""
-    applies_to_all_slots = note.kind == "restored" or (note.kind == "promised" and len(note.facts) == 1)
-    return None if applies_to_all_slots else number(note, "slot")
 
 
 def _explain_broken_promise(promise: _Promise, ballot: Ballot, note: Note) -> Anomaly:
@@ -121,13 +127,13 @@ class _AcceptanceCounter(SafetyProperty):
     """Base class of the checkers that count acceptances."""
 
     def _begin(self) -> None:
-        self._votes: dict[int, _Votes] = {}
+        self._votes: dict[int | None, _Votes] = {}
         self._acceptors: dict[str, None] = {}
 
     def _add(self, note: Note) -> tuple[Ballot, dict[str, Note]]:
         """Record an acceptance, and return its ballot and all acceptances of the same slot, ballot and value."""
         self._acceptors[note.node] = None
-        votes, ballot = self._votes.setdefault(number(note, "slot"), {}), ballot_of(note)
+        votes, ballot = self._votes.setdefault(slot_of(note), {}), ballot_of(note)
         voters = votes.setdefault(ballot, {}).setdefault(identity(note.fact("value")), {})
         voters.setdefault(note.node, note)
         return ballot, voters
@@ -150,12 +156,12 @@ class OneValuePerBallot(_AcceptanceCounter):
         if note.kind != "accepted":
             return None
         ballot, _ = self._add(note)
-        values = list(self._votes[number(note, "slot")][ballot].values())
+        values = list(self._votes[slot_of(note)][ballot].values())
         self.checked += 1
         if len(values) == 1:
             return None
         first = next(iter(values[0].values()))
-        headline = f"In slot {number(note, 'slot')}, two values are accepted at ballot {format_ballot(ballot)}:"
+        headline = _in_slot(slot_of(note), f"two values are accepted at ballot {format_ballot(ballot)}:")
         return anomaly_from_notes(
             "two-values", headline, first, note, because="Only one value may be accepted at a ballot."
         )
@@ -185,15 +191,16 @@ class ChosenByQuorum(_AcceptanceCounter):
         return None
 
     def _decide(self, note: Note) -> Anomaly | None:
-        slot, value = number(note, "slot"), identity(note.fact("value"))
+        slot, value = slot_of(note), identity(note.fact("value"))
         ballots = self._votes.get(slot, {})
         voters = {ballot: values[value] for ballot, values in ballots.items() if value in values}
         self.checked += not self._is_majority(self._interrupted)
         if any(self._is_majority(self._interrupted.union(each)) for each in (*voters.values(), ())):
             return None
         largest_group = max(voters.values(), key=len, default={})
+        where = "" if slot is None else f" for slot {slot}"
         headline = (
-            f"{note.node} decides {to_json(note.fact('value'))} for slot {slot}, "
+            f"{note.node} decides {to_json(note.fact('value'))}{where}, "
             f"which only {len(largest_group)} of {self._size} nodes had accepted at one ballot:"
         )
         rule = "A value is chosen when a majority has accepted it at one ballot."
@@ -218,13 +225,13 @@ class ChosenStays(_AcceptanceCounter):
 
     def _begin(self) -> None:
         super()._begin()
-        self._chosen: dict[int, _Chosen] = {}
+        self._chosen: dict[int | None, _Chosen] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Compare an acceptance with the chosen value, and record whether it completes a majority."""
         if note.kind != "accepted":
             return None
-        slot, value = number(note, "slot"), identity(note.fact("value"))
+        slot, value = slot_of(note), identity(note.fact("value"))
         ballot, voters = self._add(note)
         chosen = self._chosen.get(slot)
         if chosen is not None:
@@ -237,7 +244,7 @@ class ChosenStays(_AcceptanceCounter):
             return self._check_higher_ballots(slot, self._chosen[slot])
         return None
 
-    def _check_higher_ballots(self, slot: int, chosen: _Chosen) -> Anomaly | None:
+    def _check_higher_ballots(self, slot: int | None, chosen: _Chosen) -> Anomaly | None:
         """Check the acceptances at higher ballots that were made before this value was chosen."""
         for ballot, values in self._votes[slot].items():
             other = next((voters for value, voters in values.items() if value != chosen.value), None)
@@ -246,11 +253,12 @@ class ChosenStays(_AcceptanceCounter):
         return None
 
 
-def _explain_overruled(slot: int, chosen: _Chosen, ballot: Ballot, note: Note) -> Anomaly:
+def _explain_overruled(slot: int | None, chosen: _Chosen, ballot: Ballot, note: Note) -> Anomaly:
     value = to_json(chosen.notes[0].fact("value"))
-    headline = (
-        f"In slot {slot}, a majority accepts {value} at ballot {format_ballot(chosen.ballot)}, and {note.node} accepts "
-        f"{to_json(note.fact('value'))} at the higher ballot {format_ballot(ballot)}:"
+    headline = _in_slot(
+        slot,
+        f"a majority accepts {value} at ballot {format_ballot(chosen.ballot)}, and {note.node} accepts "
+        f"{to_json(note.fact('value'))} at the higher ballot {format_ballot(ballot)}:",
     )
     rule = "Once a value is chosen, every higher ballot must have that value."
     return anomaly_from_notes("chosen-overruled", headline, *chosen.notes, note, because=rule)

@@ -18,7 +18,7 @@ from ..runs.monitor import SafetyProperty
 from ..runs.notes import anomaly_from_notes, malformed_note, number
 from ..runs.timeline import ActiveFault, Timeline
 from ..verdict import Anomaly, Verdict
-from .paxos import Ballot, as_ballot, ballot_of, format_ballot
+from .paxos import Ballot, as_ballot, ballot_of, format_ballot, slot_of
 
 VOTES: Final = ("promised", "accepted", "decided")
 
@@ -121,7 +121,7 @@ class PromisedByQuorum(SafetyProperty):
             self._interrupted.add(note.node)
         if note.kind not in {"promised", "accepted"}:
             return None
-        ballot, slot = ballot_of(note), _slot_of(note)
+        ballot, slot = ballot_of(note), slot_of(note)
         self._lowest = min(ballot, self._lowest or ballot)
         if note.kind == "promised":
             self._promises.setdefault((ballot, slot), {}).setdefault(note.node, note)
@@ -140,11 +140,6 @@ class PromisedByQuorum(SafetyProperty):
         return anomaly_from_notes("no-promises", headline, *promises.values(), note, because=rule)
 
 
-def _slot_of(note: Note) -> int | None:
-    """Return the slot of a vote, or None for a promise that covers all slots."""
-    return None if len(note.facts) == 1 else number(note, "slot")
-
-
 class _Vote(NamedTuple):
     ballot: Ballot
     note: Note
@@ -158,12 +153,14 @@ class AcceptorsDurable(SafetyProperty):
 
     def _begin(self) -> None:
         self._votes: dict[str, dict[tuple[str, int | None], _Vote]] = {}
+        self._latest: dict[tuple[str, str, int | None], _Vote] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Record a vote, or compare a starting acceptor with its votes."""
         votes = self._votes.setdefault(note.node, {})
         if note.kind in {"promised", "accepted"}:
-            slot, vote = _slot_of(note), _Vote(ballot_of(note), note)
+            slot, vote = slot_of(note), _Vote(ballot_of(note), note)
+            self._latest[note.node, note.kind, slot] = vote
             if votes.setdefault((note.kind, slot), vote).ballot < vote.ballot:
                 votes[note.kind, slot] = vote
         elif note.kind == "acceptor_started":
@@ -172,7 +169,10 @@ class AcceptorsDurable(SafetyProperty):
 
     def _compare(self, votes: dict[tuple[str, int | None], _Vote], started: Note) -> Anomaly | None:
         state = {kind: _ballots(started, kind) for kind in ("promised", "accepted")}
-        compacted = None if started.fact("compacted") is None else number(started, "compacted")
+        discarded = started.fact("compacted") if len(started.facts) > 2 else None
+        if discarded is True:  # the only decree is final
+            return None
+        compacted = None if discarded is None else number(started, "compacted")
         for (kind, slot), vote in votes.items():
             if compacted is not None and slot is not None and slot <= compacted:
                 continue
@@ -181,13 +181,21 @@ class AcceptorsDurable(SafetyProperty):
             if kind == "promised":  # an acceptor may store an acceptance in place of a promise
                 kept += [ballot for key, ballot in state["accepted"].items() if slot in {key, None}]
             if not any(_rank(ballot) >= _rank(vote.ballot) for ballot in kept):
+                latest = self._latest[started.node, kind, slot]
+                if latest.ballot < vote.ballot and latest.ballot in kept:
+                    return _explain_overwrite(kind, slot, vote, latest, started)
                 return _explain_loss(kind, slot, vote, started)
         return None
 
 
 def _ballots(started: Note, kind: str) -> dict[Value, Ballot]:
-    """Return the ballots of a starting acceptor by slot. An initial ballot may have None in place of a node."""
+    """Return the ballots of a starting acceptor by slot.
+
+    The note has None, one ballot, or pairs of a slot and a ballot. An initial ballot may have None in place of a node.
+    """
     pairs: Any = started.fact(kind)
+    if not (isinstance(pairs, tuple) and all(isinstance(pair, tuple) and len(pair) == 2 for pair in pairs)):
+        pairs = () if pairs is None else ((None, pairs),)
     given = {slot: tuple(filter(_is_set, ballot)) if isinstance(ballot, tuple) else ballot for slot, ballot in pairs}
     return {slot: as_ballot(ballot, started) for slot, ballot in given.items() if ballot != ()}
 
@@ -199,6 +207,18 @@ def _is_set(part: Value) -> bool:
 def _rank(ballot: Ballot) -> list[tuple[bool, Any]]:
     """Return a sort key under which an initial ballot of any shape can be compared."""
     return [(isinstance(part, str), part) for part in ballot]
+
+
+def _explain_overwrite(kind: str, slot: int | None, vote: _Vote, lower: _Vote, started: Note) -> Anomaly:
+    """Explain that the acceptor itself replaced a vote with a lower one, which a restart only reveals."""
+    noun, where = "promise" if kind == "promised" else "acceptance", "" if slot is None else f" in slot {slot}"
+    headline = (
+        f"{started.node} replaces its {noun} of ballot {format_ballot(vote.ballot)}{where} "
+        f"with one of the lower ballot {format_ballot(lower.ballot)}:"
+    )
+    rule = "An acceptor must raise its promise to every ballot that it promises or accepts, and ignore lower ballots."
+    because = f"{rule} The restart only reveals the state."
+    return anomaly_from_notes(f"{noun}-overwritten", headline, vote.note, lower.note, started, because=because)
 
 
 def _explain_loss(kind: str, slot: int | None, vote: _Vote, started: Note) -> Anomaly:

@@ -42,7 +42,13 @@ FEATURES: Final = {
     "exactly-once": "nodes execute a repeated client request once; the client then retries broadcasts",
 }
 
-DELAYS: Final = frozenset({"delay", "reordering", "heavy-tail", "bandwidth", "pause", "slow-node"})
+DEFAULT_FAULTS: Final = frozenset({"delay", "reordering", "pause"})
+FEATURE_FAULTS: Final = {
+    "retransmission": frozenset({"loss", "duplication", "partition"}),
+    "persistence": frozenset({"crash", "crash-loop", "disk-slow"}),
+}
+"""The faults that each feature adds. A default budget has only faults that affect every correct implementation."""
+
 LOSSES: Final = frozenset({"loss", "queue", "partition"})
 CRASHES: Final = frozenset({"crash", "crash-loop", "fsync-error", "disk-full", "read-error"})
 
@@ -130,16 +136,13 @@ def restarts(evidence: Evidence) -> int:
 
 def _budget(implementation: Implementation) -> Budget:
     """Return the implementation's own budget, or else the one that its features imply."""
-    features, faults = implementation.features, DELAYS
+    features = implementation.features
     if "persistence" in features and "retransmission" not in features:
         raise UsageError(
             'the feature "persistence" needs "retransmission", because messages to a crashed node are lost; '
             "add it to `features`"
         )
-    if "retransmission" in features:
-        faults |= LOSSES | {"duplication"}
-    if "persistence" in features:
-        faults |= CRASHES | {"disk-slow"}
+    faults = DEFAULT_FAULTS.union(*(added for feature, added in FEATURE_FAULTS.items() if feature in features))
     return implementation.budget or Budget(faults=faults)
 
 

@@ -25,6 +25,8 @@ from .acceptors import BUDGET, acceptor_claims
 from .durations import check_durations
 from .implementation import Implementation
 from .raft_plans import RaftWorkload
+from .raft_scenarios import Roles
+from .raft_script import Script
 from .suite import Suite, SuiteClaim, needs_feature, system_of
 
 FEATURES: Final = {name: raft.FEATURES[name] for name in ("cas", "delete", "exactly-once")}
@@ -39,6 +41,29 @@ def check_retried_writes(evidence: Evidence) -> Verdict:
     return Undecided("nothing to check: no client retried a write", is_vacuous=True)
 
 
+def proposer_restarts(script: Script, roles: Roles) -> None:
+    """The first leader restarts while a command is on its way to a minority, and then leads the other nodes.
+
+    If it uses its ballot again, that ballot has two commands in one slot. The accept requests leave after one hop, after
+    two if the node forwards the request to itself, and after three if it runs both phases for each command.
+    """
+    first, second, voters, rest = roles
+    script.elect(first)
+    keys = [script.put(first, hops=script.rng.choice((0.5, 1.5, 2.5)))]
+    script.connect(first, second, *rest)
+    script.wait(hops=1)
+    script.restart([first])
+    script.wait(hops=2)
+    script.connect(first, *voters)
+    script.elect(first)
+    keys.append(script.put(first, hops=10))
+    script.connect(second, *voters)
+    script.elect(second)
+    script.get(second, *keys, hops=10)
+    script.connect()
+    script.wait(timeouts=1)
+
+
 def build(name: str, implementation: Implementation) -> tuple[System, Sequence[SuiteClaim]]:
     """Return the system and the claims for an implementation.
 
@@ -51,11 +76,12 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
         raise UsageError("the setting election_min_ns exceeds election_max_ns; set both")
     budget = implementation.budget or BUDGET
     actions = ("get", "put", *(action for action in ("delete", "cas") if action in features))
+    workload = RaftWorkload(actions=actions, may_crash_all=budget.crashed_max == "all", opening=proposer_restarts)
     system = system_of(
         name,
         implementation,
         client=partial(KeyValueClient, retries_writes="exactly-once" in features),
-        workloads={"key-value": RaftWorkload(actions=actions, may_crash_all=budget.crashed_max == "all")},
+        workloads={"key-value": workload},
         settings=raft.SETTINGS,
         budget=budget,
         sizes=(3, 5),

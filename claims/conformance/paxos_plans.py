@@ -62,8 +62,16 @@ class Proposals:
         if style == "random" or plan.nodes == 1 or not {"loss", "delay", "partition"}.issubset(kinds):
             return plan
         begin_ns, restarts = rng.below(plan.phases.heal_ns // 2), self.may_crash_all and rng.happens(1, 2)
+        slow_links: dict[str, Link] = {}
         if style == "partial":
-            hop_ns, steps = HOP_NS, list(_partial_ballots(plan, rng, begin_ns))
+            hop_ns, steps = HOP_NS, list[Step]()
+            if restarts and rng.happens(1, 2):
+                nodes = rng.shuffled(plan.node_ids)
+                steps += _restarted_proposer(nodes, begin_ns)
+                begin_ns += 2 * BALLOT_NS
+                if rng.happens(1, 2):  # it also misses its own prepare request, so its promise does not have the ballot
+                    slow_links[f"{nodes[0]}>{nodes[0]}"] = Link(delay=Delay(min_ns=3 * HOP_NS, max_ns=3 * HOP_NS))
+            steps += _partial_ballots(plan, rng, begin_ns)
         else:
             hop_ns = rng.choice((1, 5, 15)) * HOP_NS
             steps = list(_overlapping_ballots(plan, rng, begin_ns, hop_ns))
@@ -76,7 +84,7 @@ class Proposals:
             plan,
             operations=(*(_request(client, *each) for client, each in enumerate(requests, first_client)), *later),
             faults=tuple(fault for fault in faults if fault.fault in kinds),
-            links={"*": Link(delay=Delay(min_ns=hop_ns * 19 // 20, max_ns=hop_ns))},
+            links={"*": Link(delay=Delay(min_ns=hop_ns * 19 // 20, max_ns=hop_ns)), **slow_links},
             disks={"*": Disk(sync_ns=HOP_NS // 50)},
         )
 
@@ -96,6 +104,22 @@ def _overlapping_ballots(plan: Plan, rng: SeededRng, begin_ns: int, hop_ns: int)
     for _ in range(rng.between(plan.nodes, 4 * plan.nodes)):
         sent = Occurrence(rng.choice(plan.node_ids), "send", rng.between(1, 6 * plan.nodes))
         yield Fault(fault="crash", on=sent, undo_after_ns=0)
+
+
+def _restarted_proposer(nodes: Sequence[str], at_ns: int) -> Iterator[Step]:
+    """Yield two proposals at the first node, which restarts before it gets its own first accept request.
+
+    Only a minority accepts the first value, and the second ballot does not reach that minority.
+    """
+    proposer, *others = nodes
+    minority = tuple(sorted(others[len(nodes) // 2 :]))
+    yield at_ns, "propose", proposer
+    sides = (tuple(sorted((proposer, *minority))),)
+    yield Fault(fault="partition", at_ns=at_ns + 5 * HOP_NS // 2, undo_after_ns=HOP_NS, sides=sides)
+    yield Fault(fault="crash", at_ns=at_ns + 7 * HOP_NS // 2, undo_after_ns=2 * HOP_NS, nodes=(proposer,))
+    yield at_ns + BALLOT_NS, "propose", proposer
+    sides = (tuple(sorted(node for node in nodes if node not in minority)),)
+    yield Fault(fault="partition", at_ns=at_ns + BALLOT_NS, undo_after_ns=BALLOT_NS, sides=sides)
 
 
 def _partial_ballots(plan: Plan, rng: SeededRng, begin_ns: int) -> Iterator[Step]:

@@ -35,6 +35,7 @@ from ...impl.conformance.store import KeyValueClient
 from ...impl.node import MS
 from ...specs.objects.kv import KeyValue
 from ..claim import Antecedent, Trials
+from .durations import check_durations
 from .implementation import Implementation
 from .raft_plans import RaftWorkload, final_phase_ns, recovery_bound_ns
 from .raft_scenarios import SCENARIO_FAULTS
@@ -221,10 +222,7 @@ def _claims(name: str, implementation: Implementation, budget: Budget) -> Iterat
 
 def _check_timeouts(settings: Mapping[str, Any]) -> None:
     """Raise a UsageError unless the timeouts are nanoseconds in ascending order."""
-    for name in (*SETTINGS, "retry_ns", "client_timeout_ns", "recovery_ns"):
-        value = settings.get(name, MS)
-        if type(value) is not int or value < MS:
-            raise UsageError(f"the setting {name} must be an int of nanoseconds, such as 150 * MS; got {value!r}")
+    check_durations(settings, *SETTINGS)
     if not settings["heartbeat_ns"] < settings["election_min_ns"] <= settings["election_max_ns"]:
         values = ", ".join(f"{name} is {settings[name] / MS:g} ms" for name in SETTINGS)
         raise UsageError(f"Raft needs heartbeat_ns < election_min_ns <= election_max_ns, but {values}; set all three")

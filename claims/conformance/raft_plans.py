@@ -23,7 +23,7 @@ from ...histories.evidence import Evidence
 from ...impl.node import MS, Rng
 from ..parameters import client_timeout_ns, setting
 from .raft_membership import write_membership_scenario
-from .raft_scenarios import SCENARIO_FAULTS, write_scenarios
+from .raft_scenarios import SCENARIO_FAULTS, Scenario, draw_roles, write_scenarios
 from .raft_script import Script
 
 GENERATED_TIMEOUT_NS: Final = 100 * MS
@@ -52,10 +52,12 @@ class RaftWorkload:
     Attributes:
         actions: The actions that the implementation supports.
         may_crash_all: Whether the fault budget lets all nodes be down at once.
+        opening: A scenario that needs a new cluster, and precedes the others.
     """
 
     actions: tuple[str, ...]
     may_crash_all: bool
+    opening: Scenario | None = None
 
     @property
     def minimum(self) -> Mapping[str, int]:
@@ -74,7 +76,7 @@ class RaftWorkload:
         may_restart_all = self.may_crash_all and "crash" in kinds
         can_script = may_restart_all and SCENARIO_FAULTS.issubset(kinds) and plan.nodes >= 3
         if can_script and plan.seed % 2 == 0:
-            plan = _with_scenarios(plan, kinds, rng)
+            plan = _with_scenarios(plan, kinds, rng, self.opening)
         else:
             plan = _with_random_faults(plan, rng, restarts_all=may_restart_all and rng.happens(1, 2))
         return _with_final_phase(plan, rng)
@@ -85,7 +87,7 @@ def _client_timeout_ns(plan: Plan) -> int:
     return int(plan.settings.get("client_timeout_ns") or default_ns)
 
 
-def _with_scenarios(plan: Plan, kinds: Sequence[str], rng: SeededRng) -> Plan:
+def _with_scenarios(plan: Plan, kinds: Sequence[str], rng: SeededRng, opening: Scenario | None) -> Plan:
     """Replace the faults and operations with scenarios, on a network whose delays are predictable."""
     hop_ns = plan.settings["election_min_ns"] // 50
     link = Link(delay=Delay(min_ns=hop_ns * 9 // 10, max_ns=hop_ns))
@@ -94,6 +96,8 @@ def _with_scenarios(plan: Plan, kinds: Sequence[str], rng: SeededRng) -> Plan:
     script = Script(
         rng, plan.node_ids, timeout_ns=plan.settings["election_max_ns"], hop_ns=hop_ns, client_timeout_ns=timeout_ns
     )
+    if opening is not None:
+        opening(script, draw_roles(script))
     if "join" in kinds and "leave" in kinds:
         write_membership_scenario(script)
         plan = replace(plan, forsaken=())

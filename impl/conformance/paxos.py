@@ -13,9 +13,6 @@ from .store import RETRY_NS, Redirect, Result
 
 __all__ = ["Learn", "MultiPaxosNotes", "PaxosNotes", "Propose", "ProposerClient"]
 
-DECREE: Final = 1
-"""The slot of single-decree Paxos in notes."""
-
 BACKOFF_MAX: Final = 8
 """The longest wait of the client before jitter, as a multiple of `retry_ns`."""
 
@@ -86,23 +83,23 @@ class ProposerClient:
 class PaxosNotes:
     """Records the notes of single-decree Paxos, as in `PaxosNotes(out).promised(ballot)`.
 
-    A ballot is a number, or a tuple that starts with a number, such as `(round, node)`.
+    A ballot is a number, or a tuple that starts with a number, such as `(round, node)`. The slot of the notes is None.
     """
 
     def __init__(self, out: Outbox) -> None:
-        self._slots = MultiPaxosNotes(out)
+        self._out = out
 
     def promised(self, ballot: Any) -> None:
         """Record that this acceptor promises a ballot. Call it after the sync and before the reply."""
-        self._slots.promised(ballot, DECREE)
+        self._out.note("promised", _ballot(ballot))
 
     def accepted(self, ballot: Any, value: Any) -> None:
         """Record that this acceptor accepts a value. Call it after the sync and before the reply."""
-        self._slots.accepted(DECREE, ballot, value)
+        self._out.note("accepted", None, _ballot(ballot), _plain(value))
 
     def decided(self, value: Any) -> None:
         """Record that this node learns the chosen value."""
-        self._slots.decided(DECREE, value)
+        self._out.note("decided", None, _plain(value))
 
     def acceptor_started(self, promised: Any, accepted: Any, *, is_final: bool = False) -> None:
         """Record the state of the acceptor at every start, including the first.
@@ -112,7 +109,7 @@ class PaxosNotes:
             accepted: The ballot of the accepted value, or None.
             is_final: Whether the node has replaced this state with the chosen value, and no longer votes.
         """
-        self._slots.acceptor_started(promised, {DECREE: accepted}, compacted=DECREE if is_final else None)
+        self._out.note("acceptor_started", _ballot(promised), _ballot(accepted), *((True,) if is_final else ()))
 
 
 class MultiPaxosNotes:
@@ -130,11 +127,11 @@ class MultiPaxosNotes:
 
     def accepted(self, slot: int, ballot: Any, command: Any) -> None:
         """Record that this acceptor accepts a command. Call it after the sync and before the reply."""
-        self._out.note("accepted", slot, _ballot(ballot), _plain(command))
+        self._out.note("accepted", _slot(slot), _ballot(ballot), _plain(command))
 
     def decided(self, slot: int, command: Any) -> None:
         """Record that this node learns the chosen command of a slot."""
-        self._out.note("decided", slot, _plain(command))
+        self._out.note("decided", _slot(slot), _plain(command))
 
     def acceptor_started(self, promised: Any, accepted: Mapping[int, Any], *, compacted: int | None = None) -> None:
         """Record the state of the acceptor at every start, including the first.
@@ -144,8 +141,15 @@ class MultiPaxosNotes:
             accepted: The ballot of the accepted command in each slot.
             compacted: The last slot whose acceptor state was discarded because its command is chosen, if any.
         """
-        promises = promised if isinstance(promised, Mapping) else {None: promised}
-        self._out.note("acceptor_started", _by_slot(promises), _by_slot(accepted), compacted)
+        promises = _by_slot(promised) if isinstance(promised, Mapping) else _ballot(promised)
+        self._out.note("acceptor_started", promises, _by_slot(accepted), *(() if compacted is None else (compacted,)))
+
+
+def _slot(slot: int | None) -> int:
+    """Return the slot. None is refused, because the checkers would take the note for one of single-decree Paxos."""
+    if slot is None:
+        raise TypeError("the slot of a note must be an integer, got None; use PaxosNotes for single-decree Paxos")
+    return slot
 
 
 def _by_slot(ballots: Mapping[Any, Any]) -> Value:

@@ -94,7 +94,7 @@ class Leader:
 
     def on_timer(self, name: str, out: Any) -> None:
         if name == "election":
-            self.ballot = (self.promised // len(self.peers) + 1) * len(self.peers) + self.peers.index(self.context.id)
+            self.ballot = (self.highest() // len(self.peers) + 1) * len(self.peers) + self.peers.index(self.context.id)
             self.is_leader, self.promises = False, {}
             self.promise(self.ballot, out)
             self.send_all(Prepare(self.ballot, self.applied), out)
@@ -159,6 +159,9 @@ class Leader:
 
     def on_request(self, client: str, request: Any, out: Any) -> None:
         out.send(self.peers[self.promised % len(self.peers)], Command(self.context.id, client, request))
+
+    def highest(self) -> int:
+        return self.promised
 
     def may_accept(self, ballot: int) -> bool:
         return ballot >= self.promised
@@ -324,6 +327,11 @@ class ForgetsPromise(Leader):
             super().save(key, value, out)
 
 
+class ForgetsBallot(Leader):
+    def highest(self) -> int:
+        return -1 if self.ballot < 0 else max(self.ballot, self.promised)
+
+
 class ReadsLocally(Leader):
     def on_request(self, client: str, request: Any, out: Any) -> None:
         if self.is_leader and isinstance(request, Get):
@@ -347,6 +355,6 @@ LEADER = Implementation(
     settings={"election_min_ns": 1_000 * MS, "election_max_ns": 2_000 * MS, "heartbeat_ns": 400 * MS},
     mutants=(
         *(AcceptsAnything, RecoversNothing, RecoversLastReply, MinorityChooses, NeverSyncs, ForgetsPromise),
-        *(ReadsLocally, ExecutesDuplicates, Silent),
+        *(ReadsLocally, ExecutesDuplicates, Silent, ForgetsBallot),
     ),
 )

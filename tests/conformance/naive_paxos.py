@@ -235,6 +235,21 @@ class ForgetsPromise(Synod):
             super().save(key, value, out)
 
 
+class ForgetsBallot(Synod):
+    def next_ballot(self) -> int:
+        return (self.ballot // len(self.context.peers) + 1) * len(self.context.peers) + int(self.context.id[1:]) - 1
+
+    def save(self, key: str, value: Any, out: Any) -> None:
+        if key != "ballot":
+            super().save(key, value, out)
+
+
+class TakesBallotFromPromise(ForgetsBallot):
+    def next_ballot(self) -> int:
+        self.ballot = max(self.ballot, self.promised)
+        return super().next_ballot()
+
+
 class LearnsAccepted(Synod):
     def learned(self) -> Any:
         return self.chosen or (self.accepted and self.accepted[1])
@@ -255,7 +270,7 @@ SYNOD = Implementation(
     mutants=(
         *(AcceptsAnything, AcceptsWithoutPromising, PicksOwnValue, PicksFirstValue, ProposesOnEachPromise),
         *(CountsDuplicates, CountsStaleReplies, HalfIsMajority, NeverSyncs, ForgetsPromise, LearnsAccepted),
-        *(WaitsForAll, Silent),
+        *(WaitsForAll, Silent, ForgetsBallot, TakesBallotFromPromise),
     ),
 )
 ROUNDS = Implementation(Rounds, settings={"ballot_timeout_ns": 1_000 * MS})

@@ -15,7 +15,7 @@ from upheld.checkers.broadcast.reads import CausalReads, DeliveredOnce, Deliveri
 from upheld.checkers.causality.clocks import ClockCondition
 from upheld.checkers.causality.delivery import CausallyDelivered
 from upheld.checkers.verdict import Refuted, Verdict, verdict_name
-from upheld.claims.conformance.broadcast import REFERENCE
+from upheld.claims.conformance.broadcast import REFERENCE, build
 from upheld.conformance import Implementation
 from upheld.harness.modules import load_object
 from upheld.histories.errors import MalformedHistory, UsageError
@@ -51,20 +51,20 @@ def test_a_correct_chat_is_upheld_at_every_size(name: str, nodes: int) -> None:
 @pytest.mark.parametrize(
     ("name", "mutant", "claim", "seed"),
     [
-        ("lists", "fifo-only", "causal_reads", 4),
-        ("lists", "fifo-only", "causal_delivery", 0),
+        ("lists", "fifo-only", "causal_reads", 3),
+        ("lists", "fifo-only", "causal_delivery", 1),
         ("lists", "skips-gaps", "causal_reads", 1),
-        ("lists", "off-by-one", "causal_reads", 4),
-        ("lists", "drains-once", "delivered", 16),
-        ("lists", "drops-early-messages", "delivered", 0),
-        ("lists", "sorts-by-clock", "stable_order", 0),
+        ("lists", "off-by-one", "causal_reads", 3),
+        ("lists", "drains-once", "delivered", 5),
+        ("lists", "drops-early-messages", "delivered", 1),
+        ("lists", "sorts-by-clock", "stable_order", 1),
         ("lists", "returns-senders", "no_creation", 0),
-        ("lists", "notes-lamport-clocks", "clock_condition", 0),
+        ("lists", "notes-lamport-clocks", "clock_condition", 1),
         ("lists", "silent", "available", 1),
         ("lists", "refuses", "available", 0),
-        ("gossip", "delivers-copies", "no_duplicates", 3),
-        ("gossip", "never-syncs", "survives_crashes", 0),
-        ("gossip", "forgets-clock", "no_duplicates", 0),
+        ("gossip", "delivers-copies", "no_duplicates", 1),
+        ("gossip", "never-syncs", "survives_crashes", 1),
+        ("gossip", "forgets-clock", "no_duplicates", 2),
         ("gossip", "never-retransmits", "survives_loss", 1),
         ("reference", "shows-on-arrival", "causal_reads", 1),
     ],
@@ -189,6 +189,27 @@ def test_a_post_may_be_noted_after_its_delivery() -> None:
     verdict = check_notes(CausallyDelivered(), *steps, ("n3", "b"))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.explanation[:2] == ("n3 delivers b before its cause a:", "  n1 posts a at 3 ns")
+
+
+@pytest.mark.parametrize(("last", "ending"), [([], "the run ends"), ([("n3",)], "a node crashes")])
+def test_an_early_delivery_is_explained_with_the_recorded_notes(last: list[Any], ending: str) -> None:
+    verdict = check_notes(CausallyDelivered(), ("n1", "a", [0, 0, 0]), ("n1", "b", [1, 0, 0]), ("n2", "b"), *last)
+    assert isinstance(verdict, Refuted)
+    assert verdict.anomaly.explanation[-1].endswith(f"{ending} before it delivers a")
+    first, _, delivery = verdict.anomaly.facts
+    assert (first.fact("clock"), delivery.kind) == ((0, 0, 0), "delivered")
+
+
+def test_adjusted_clocks_are_also_shown_as_recorded() -> None:
+    verdict = check_notes(ClockCondition(), ("n1", "a", [0, 0, 0]), ("n2", "a"), ("n2", "b", [0, 0, 0]))
+    assert isinstance(verdict, Refuted)
+    assert "recorded clocks are [0,0,0] and [0,0,0]" in verdict.anomaly.explanation[-1]
+
+
+def test_the_default_budget_has_no_faults_that_depend_on_volume_clocks_or_disk_errors() -> None:
+    system, _ = build("tested", REFERENCE)
+    network = {"delay", "reordering", "loss", "duplication", "partition"}
+    assert system.budget.faults == {*network, "pause", "crash", "crash-loop", "disk-slow"}
 
 
 def test_notes_after_a_crash_are_ignored() -> None:

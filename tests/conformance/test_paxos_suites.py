@@ -58,6 +58,9 @@ BUGS = [
     ("synod", "proposes-on-each-promise", "one_value_per_ballot"),
     ("synod", "waits-for-all", "terminates"),
     ("synod", "silent", "terminates"),
+    ("synod", "forgets-ballot", "one_value_per_ballot"),
+    ("synod", "takes-ballot-from-promise", "one_value_per_ballot"),
+    ("leader", "forgets-ballot", "one_value_per_ballot"),
     ("reference", "minority-decides", "chosen_by_quorum"),
     ("leader", "recovers-nothing", "linearizable"),
     ("leader", "forgets-promise", "acceptors_durable"),
@@ -112,7 +115,7 @@ def test_notes_take_dataclasses_and_messages() -> None:
     assert out.effects[0].arguments == ("accepted", 0, (2, "n1"), command)
 
 
-def check(checker: Any, *steps: tuple[Any, ...]) -> str:
+def verdict_of(checker: Any, *steps: tuple[Any, ...]) -> Any:
     """Check steps of a time, a node, and `crash` or a method of `PaxosNotes` with its arguments. A sync takes 10 ns."""
     notes = []
     for time, node, method, *arguments in steps:
@@ -121,7 +124,11 @@ def check(checker: Any, *steps: tuple[Any, ...]) -> str:
         kind, *facts = out.effects[0].arguments
         notes.append(Note(time, node, kind, freeze(facts)))
     history = HistoryBuilder().build(header=Header(extra=freeze({"delays": {"sync_ns": 10}})))
-    verdict = checker(Evidence(history, Trace(notes, nodes=("n1", "n2", "n3"))))
+    return checker(Evidence(history, Trace(notes, nodes=("n1", "n2", "n3"))))
+
+
+def check(checker: Any, *steps: tuple[Any, ...]) -> str:
+    verdict = verdict_of(checker, *steps)
     return verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)
 
 
@@ -162,6 +169,34 @@ def test_only_the_lowest_ballot_needs_no_promises(promising: list[str], expected
     promises = [(1, node, "promised", 2) for node in promising]
     steps = (0, "n3", "accepted", 0, "a"), *promises, (2, "n1", "accepted", 2, "b")
     assert check(OnPossibleVotes(PromisedByQuorum()), *steps) == expected
+
+
+@pytest.mark.parametrize(
+    ("kept", "expected", "advice"), [(1, "acceptance-overwritten", "raise its promise"), (0, "acceptance-lost", "sync")]
+)
+def test_the_advice_fits_the_cause_of_a_missing_vote(kept: int, expected: str, advice: str) -> None:
+    votes = (0, "n1", "accepted", 2, "a"), (1, "n1", "accepted", 1, "b")
+    steps = *votes, (100, "n1", "crash"), (200, "n1", "acceptor_started", 1, kept)
+    anomaly = verdict_of(OnSyncedNotes(AcceptorsDurable()), *steps).anomaly
+    assert anomaly.kind == expected
+    assert advice in anomaly.explanation[-1]
+    assert anomaly.explanation[-2].endswith(f"acceptor_started (promised 1, accepted {kept})")
+
+
+@pytest.mark.parametrize("claim", ["one_value_per_ballot", "chosen_by_quorum", "chosen_stays", "one_decision"])
+def test_single_decree_explanations_have_no_slots(claim: str) -> None:
+    votes = [(0, "n1", "accepted", 1, "a"), (0, "n2", "accepted", 1, "a"), (1, "n3", "accepted", 1, "b")]
+    steps = *votes, (2, "n3", "accepted", 2, "b"), (3, "n1", "decided", "a"), (4, "n3", "decided", "b")
+    trials: Any = claims_of("paxos", naive_paxos.SYNOD)[claim].by
+    assert "slot" not in " ".join(verdict_of(trials.checker, *steps).anomaly.explanation)
+
+
+def test_a_final_decree_needs_no_votes() -> None:
+    out = RecordingOutbox()
+    PaxosNotes(out).accepted(1, "a")
+    PaxosNotes(out).acceptor_started(None, None, is_final=True)
+    notes = [Note(0, "n1", effect.arguments[0], freeze(effect.arguments[1:])) for effect in out.effects]
+    assert not isinstance(AcceptorsDurable().check(Trace(notes, nodes=("n1",))), Refuted)
 
 
 def test_ballots_of_different_types_are_explained() -> None:

@@ -9,7 +9,7 @@ import pytest
 from upheld import Evidence, MalformedHistory, Refuted, Upheld, Verdict
 from upheld.claims.conformance.stores.positions import PersistedSurvives, PositionsAdvance, SameDataAtSamePosition
 from upheld.claims.conformance.stores.reads import check_fresh_reads, check_prefix_reads, check_valid_reads
-from upheld.claims.conformance.stores.versions import StoredVersionsIncrease, VersionsIncrease
+from upheld.claims.conformance.stores.versions import StoredVersionsIncrease, VersionsIncrease, check_write_quorums
 from upheld.histories.event import MISSING, Kind
 from upheld.histories.history import Header, HistoryBuilder
 from upheld.histories.trace import Note, Trace
@@ -107,6 +107,24 @@ HOLDS_1, HOLDS_2 = ("n1", "holds", 1, 1, {"x": 1}), ("n1", "holds", 1, 2, {"x": 
 )
 def test_notes(checker: Any, rows: Any, expected: str) -> None:
     assert outcome(checker().check(trace(*rows))) == expected
+
+
+@pytest.mark.parametrize(
+    ("rows", "expected"),
+    [
+        pytest.param([], "too-few-copies", id="one copy"),
+        pytest.param([("n2", "stored", "x", 1, 10)], "too-few-copies", id="an older version"),
+        pytest.param([("n2", "stored", "x", 3, 30)], "ok", id="a newer version"),
+        pytest.param([("n2", "stored", "x", 2, 20), ("n2", "stored", "x", 1, 10)], "ok", id="overwritten since"),
+        pytest.param([("n2", "stored", "x", 2, 20), ("n2", "recovered", {"x": 1})], "ok", id="lost since"),
+    ],
+)
+def test_a_write_quorum_counts_every_node_that_has_stored_the_version(rows: Any, expected: str) -> None:
+    builder = HistoryBuilder()
+    builder.add(0, Kind.INVOKE, "put", key="x", value=20, time=0)
+    builder.add(0, Kind.OK, "put", key="x", time=10)
+    history = builder.build(header=Header(extra=freeze({"settings": {"w": 2}})))
+    assert outcome(check_write_quorums(Evidence(history, trace(STORED, *rows)))) == expected
 
 
 def test_versions_that_cannot_be_compared_are_an_input_error() -> None:

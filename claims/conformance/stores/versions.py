@@ -155,12 +155,13 @@ class VersionsFollowRealTime:
 def check_write_quorums(evidence: Evidence) -> Verdict:
     """Check that W nodes have stored a put's version, or a newer one, when the put completes.
 
+    A node counts with the highest version that it has ever stored; going back to an older one violates another claim.
     A node that has restarted counts as a copy until it notes what it recovered, because a crash can lose the note of
     a finished sync. If no note has the put's value, because newer versions overtook it, any version counts.
     """
     needed, notes = settings_of(evidence)["w"], evidence.trace.of_kind("stored", "recovered", "restart")
     puts = sorted(_noted_puts(evidence, "stored"), key=lambda pair: pair[0].completed_ns or 0)
-    held: dict[Value, dict[str, Value]] = {}
+    highest: dict[Value, dict[str, Value]] = {}
     unknown: set[str] = set()
     done = 0
     for put, noted in puts:
@@ -171,10 +172,11 @@ def check_write_quorums(evidence: Evidence) -> Verdict:
                 continue
             unknown -= {note.node} if note.kind == "recovered" else set()
             for key, version in versions_in(note):
-                held.setdefault(key, {})[note.node] = version
+                if is_older(highest.setdefault(key, {}).get(note.node), version, note):
+                    highest[key][note.node] = version
         copies = unknown.union(
             node
-            for node, version in held.get(put.key, {}).items()
+            for node, version in highest.get(put.key, {}).items()
             if noted is None or not is_older(version, noted.fact("version"), noted)
         )
         if len(copies) < needed:
