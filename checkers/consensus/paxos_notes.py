@@ -7,7 +7,8 @@ node stops in between. Neither may refute a correct implementation, so the adapt
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from itertools import dropwhile, takewhile
 from typing import Any, Final, NamedTuple
 
 from ...histories.evidence import Evidence
@@ -17,7 +18,7 @@ from ..runs.delays import delays_of
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import anomaly_from_notes, malformed_note, number
 from ..runs.timeline import ActiveFault, Timeline
-from ..verdict import Anomaly, Verdict
+from ..verdict import Anomaly, Refuted, Verdict
 from .paxos import Ballot, as_ballot, ballot_of, format_ballot, slot_of
 
 VOTES: Final = ("promised", "accepted", "decided")
@@ -153,14 +154,12 @@ class AcceptorsDurable(SafetyProperty):
 
     def _begin(self) -> None:
         self._votes: dict[str, dict[tuple[str, int | None], _Vote]] = {}
-        self._latest: dict[tuple[str, str, int | None], _Vote] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Record a vote, or compare a starting acceptor with its votes."""
         votes = self._votes.setdefault(note.node, {})
         if note.kind in {"promised", "accepted"}:
             slot, vote = slot_of(note), _Vote(ballot_of(note), note)
-            self._latest[note.node, note.kind, slot] = vote
             if votes.setdefault((note.kind, slot), vote).ballot < vote.ballot:
                 votes[note.kind, slot] = vote
         elif note.kind == "acceptor_started":
@@ -181,9 +180,6 @@ class AcceptorsDurable(SafetyProperty):
             if kind == "promised":  # an acceptor may store an acceptance in place of a promise
                 kept += [ballot for key, ballot in state["accepted"].items() if slot in {key, None}]
             if not any(_rank(ballot) >= _rank(vote.ballot) for ballot in kept):
-                latest = self._latest[started.node, kind, slot]
-                if latest.ballot < vote.ballot and latest.ballot in kept:
-                    return _explain_overwrite(kind, slot, vote, latest, started)
                 return _explain_loss(kind, slot, vote, started)
         return None
 
@@ -209,16 +205,35 @@ def _rank(ballot: Ballot) -> list[tuple[bool, Any]]:
     return [(isinstance(part, str), part) for part in ballot]
 
 
-def _explain_overwrite(kind: str, slot: int | None, vote: _Vote, lower: _Vote, started: Note) -> Anomaly:
+def check_acceptors_durable(evidence: Evidence) -> Verdict:
+    """Check `AcceptorsDurable` on the synced notes, and tell a vote that was overwritten from one that was not synced.
+
+    The overwriting vote may be a note directly before the crash, so it is sought among all notes.
+    """
+    verdict = OnSyncedNotes(AcceptorsDurable())(evidence)
+    if not isinstance(verdict, Refuted):
+        return verdict
+    vote, started = verdict.anomaly.facts
+    state, slot = _ballots(started, vote.kind), slot_of(vote)
+    kept = state.get(slot, state.get(None))
+    later = dropwhile(lambda note: note is not vote, evidence.trace.of_kind(vote.kind))
+    for note in takewhile(lambda note: note.time <= started.time, later):
+        if note.node == vote.node and slot_of(note) == slot and ballot_of(note) == kept:
+            return replace(verdict, anomaly=_explain_overwrite(vote, note, started))
+    return verdict
+
+
+def _explain_overwrite(vote: Note, lower: Note, started: Note) -> Anomaly:
     """Explain that the acceptor itself replaced a vote with a lower one, which a restart only reveals."""
-    noun, where = "promise" if kind == "promised" else "acceptance", "" if slot is None else f" in slot {slot}"
+    slot = slot_of(vote)
+    noun, where = "promise" if vote.kind == "promised" else "acceptance", "" if slot is None else f" in slot {slot}"
     headline = (
-        f"{started.node} replaces its {noun} of ballot {format_ballot(vote.ballot)}{where} "
-        f"with one of the lower ballot {format_ballot(lower.ballot)}:"
+        f"{started.node} replaces its {noun} of ballot {format_ballot(ballot_of(vote))}{where} "
+        f"with one of the lower ballot {format_ballot(ballot_of(lower))}:"
     )
     rule = "An acceptor must raise its promise to every ballot that it promises or accepts, and ignore lower ballots."
     because = f"{rule} The restart only reveals the state."
-    return anomaly_from_notes(f"{noun}-overwritten", headline, vote.note, lower.note, started, because=because)
+    return anomaly_from_notes(f"{noun}-overwritten", headline, vote, lower, started, because=because)
 
 
 def _explain_loss(kind: str, slot: int | None, vote: _Vote, started: Note) -> Anomaly:

@@ -7,7 +7,7 @@ from typing import Final, TypeAlias
 
 from ...checkers.consensus.agreement import Agreement
 from ...checkers.consensus.paxos import ChosenByQuorum, ChosenStays, OneValuePerBallot, PromisesKept
-from ...checkers.consensus.paxos_notes import AcceptorsDurable, OnPossibleVotes, OnSyncedNotes, PromisedByQuorum
+from ...checkers.consensus.paxos_notes import OnPossibleVotes, OnSyncedNotes, PromisedByQuorum, check_acceptors_durable
 from ...checkers.verdict import RunChecker
 from ...harness.system import Budget
 from ..claim import Trials
@@ -54,7 +54,7 @@ def acceptor_claims(
         SuiteClaim(
             id=f"{prefix}.acceptors_durable",
             statement="An acceptor restarts with all of its promises and acceptances.",
-            by=trials(OnSyncedNotes(AcceptorsDurable())),
+            by=trials(check_acceptors_durable),
             notes=("acceptor_started", "promised", "accepted"),
         ),
         SuiteClaim(

@@ -11,7 +11,13 @@ import pytest
 from suite_checks import assert_upheld, claims_of, refutes
 
 from upheld.checkers.consensus.paxos import ChosenByQuorum, PromisesKept
-from upheld.checkers.consensus.paxos_notes import AcceptorsDurable, OnPossibleVotes, OnSyncedNotes, PromisedByQuorum
+from upheld.checkers.consensus.paxos_notes import (
+    AcceptorsDurable,
+    OnPossibleVotes,
+    OnSyncedNotes,
+    PromisedByQuorum,
+    check_acceptors_durable,
+)
 from upheld.checkers.verdict import Refuted, verdict_name
 from upheld.claims.conformance import multi_paxos, paxos
 from upheld.conformance import Implementation, MultiPaxosNotes, PaxosNotes, Put
@@ -174,10 +180,11 @@ def test_only_the_lowest_ballot_needs_no_promises(promising: list[str], expected
 @pytest.mark.parametrize(
     ("kept", "expected", "advice"), [(1, "acceptance-overwritten", "raise its promise"), (0, "acceptance-lost", "sync")]
 )
-def test_the_advice_fits_the_cause_of_a_missing_vote(kept: int, expected: str, advice: str) -> None:
-    votes = (0, "n1", "accepted", 2, "a"), (1, "n1", "accepted", 1, "b")
+@pytest.mark.parametrize("lower_ns", [1, 99])
+def test_the_advice_fits_the_cause_of_a_missing_vote(lower_ns: int, kept: int, expected: str, advice: str) -> None:
+    votes = (0, "n1", "accepted", 2, "a"), (lower_ns, "n1", "accepted", 1, "b")
     steps = *votes, (100, "n1", "crash"), (200, "n1", "acceptor_started", 1, kept)
-    anomaly = verdict_of(OnSyncedNotes(AcceptorsDurable()), *steps).anomaly
+    anomaly = verdict_of(check_acceptors_durable, *steps).anomaly
     assert anomaly.kind == expected
     assert advice in anomaly.explanation[-1]
     assert anomaly.explanation[-2].endswith(f"acceptor_started (promised 1, accepted {kept})")
