@@ -7,7 +7,8 @@ node stops in between. Neither may refute a correct implementation, so the adapt
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from itertools import dropwhile, takewhile
 from typing import Any, Final, NamedTuple
 
 from ...histories.evidence import Evidence
@@ -17,8 +18,8 @@ from ..runs.delays import delays_of
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import anomaly_from_notes, malformed_note, number
 from ..runs.timeline import ActiveFault, Timeline
-from ..verdict import Anomaly, Verdict
-from .paxos import Ballot, as_ballot, ballot_of, format_ballot
+from ..verdict import Anomaly, Refuted, Verdict
+from .paxos import Ballot, as_ballot, ballot_of, format_ballot, slot_of
 
 VOTES: Final = ("promised", "accepted", "decided")
 
@@ -121,7 +122,7 @@ class PromisedByQuorum(SafetyProperty):
             self._interrupted.add(note.node)
         if note.kind not in {"promised", "accepted"}:
             return None
-        ballot, slot = ballot_of(note), _slot_of(note)
+        ballot, slot = ballot_of(note), slot_of(note)
         self._lowest = min(ballot, self._lowest or ballot)
         if note.kind == "promised":
             self._promises.setdefault((ballot, slot), {}).setdefault(note.node, note)
@@ -138,11 +139,6 @@ class PromisedByQuorum(SafetyProperty):
         )
         rule = "A proposer must wait until a majority has promised its current ballot."
         return anomaly_from_notes("no-promises", headline, *promises.values(), note, because=rule)
-
-
-def _slot_of(note: Note) -> int | None:
-    """Return the slot of a vote, or None for a promise that covers all slots."""
-    return None if len(note.facts) == 1 else number(note, "slot")
 
 
 class _Vote(NamedTuple):
@@ -163,7 +159,7 @@ class AcceptorsDurable(SafetyProperty):
         """Record a vote, or compare a starting acceptor with its votes."""
         votes = self._votes.setdefault(note.node, {})
         if note.kind in {"promised", "accepted"}:
-            slot, vote = _slot_of(note), _Vote(ballot_of(note), note)
+            slot, vote = slot_of(note), _Vote(ballot_of(note), note)
             if votes.setdefault((note.kind, slot), vote).ballot < vote.ballot:
                 votes[note.kind, slot] = vote
         elif note.kind == "acceptor_started":
@@ -172,7 +168,10 @@ class AcceptorsDurable(SafetyProperty):
 
     def _compare(self, votes: dict[tuple[str, int | None], _Vote], started: Note) -> Anomaly | None:
         state = {kind: _ballots(started, kind) for kind in ("promised", "accepted")}
-        compacted = None if started.fact("compacted") is None else number(started, "compacted")
+        discarded = started.fact("compacted") if len(started.facts) > 2 else None
+        if discarded is True:  # the only decree is final
+            return None
+        compacted = None if discarded is None else number(started, "compacted")
         for (kind, slot), vote in votes.items():
             if compacted is not None and slot is not None and slot <= compacted:
                 continue
@@ -186,8 +185,13 @@ class AcceptorsDurable(SafetyProperty):
 
 
 def _ballots(started: Note, kind: str) -> dict[Value, Ballot]:
-    """Return the ballots of a starting acceptor by slot. An initial ballot may have None in place of a node."""
+    """Return the ballots of a starting acceptor by slot.
+
+    The note has None, one ballot, or pairs of a slot and a ballot. An initial ballot may have None in place of a node.
+    """
     pairs: Any = started.fact(kind)
+    if not (isinstance(pairs, tuple) and all(isinstance(pair, tuple) and len(pair) == 2 for pair in pairs)):
+        pairs = () if pairs is None else ((None, pairs),)
     given = {slot: tuple(filter(_is_set, ballot)) if isinstance(ballot, tuple) else ballot for slot, ballot in pairs}
     return {slot: as_ballot(ballot, started) for slot, ballot in given.items() if ballot != ()}
 
@@ -199,6 +203,37 @@ def _is_set(part: Value) -> bool:
 def _rank(ballot: Ballot) -> list[tuple[bool, Any]]:
     """Return a sort key under which an initial ballot of any shape can be compared."""
     return [(isinstance(part, str), part) for part in ballot]
+
+
+def check_acceptors_durable(evidence: Evidence) -> Verdict:
+    """Check `AcceptorsDurable` on the synced notes, and tell a vote that was overwritten from one that was not synced.
+
+    The overwriting vote may be a note directly before the crash, so it is sought among all notes.
+    """
+    verdict = OnSyncedNotes(AcceptorsDurable())(evidence)
+    if not isinstance(verdict, Refuted):
+        return verdict
+    vote, started = verdict.anomaly.facts
+    state, slot = _ballots(started, vote.kind), slot_of(vote)
+    kept = state.get(slot, state.get(None))
+    later = dropwhile(lambda note: note is not vote, evidence.trace.of_kind(vote.kind))
+    for note in takewhile(lambda note: note.time <= started.time, later):
+        if note.node == vote.node and slot_of(note) == slot and ballot_of(note) == kept:
+            return replace(verdict, anomaly=_explain_overwrite(vote, note, started))
+    return verdict
+
+
+def _explain_overwrite(vote: Note, lower: Note, started: Note) -> Anomaly:
+    """Explain that the acceptor itself replaced a vote with a lower one, which a restart only reveals."""
+    slot = slot_of(vote)
+    noun, where = "promise" if vote.kind == "promised" else "acceptance", "" if slot is None else f" in slot {slot}"
+    headline = (
+        f"{started.node} replaces its {noun} of ballot {format_ballot(ballot_of(vote))}{where} "
+        f"with one of the lower ballot {format_ballot(ballot_of(lower))}:"
+    )
+    rule = "An acceptor must raise its promise to every ballot that it promises or accepts, and ignore lower ballots."
+    because = f"{rule} The restart only reveals the state."
+    return anomaly_from_notes(f"{noun}-overwritten", headline, vote, lower, started, because=because)
 
 
 def _explain_loss(kind: str, slot: int | None, vote: _Vote, started: Note) -> Anomaly:
