@@ -126,6 +126,8 @@ class Variant:
             `quiet_ns`.
         duplicates_requests: Whether the duplication fault also applies to the messages that clients send. Use False
             for nodes that would execute a repeated request twice.
+        checks_message_values: Whether a run with a full trace rejects a message that holds a mutable collection in a
+            field of an immutable type.
     """
 
     nodes: NodeFactory
@@ -142,6 +144,7 @@ class Variant:
     host: Host | None = None
     drops_late: bool = False
     duplicates_requests: bool = True
+    checks_message_values: bool = False
 
 
 @renamed_fields(forsaken="permanent_crashes")

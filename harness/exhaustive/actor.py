@@ -150,7 +150,7 @@ class Actor(ABC):
             case "set_timer", (name, delay_ns):
                 if type(delay_ns) is not int or delay_ns < 0:
                     raise UsageError(
-                        f"{self.name} sets timer {name!r} to {delay_ns!r}; the delay must be a non-negative int"
+                        f"{self.name} sets timer {name!r} to {delay_ns!r}; use a non-negative int of nanoseconds"
                     )
                 self._timers[name] = delay_ns
             case "cancel_timer", (name,):

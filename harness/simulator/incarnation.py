@@ -97,7 +97,7 @@ class Incarnation:
             return
         if delay_ns.__class__ is not int or delay_ns < 0:
             raise UsageError(
-                f"{self.address} sets timer {name!r} to {delay_ns!r}; the delay must be a non-negative int"
+                f"{self.address} sets timer {name!r} to {delay_ns!r}; use a non-negative int of nanoseconds"
             )
         try:
             timer = self._timers[name]

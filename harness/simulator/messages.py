@@ -1,10 +1,14 @@
-"""Checks, once per class, that messages are deeply immutable. The simulator passes them by reference."""
+"""Checks that messages are deeply immutable. The simulator passes them by reference.
+
+The declared types are checked once per class. The values are checked only on request, because that is slow.
+"""
 
 from __future__ import annotations
 
 import typing
-from collections.abc import Mapping
+from collections.abc import Mapping, MutableMapping, MutableSequence, MutableSet
 from enum import Enum
+from functools import cache
 from types import NoneType, UnionType
 from typing import Any, Final, ForwardRef, Literal, Union
 
@@ -43,10 +47,14 @@ def _require_frozen(struct: type[msgspec.Struct], enclosing: tuple[type, ...]) -
     for name in struct.__struct_fields__:
         mutable_part = _find_mutable(fields[name], (*enclosing, struct))
         if mutable_part is not None:
-            raise UsageError(
-                f"{struct.__name__}.{name} is mutable ({mutable_part}), and the receiver gets the sender's own "
-                "object. Use scalars, tuples, frozensets and frozen structs"
-            )
+            raise _mutable_field_error(struct, name, mutable_part)
+
+
+def _mutable_field_error(struct: type, field: str, mutable_part: str) -> UsageError:
+    return UsageError(
+        f"{struct.__name__}.{field} is mutable ({mutable_part}), and the receiver gets the sender's own "
+        "object. Use scalars, tuples, frozensets and frozen structs"
+    )
 
 
 def _find_mutable(hint: Any, enclosing: tuple[type, ...]) -> str | None:
@@ -69,8 +77,43 @@ def _find_mutable(hint: Any, enclosing: tuple[type, ...]) -> str | None:
     return getattr(hint, "__name__", str(hint))
 
 
-def body_of(message: Message) -> Value:
-    """Return the fields of a message for the trace, or none if they are not JSON. Tracing must not change the run."""
+def _require_immutable_values(struct: msgspec.Struct) -> None:
+    """Raise a UsageError if a field holds a mutable collection, at any depth and whatever its declared type."""
+    for name in struct.__struct_fields__:
+        pending = [getattr(struct, name)]
+        while pending:
+            value = pending.pop()
+            if type(value) in IMMUTABLE:
+                continue
+            if isinstance(value, tuple | frozenset):
+                pending += value
+            elif isinstance(value, msgspec.Struct):
+                _require_immutable_values(value)
+            elif isinstance(value, Map) or (isinstance(value, Mapping) and name in _mapping_fields(type(struct))):
+                pending += value.values()
+            elif isinstance(value, MutableSequence | MutableSet | MutableMapping):
+                raise _mutable_field_error(type(struct), name, f"it holds a {type(value).__name__}")
+
+
+@cache
+def _mapping_fields(struct: type) -> frozenset[str]:
+    """Return the fields whose declared type includes `Mapping`. They may hold a dict."""
+
+    def has_mapping(hint: Any) -> bool:
+        return typing.get_origin(hint) is Mapping or any(map(has_mapping, typing.get_args(hint)))
+
+    hints = typing.get_type_hints(struct, localns={"Mapping": Mapping})
+    return frozenset(name for name, hint in hints.items() if has_mapping(hint))
+
+
+def body_of(message: Message, *, checks_values: bool = False) -> Value:
+    """Return the fields of a message for the trace, or none if they are not JSON. Tracing must not change the run.
+
+    Raises:
+        UsageError: `checks_values` is set, and the message holds a mutable collection.
+    """
+    if checks_values:
+        _require_immutable_values(message)
     try:
         return freeze(msgspec.to_builtins(message, enc_hook=dict))
     except (TypeError, ValueError, MalformedHistory):

@@ -144,7 +144,7 @@ class Network:
         flight = InFlight(route, route.sent, route.receiver.incarnation, bits, message, self._message_ids)
         if self.kernel.full:
             kind = message.__struct_config__.tag
-            body = body_of(message)
+            body = body_of(message, checks_values=self.kernel.variant.checks_message_values)
             self.kernel.transport(route.sender.address, "send", flight.message_id, route.receiver.address, kind, body)
         self.decide(flight)
 
