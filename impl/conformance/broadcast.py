@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..node import ClientOutbox, Context, Error, Invocation, Message, NodeId, Outbox, Reply, Request
+from ..node import ClientOutbox, Context, Error, Invocation, Message, NodeId, Outbox, Request
+from .replies import require_reply
 from .store import RETRY_NS, Result
 
 __all__ = ["Broadcast", "BroadcastClient", "BroadcastNotes", "ReadDelivered"]
@@ -55,7 +56,8 @@ class BroadcastClient:
 
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox, /) -> None:
         """Complete the operation."""
-        if self._invocation is None or not isinstance(message, Reply) or message.in_reply_to != self._msg_id:
+        message = require_reply(sender, message, range(1, self._msg_id + 1))
+        if self._invocation is None or message.in_reply_to != self._msg_id:
             return
         is_read, self._invocation = self._invocation.action == "read", None
         out.cancel_timer("silence")

@@ -8,7 +8,8 @@ from typing import Any, Final
 
 import msgspec
 
-from ..node import ClientOutbox, Context, Error, Invocation, Message, NodeId, Outbox, Reply, Request, Value
+from ..node import ClientOutbox, Context, Error, Invocation, Message, NodeId, Outbox, Request, Value
+from .replies import require_reply
 from .store import RETRY_NS, Redirect, Result
 
 __all__ = ["Learn", "MultiPaxosNotes", "PaxosNotes", "Propose", "ProposerClient"]
@@ -62,7 +63,8 @@ class ProposerClient:
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox, /) -> None:
         """Complete the operation or follow a redirect. After any other reply, wait for the next attempt."""
         invocation, peers = self._invocation, self._context.peers
-        if invocation is None or not isinstance(message, Reply) or message.in_reply_to != self._msg_id:
+        message = require_reply(sender, message, range(1, self._msg_id + 1))
+        if invocation is None or message.in_reply_to != self._msg_id:
             return
         if isinstance(message, Result):
             if message.value is not None or invocation.action == "learn":

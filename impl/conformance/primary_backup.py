@@ -36,8 +36,10 @@ class PrimaryBackupClient:
 
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox, /) -> None:
         """Complete the operation. A local read fails on any reply other than a `Result`."""
-        if not (self._is_waiting and isinstance(message, Reply) and message.in_reply_to == self._local_id):
+        if not (isinstance(message, Reply) and message.in_reply_to in range(self._local_id, 0)):
             self._client.on_message(sender, message, out)
+            return
+        if not self._is_waiting or message.in_reply_to != self._local_id:
             return
         self._is_waiting = False
         if isinstance(message, Result):

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Final
 
 from ..node import MS, ClientOutbox, Context, Error, Invocation, Message, NodeId, Reply, Request, Value
+from .replies import require_reply
 
 __all__ = ["Cas", "Delete", "Get", "KeyValueClient", "Put", "Redirect", "Result"]
 
@@ -91,7 +92,8 @@ class KeyValueClient:
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox, /) -> None:
         """Complete the operation, or follow a redirect."""
         invocation = self._invocation
-        if invocation is None or not isinstance(message, Reply) or message.in_reply_to != self._msg_id:
+        message = require_reply(sender, message, range(1, self._msg_id + 1))
+        if invocation is None or message.in_reply_to != self._msg_id:
             return
         if isinstance(message, Redirect):
             if sender == self._target:
