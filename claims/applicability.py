@@ -17,6 +17,7 @@ from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import RunGroup
 from ..histories.trace import LIFECYCLE
 from .claim import Claim
+from .conformance.preflight import run_preflight
 from .conformance.suite import SuiteClaim, tier_of
 from .groups import run_groups
 from .registry import Registry
@@ -47,8 +48,13 @@ class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
 def split_applicable(
     claims: Sequence[Claim], registry: Registry, options: Options
 ) -> tuple[list[Claim], list[NotApplicable]]:
-    """Return the claims that apply, and the others with their reasons. Claims outside a suite always apply."""
+    """Return the claims that apply, and the others with their reasons. Claims outside a suite always apply.
+
+    Raises:
+        UsageError: The nodes fail the checks of `run_preflight`.
+    """
     of_suites = [claim for claim in claims if isinstance(claim, SuiteClaim)]
+    run_preflight(run_groups([each for each in of_suites if not each.not_applicable], registry, options), options)
     recorded = _recorded_kinds(
         [each for each in of_suites if each.notes and not each.not_applicable], registry, options
     )
