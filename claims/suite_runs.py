@@ -16,7 +16,7 @@ from ..histories.errors import UsageError, no_such
 from .applicability import NotApplicable, split_applicable
 from .claim import Claim
 from .conformance.exceptions import NO_EXCEPTIONS
-from .conformance.suite import TIERS, tier_of
+from .conformance.suite import TIERS, SuiteClaim, tier_of
 from .registry import Registry, load
 from .results import ClaimResult
 from .verification import Interrupted, check_fault_budget, verify
@@ -39,6 +39,7 @@ class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
         tiers: The tier of each of these claims.
         not_applicable: The selected claims that do not apply.
         skipped: The ids of the claims that the options left out.
+        notes: The kinds of note that each tested white-box claim rests on.
     """
 
     suite: str
@@ -48,6 +49,7 @@ class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
     tiers: dict[str, str]
     not_applicable: list[NotApplicable]
     skipped: list[str]
+    notes: dict[str, tuple[str, ...]] = {}
 
 
 def run_suite(
@@ -95,6 +97,7 @@ def run_suite(
             tiers={claim.id: tier_of(claim) for claim in applicable},
             not_applicable=others,
             skipped=[claim.id for claim in everything if claim not in selected],
+            notes={claim.id: claim.notes for claim in applicable if isinstance(claim, SuiteClaim) and claim.notes},
         )
 
     try:

@@ -8,6 +8,7 @@ from rich.console import Group, RenderableType
 from rich.text import Text
 
 from ..claims.applicability import NotApplicable, describe_missing
+from ..claims.conformance.catalog import suite_named
 from ..claims.conformance.suite import TIERS
 from ..claims.results import ClaimResult
 from ..claims.suite_runs import SuiteResult
@@ -29,6 +30,8 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
         parts += [indented([f"{first.id}: {first.statement}"]), *render_failure(first, is_whole=True), Text()]
     for tier in TIERS:
         parts += _tier(tier, result, first)
+    if caution := _describe_reliance_on_notes(result):
+        parts.append(Text(plain(caution), style="yellow"))
     undecided = [row for row in result.claims if row.verdict == "undecided" and first is None]
     for reason, rows in group_by_reason(undecided).items():
         opening, *rest = reason.split("\n")
@@ -43,6 +46,20 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
         show = f"`{replay_command(first).replace('replay', 'show', 1)}` draws the run; " if first and first.plan else ""
         parts.append(Text(plain(f"next: {show}--details shows the evidence for each claim"), style="dim"))
     return Group(*parts)
+
+
+def _describe_reliance_on_notes(result: SuiteResult) -> str:
+    """Return a line that names the notes behind the verdict if only white-box claims are refuted, or else ""."""
+    refuted = [row.id for row in result.claims if row.verdict == "refuted"]
+    if not refuted or not all(name in result.notes for name in refuted):
+        return ""
+    kinds = dict.fromkeys(f"`{kind}`" for name in refuted for kind in result.notes[name])
+    has_black_box = any(row.id not in result.notes for row in result.claims)
+    opening = "Clients saw nothing wrong in these runs, so the" if has_black_box else "The"
+    return (
+        f"{opening} verdict rests on the note{'s' * (len(kinds) > 1)} {', '.join(kinds)}. A missing or wrong note "
+        f"can refute correct code; docs/suites/{suite_named(result.suite).page}.md says when to record each."
+    )
 
 
 def _tier(tier: str, result: SuiteResult, shown: ClaimResult | None) -> Iterator[RenderableType]:
