@@ -90,20 +90,41 @@ class Rule(NamedTuple):
 
 
 RULES: Final[Mapping[str, Rule]] = {
-    "election_safety": Rule("Election safety: at most one leader is elected in a term.", ElectionSafety(), ("leads",)),
-    "votes_once": Rule(
-        "A node votes for at most one candidate in a term.", _on_durable_votes(VotesOnce().check), ("voted",), None
-    ),
     "remembers_votes": Rule(
         "A node keeps its term and its vote across restarts.",
         _on_durable_votes(RemembersVotes().check),
         ("voted", "restored"),
         None,
     ),
+    "votes_once": Rule(
+        "A node votes for at most one candidate in a term.", _on_durable_votes(VotesOnce().check), ("voted",), None
+    ),
     "elected_by_majority": Rule(
         "A leader has the votes of a majority in its term.",
         _with_fixed_members(ElectedByMajority()),
         ("voted", "leads"),
+    ),
+    "election_safety": Rule("Election safety: at most one leader is elected in a term.", ElectionSafety(), ("leads",)),
+    "leader_append_only": Rule(
+        "Leader append-only: a leader never overwrites or deletes entries in its log.",
+        LeaderOnlyAppends(),
+        ("leads", "appended"),
+    ),
+    "log_matching": Rule(
+        "Log matching: if two logs have an entry with the same index and term, they are identical up to that index.",
+        EntriesMatch(),
+        ("appended",),
+        None,
+        follows_log=True,
+    ),
+    "commits_in_own_term": Rule(
+        "A leader does not commit an entry of an earlier term by counting its replicas.",
+        _with_fixed_members(CommitsInOwnTerm()),
+        ("leads", "appended", "committed"),
+        follows_log=True,
+    ),
+    "leader_commit_grows": Rule(
+        "A leader never lowers its commit index.", LeaderCommitGrows(), ("leads", "committed"), None
     ),
     "leader_completeness": Rule(
         "Leader completeness: a committed entry is in the log of the leader of every later term.",
@@ -118,24 +139,10 @@ RULES: Final[Mapping[str, Rule]] = {
         None,
         follows_log=True,
     ),
-    "commits_in_own_term": Rule(
-        "A leader does not commit an entry of an earlier term by counting its replicas.",
-        _with_fixed_members(CommitsInOwnTerm()),
-        ("leads", "appended", "committed"),
-        follows_log=True,
-    ),
-    "leader_commit_grows": Rule(
-        "A leader never lowers its commit index.", LeaderCommitGrows(), ("leads", "committed"), None
-    ),
-    "leader_append_only": Rule(
-        "Leader append-only: a leader never overwrites or deletes entries in its log.",
-        LeaderOnlyAppends(),
-        ("leads", "appended"),
-    ),
-    "log_matching": Rule(
-        "Log matching: if two logs have an entry with the same index and term, they are identical up to that index.",
-        EntriesMatch(),
-        ("appended",),
+    "apply_in_order": Rule(
+        "Each node applies entries in index order, without gaps or repeats.",
+        lambda evidence: AppliesInOrder().check(state_machine_notes(evidence.trace)),
+        ("applied",),
         None,
         follows_log=True,
     ),
@@ -145,15 +152,11 @@ RULES: Final[Mapping[str, Rule]] = {
         ("applied",),
         None,
     ),
-    "apply_in_order": Rule(
-        "Each node applies entries in index order, without gaps or repeats.",
-        lambda evidence: AppliesInOrder().check(state_machine_notes(evidence.trace)),
-        ("applied",),
-        None,
-        follows_log=True,
-    ),
 }
-"""The white-box claims by name. The claims about the built-in Raft share their statements."""
+"""The white-box claims by name. Causes come before their consequences, because the first refuted one is shrunk.
+
+The claims about the built-in Raft share their statements.
+"""
 
 
 def _membership_changes(evidence: Evidence) -> int:
