@@ -6,6 +6,7 @@ them before the campaign, so that a checker never sees a trace that lacks a kind
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Final
@@ -47,14 +48,22 @@ class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
 def split_applicable(
     claims: Sequence[Claim], registry: Registry, options: Options
 ) -> tuple[list[Claim], list[NotApplicable]]:
-    """Return the claims that apply, and the others with their reasons. Claims outside a suite always apply."""
+    """Return the claims that apply, and the others with their reasons. Claims outside a suite always apply.
+
+    If the time limit ends the search for notes, no claim is ruled out for lack of one. The caller must have set
+    `options.started_s`, so that the campaign then makes no run and leaves them undecided.
+    """
     of_suites = [claim for claim in claims if isinstance(claim, SuiteClaim)]
     recorded = _recorded_kinds(
         [each for each in of_suites if each.notes and not each.not_applicable], registry, options
     )
     others: dict[str, NotApplicable] = {}
     for claim in of_suites:
-        missing = () if claim.not_applicable else tuple(kind for kind in claim.notes if kind not in recorded)
+        missing = (
+            ()
+            if claim.not_applicable or recorded is None
+            else tuple(kind for kind in claim.notes if kind not in recorded)
+        )
         if reason := claim.not_applicable or describe_missing(missing):
             others[claim.id] = NotApplicable(
                 id=claim.id, statement=claim.statement, tier=tier_of(claim), reason=reason, missing_notes=missing
@@ -68,13 +77,13 @@ def describe_missing(kinds: Iterable[str]) -> str:
     return f"record the note{'s' * (len(names) > 1)} {', '.join(names)}" if names else ""
 
 
-def _recorded_kinds(claims: Sequence[SuiteClaim], registry: Registry, options: Options) -> set[str]:
+def _recorded_kinds(claims: Sequence[SuiteClaim], registry: Registry, options: Options) -> set[str] | None:
     """Run the groups of these claims until every note that they need has appeared, and return the kinds recorded.
 
-    A run that kills its worker ends the search. The campaign reports such runs.
+    Return None if the time limit ends the search. A run that kills its worker ends the search. The campaign reports such runs.
     """
     recorded: set[str] = set()
-    groups = run_groups(claims, registry, options)
+    groups, deadline = run_groups(claims, registry, options), options.deadline(time.time())
     try:
         for seeds in PROBE_ROUNDS:
             for group in groups:
@@ -82,11 +91,16 @@ def _recorded_kinds(claims: Sequence[SuiteClaim], registry: Registry, options: O
                 for seed in seeds:
                     if needed <= recorded:
                         break
-                    options.engine.submit(Job(f"looking for notes in {group.name}", partial(_kinds, group), (seed,)))
-                    for done in options.engine.completed():
-                        if done.lost:
-                            return recorded
-                        recorded.update(done.result)
+                    job = Job(f"looking for notes in {group.name}", partial(_kinds, group), (seed,), until=deadline)
+                    if job.is_expired:
+                        return None
+                    options.engine.submit(job)
+                    results = list(options.engine.completed())
+                    if not results:
+                        return None
+                    if results[0].lost:
+                        return recorded
+                    recorded.update(results[0].result)
             if recorded <= set(LIFECYCLE):
                 break
     finally:

@@ -25,7 +25,7 @@ from .claim import Claim, Derived, Examination
 from .failure_rate import failure_rate_bound
 from .registry import Registry, variant_to_run
 from .results import ClaimResult, FailureResult, GroupResult, failures_of, result_of_group
-from .run_coverage import RunAccount
+from .run_coverage import RunAccount, unfired_advice
 from .stored_kills import killed_by, vagueness
 
 SEEDS_PER_RUN: Final = 4
@@ -161,8 +161,9 @@ class Outcomes:
             return f"no witness in {_runs(tally)}{notes}"
         if tally.runs < (needed := self._needed(campaign)):
             return f"only {_runs(tally)} of the {needed} needed{notes}"
-        if campaign.unfired_kinds:
-            return f"these faults never had an effect: {', '.join(campaign.unfired_kinds)}"
+        if campaign.unfired_kinds and not self.accepts_undecided:
+            missed = f"these faults never had an effect: {', '.join(campaign.unfired_kinds)}"
+            return f"{missed}{self._cut_short_note(campaign)}\n{unfired_advice(campaign)}"
         if campaign.completed < self.share_min * campaign.taken:
             share = f"{100 * campaign.completed / campaign.taken:.1f}% of {campaign.taken:,} runs"
             return f"only {share} completed enough operations during faults; {100 * self.share_min:g}% required"

@@ -28,7 +28,7 @@ class RunAccount:
         campaign: The campaign that decides it.
         corpus: The campaigns over saved plans that ran before it.
         registry: The registry of the claim.
-        accepts_undecided: Whether the user accepts undecided and killed runs.
+        accepts_undecided: Whether the user accepts undecided and killed runs, and faults that never had an effect.
     """
 
     claim: Claim
@@ -97,9 +97,10 @@ class RunAccount:
         campaign = self.campaign
         for kind in campaign.group.kinds:
             if not campaign.fired[kind]:
-                treatment = self._treatment(is_accepted=kind not in campaign.unfired_kinds)
+                treatment = self._treatment(is_accepted=self.accepts_undecided or kind not in campaign.unfired_kinds)
+                remedy = f"raise --runs, or pass {_fired_faults_option(campaign)}"
                 yield CoverageEntry(
-                    kind="fault", name=kind, treatment=treatment, reason="never had an effect", remedy="raise --runs"
+                    kind="fault", name=kind, treatment=treatment, reason="never had an effect", remedy=remedy
                 )
 
     def _rerun_command(self, count: RunCount, *, is_for_claim: bool = True) -> str:
@@ -129,6 +130,19 @@ class RunAccount:
             start = ["run", display_path(origin) if origin else by.system]
             start += ["--claim", self.claim.id] if is_for_claim else []
         return shlex.join(["upheld", *start, *words, *seeds])
+
+
+def unfired_advice(campaign: Campaign) -> str:
+    """Return the remedies for fault kinds that never had an effect."""
+    return (
+        f"Raise --runs. If they cannot affect the system, remove them from its `budget`, or pass {_fired_faults_option(campaign)}\n"
+        'To decide without them, pass --accept-undecided (in pytest, undecided="accept")'
+    )
+
+
+def _fired_faults_option(campaign: Campaign) -> str:
+    """Return the option that selects only the fault kinds that had an effect."""
+    return f"--faults {','.join(kind for kind in campaign.group.kinds if campaign.fired[kind]) or 'calm'}"
 
 
 def error_entries(errors: Iterable[tuple[NodeError, int, int]]) -> Iterator[CoverageEntry]:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 from fnmatch import fnmatchcase
 from functools import partial
 from typing import Final
@@ -69,6 +71,7 @@ def run_suite(
     """
     if tier not in {None, *TIERS}:
         raise no_such("tier", str(tier), TIERS)
+    options = replace(options, started_s=options.started_s or time.time())
     registry = Registry((load(origin),))
     system, everything = registry.system(origin), registry.select()
     system.variant(options.variant, options.mutants)

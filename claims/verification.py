@@ -21,6 +21,7 @@ from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
 from ..harness.faults import kinds_of
 from ..harness.modules import display_path
+from ..harness.ordered_links import DISORDERING_FAULTS
 from ..harness.plan import read_plan
 from ..harness.simulator.run import Run, run_plan
 from ..harness.swarm import kinds_within
@@ -242,10 +243,19 @@ def _campaign_over_seeds(seeds: range, group: RunGroup, options: Options) -> Cam
 
 def check_fault_budget(system: System, options: Options) -> None:
     """Raise a UsageError if none of the requested fault kinds is within the system's fault budget."""
-    if not options.faults or options.beyond_budget:
+    if not options.faults:
         return
     requested, variant = kinds_of(options.faults), system.variant(options.variant, options.mutants)
-    if requested and not kinds_within(system.budget, variant, options.faults, beyond_budget=False):
+    if requested and variant.ordered_links and DISORDERING_FAULTS.issuperset(requested):
+        raise UsageError(
+            f"{system.name} has ordered links, which rule out {' and '.join(requested)}; "
+            "choose other faults, or remove `ordered_links`"
+        )
+    if (
+        requested
+        and not options.beyond_budget
+        and not kinds_within(system.budget, variant, options.faults, beyond_budget=False)
+    ):
         names = ", ".join(map(repr, requested))
         faults, them = (f"fault {names} is", "it") if len(requested) == 1 else (f"faults {names} are", "them")
         raise UsageError(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping
 from dataclasses import dataclass
-from time import monotonic
+from time import monotonic, time
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast, get_args
 
 from .options import STORE, StoreOption, parse_seconds, parse_size
@@ -61,7 +61,8 @@ class CampaignOptions:
         bool,
         Option(
             "--accept-undecided",
-            help="Uphold a claim although some runs were undecided or killed; the failure rate counts them as failures.",
+            help="Uphold a claim although a fault never had an effect, or some runs were undecided or killed. "
+            "The failure rate counts such runs as failures.",
         ),
     ] = False
     details: Annotated[bool, Option("--details", help="Show the evidence for each claim, and run statistics.")] = False
@@ -90,6 +91,7 @@ class CampaignOptions:
             fences=cast("Fences", one_of("--determinism", self.determinism, get_args(Fences))),
             store=Store(self.store),
             time_limit_s=parse_seconds(self.time_limit, "--time-limit"),
+            started_s=time(),
             progress=progress_reporter(progress_line),
             accepts_undecided=self.accept_undecided,
             **extra,

@@ -63,7 +63,8 @@ def _report_claims(output: Output, path: Path, result: ReplayResult) -> Status:
         return status
     output.print_error(
         f"{path}: the replay differs from the saved run: digest {result.digest}, expected {result.expected}. "
-        "The code has not changed; does the system use the system clock or its own random number generator?"
+        "The code has not changed; does the system use the system clock or its own random number generator? "
+        "If the run was saved with PYTHONHASHSEED set, replay it with the same value."
     )
     return most_severe([status, Status.USAGE_ERROR])
 

@@ -19,6 +19,7 @@ from ..impl.node import MS, SECOND
 from .faults import kinds_of
 from .faults.drawing import draw_faults
 from .faults.generator import Bounds, FaultGenerator
+from .ordered_links import DISORDERING_FAULTS, with_ordered_links
 from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
 from .randomness import QUANTILES, SeededRng, delays, stream
 from .system import Budget, Stage, System, Variant, Workload
@@ -123,7 +124,9 @@ def generate_plan(
         disks={"*": Disk(sync_ns=rng.logarithmic(20, 5_000) * 1_000)},
         phases=phases,
     )
-    return chosen.adjust(plan, generator.kinds) if isinstance(chosen, PlanningWorkload) else plan
+    if isinstance(chosen, PlanningWorkload):  # it may derive timeouts from the links, or replace them
+        plan = chosen.adjust(with_ordered_links(plan) if implementation.ordered_links else plan, generator.kinds)
+    return with_ordered_links(plan) if implementation.ordered_links else plan
 
 
 # --- the cluster
@@ -219,6 +222,7 @@ def kinds_within(budget: Budget, variant: Variant, profile: str, *, beyond_budge
     `join` and `leave` need `Variant.operator`, the simulated administrator that requests membership changes.
     """
     unsupported = {"join", "leave"} if variant.operator is None else set()
+    unsupported |= DISORDERING_FAULTS if variant.ordered_links else set()
     return tuple(
         kind for kind in kinds_of(profile) if kind not in unsupported and (beyond_budget or _is_allowed(budget, kind))
     )

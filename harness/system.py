@@ -126,6 +126,8 @@ class Variant:
             `quiet_ns`.
         duplicates_requests: Whether the duplication fault also applies to the messages that clients send. Use False
             for nodes that would execute a repeated request twice.
+        ordered_links: Whether every link delivers messages in order and at most once, as TCP does, whatever the plan
+            says. The faults duplication and reordering are not injected. Messages can still be lost.
     """
 
     nodes: NodeFactory
@@ -142,6 +144,7 @@ class Variant:
     host: Host | None = None
     drops_late: bool = False
     duplicates_requests: bool = True
+    ordered_links: bool = False
 
 
 @renamed_fields(forsaken="permanent_crashes")

@@ -25,6 +25,7 @@ class Implementation:
         features: The optional features that the implementation has. The page of each suite lists them.
         budget: The faults that the implementation tolerates. Default: the suite's.
         sizes: The cluster sizes to test. Default: the suite's.
+        ordered_links: Whether every link delivers messages in order and at most once, for code written for TCP.
         operator: Creates the client that requests membership changes, as in `Variant`.
         services: Auxiliary services by address, as in `Variant`.
         mutants: Subclasses with planted bugs, which `--mutant` selects.
@@ -39,6 +40,7 @@ class Implementation:
     features: Collection[str] = ()
     budget: Budget | None = None
     sizes: tuple[int, ...] = ()
+    ordered_links: bool = False
     operator: ClientFactory | None = None
     services: Mapping[str, NodeFactory] = field(default_factory=dict)
     mutants: tuple[type[Any], ...] = ()

@@ -117,6 +117,7 @@ def system_of(  # the defaults of a suite
         operator=implementation.operator,
         services=implementation.services,
         duplicates_requests=duplicates_requests,
+        ordered_links=implementation.ordered_links,
     )
     return System(
         name=name,

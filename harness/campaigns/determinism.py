@@ -3,7 +3,7 @@
 The repeats detect state that leaks between runs (through a module, a class or garbage, both before and after
 collection) and dependence on object identity or a clock. The fresh process has a different hash seed, user, home and
 time zone, which exposes iteration over sets of strings and dependence on the environment. This catches what the
-determinism guards miss.
+determinism guards miss. If the user pinned the hash seed, the fresh process keeps it.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.event import Event, Missing
 from ...histories.values import to_json
 from ..guards.garbage import collector_paused
-from ..modules import import_origin
+from ..modules import import_origin, split_origin
 from ..plan import Plan, parse_plan, write_plan
 from ..simulator.run import Run, run_plan
 from ..system import System
@@ -62,7 +62,7 @@ class RunSnapshot(msgspec.Struct, frozen=True):
     history: Timeline
 
 
-def check_digests(cases: Sequence[PlanWithSystem]) -> tuple[str, ...]:
+def check_digests(cases: Sequence[PlanWithSystem], pinned_hash_seed: str | None = None) -> tuple[str, ...]:
     """Run each plan three times in this process and once in a shared fresh process, and return the digests.
 
     Raises:
@@ -70,11 +70,12 @@ def check_digests(cases: Sequence[PlanWithSystem]) -> tuple[str, ...]:
         UsageError: A system cannot be loaded.
     """
     local = [_digests(plan, load_system(reference)) for plan, reference in cases]
-    fresh = msgspec.msgpack.decode(_from_fresh_process(cases, _other_hash_seeds()[0], "digests"), type=list[str])
+    hash_seed = _fresh_hash_seeds(pinned_hash_seed)[0]
+    fresh = msgspec.msgpack.decode(_from_fresh_process(cases, hash_seed, "digests"), type=list[str])
     for (plan, reference), digests, digest in zip(cases, local, fresh, strict=True):
         if {digest} != digests:
-            check_determinism(plan, reference)
-            raise NondeterministicRun(_subject(plan), "its runs differ intermittently")
+            check_determinism(plan, reference, pinned_hash_seed)
+            raise NondeterministicRun(_subject(plan, reference), "its runs differ intermittently")
     return tuple(fresh)
 
 
@@ -86,12 +87,13 @@ def _digests(plan: Plan, system: System) -> set[str]:
         return digests | {run_plan(plan, system).digest}
 
 
-def check_determinism(plan: Plan, system_reference: str) -> Run:
+def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str | None = None) -> Run:
     """Run a plan four times and return the first run, with its full trace.
 
     Args:
         plan: The plan to run.
         system_reference: A `load_system` reference to the system, which the fresh process imports.
+        pinned_hash_seed: The hash seed of this process, if the runs may depend on it.
 
     Raises:
         NondeterministicRun: Two runs differ. The message shows both sides of the first difference.
@@ -99,7 +101,7 @@ def check_determinism(plan: Plan, system_reference: str) -> Run:
     """
     system = load_system(system_reference)
     run, first, *repeats = _run_repeatedly(plan, system)
-    hash_seed, other_hash_seed, *_ = _other_hash_seeds()
+    hash_seed, other_hash_seed, *_ = _fresh_hash_seeds(pinned_hash_seed)
     fresh = _in_fresh_process(plan, system_reference, hash_seed)
     for repeat in repeats:
         if first != repeat:
@@ -111,22 +113,32 @@ def check_determinism(plan: Plan, system_reference: str) -> Run:
                 )
             else:
                 reason += ", and so do fresh processes (check for datetime.now(), id() or object hashes)"
-            raise NondeterministicRun(_subject(plan), f"{reason}. {describe_difference(first, repeat)}")
+            raise NondeterministicRun(
+                _subject(plan, system_reference), f"{reason}. {describe_difference(first, repeat)}"
+            )
     if first != fresh:
+        reason = (
+            "the same hash seed and another user (check for environment variables or module state)"
+            if pinned_hash_seed
+            else "another hash seed and user (check for iteration over a set of strings, hash(), environment variables "
+            "or module state; if you cannot change code that iterates over such a set, run with PYTHONHASHSEED=1)"
+        )
         raise NondeterministicRun(
-            _subject(plan),
-            "the run differs in a fresh process with another hash seed and user (check for iteration over a set of "
-            f"strings, hash(), environment variables or module state). {describe_difference(first, fresh)}",
+            _subject(plan, system_reference),
+            f"the run differs in a fresh process with {reason}. {describe_difference(first, fresh)}",
         )
     return run
 
 
-def _subject(plan: Plan) -> str:
-    return f"{plan.system} ({plan.variant}), seed {plan.seed},"
+def _subject(plan: Plan, system_reference: str) -> str:
+    is_in_suite = split_origin(system_reference.rpartition(":")[0])[1]
+    return f"{plan.system}{'' if is_in_suite else f' ({plan.variant})'}, seed {plan.seed},"
 
 
-def _other_hash_seeds() -> list[str]:
-    """Return hash seeds that differ from this process's."""
+def _fresh_hash_seeds(pinned: str | None) -> list[str]:
+    """Return at least two hash seeds for fresh processes. Unless one is pinned, they differ from this process's."""
+    if pinned:
+        return [pinned, pinned]
     return [seed for seed in HASH_SEEDS if seed != os.environ.get("PYTHONHASHSEED")]
 
 
@@ -217,7 +229,7 @@ def _in_fresh_process(plan: Plan, system_reference: str, hash_seed: str) -> RunS
 def _from_fresh_process(
     cases: Sequence[PlanWithSystem], hash_seed: str, request: Literal["digests", "snapshot"]
 ) -> bytes:
-    """Run plans in a process with another hash seed and user, and return all digests or the first snapshot, encoded."""
+    """Run plans in a process with this hash seed and another user, and return all digests or the first snapshot, encoded."""
     overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
     references = [reference for _, reference in cases]
     process = subprocess.run(  # noqa: S603  # our own interpreter and module

@@ -51,6 +51,7 @@ class Options:
         engine: The executor. It is stopped at the end.
         store: Where to save shrunk failures, or None to save nothing.
         time_limit_s: The wall time limit. Claims with too few runs by then are undecided.
+        started_s: The Unix time from which the limit counts, or None for the start of the campaign.
         progress: Called periodically with a progress report.
         keeps_going: Whether to run all seeds even after a failure.
         results: With `keeps_going`, the journal file for the result of each seed. An existing one is resumed.
@@ -58,8 +59,8 @@ class Options:
         share_min: The fraction of runs that must reach `Workload.minimum` for any claim to be upheld.
         counts_states: Whether to measure the coverage of the specification's states. Ignored with `results`.
         is_guided: Whether to use coverage-guided search, which mutates the plans that reach new states.
-        accepts_undecided: Whether a claim may be upheld although some runs were undecided or killed. The bound on the
-            failure rate then counts them as failures.
+        accepts_undecided: Whether a claim may be upheld although some runs were undecided or killed, or a kind of fault
+            never had an effect. The bound on the failure rate then counts such runs as failures.
     """
 
     variant: str = "reference"
@@ -82,3 +83,8 @@ class Options:
     counts_states: bool = False
     is_guided: bool = False
     accepts_undecided: bool = False
+    started_s: float | None = None
+
+    def deadline(self, now_s: float) -> float | None:
+        """Return the Unix time at which the time limit is reached, or None if there is no limit."""
+        return None if self.time_limit_s is None else (self.started_s or now_s) + self.time_limit_s

@@ -12,7 +12,8 @@ from typing import Any, Final, Self, TypeAlias
 import msgspec
 
 from ...histories.errors import UsageError
-from ..modules import display_path
+from ..modules import display_path, split_origin
+from . import hash_seeds
 from .campaign import Campaign
 from .determinism import check_digests
 from .executors import Job, NoWorkers, SeedResult
@@ -35,6 +36,8 @@ SHRUNK_MAX: Final = 5
 ANNOUNCED_MAX: Final = 3
 """Maximum number of systems for which a failure is announced before the end."""
 
+TIME_IS_UP: Final = "the time limit was reached"
+
 SelectFailures: TypeAlias = Callable[[Collection[str]], Iterable[str]]
 """A function from the ids of the refuted claims to those whose failures are worth shrinking."""
 
@@ -46,7 +49,7 @@ class Runner:
     suppresses a keyboard interrupt, so that the caller can report the partial results.
 
     Attributes:
-        cut_short: Why the campaigns stopped early, or "" if they did not: the time limit (auxiliary jobs continue), the
+        cut_short: Why the campaigns stopped early, or "" if they did not: the time limit, the
             loss of all workers, or an interrupt.
         is_interrupted: Whether the user interrupted the run.
     """
@@ -54,13 +57,14 @@ class Runner:
     def __init__(self, options: Options) -> None:
         self.options, self.cut_short, self.is_interrupted = options, "", False
         self._executor, self._report = options.engine, options.progress
-        self._deadline = None if options.time_limit_s is None else time.time() + options.time_limit_s
+        self._deadline = options.deadline(time.time())
         self._callbacks: dict[str, Callable[[Any], None]] = {}
         self._required_jobs: set[str] = set()
         self._expendable_jobs: set[str] = set()
         self._progress = CampaignProgress(0, 0, "")
         self._announced: set[str] = set()
         self._activities: dict[str, str] = {}
+        self._check_time_limit()
 
     def __enter__(self) -> Self:
         return self
@@ -86,20 +90,25 @@ class Runner:
         timeout_factor: int = 1,
         is_needed: bool = True,
         may_be_lost: bool = False,
+        outlasts_limit: bool = False,
     ) -> None:
         """Submit an auxiliary job ahead of all others, in the current or next round. `on_result` receives its result.
 
-        If the verdicts do not depend on the job, or if it `may_be_lost`, its loss is only announced.
+        If the verdicts do not depend on the job, or if it `may_be_lost`, its loss is only announced. The time limit
+        ends the job without a result, unless it `outlasts_limit`.
 
         Raises (from the round):
             UsageError: The verdicts depend on this job, and it killed its worker or took `timeout_factor` times the
                 timeout of a run.
             NoWorkers: No workers are left, and the verdicts depend on this job.
         """
+        if self.cut_short == TIME_IS_UP and not outlasts_limit:
+            return
         self._callbacks[key] = on_result
         self._required_jobs |= {key} if is_needed else set()
         self._expendable_jobs |= {key} if may_be_lost or not is_needed else set()
-        self._executor.submit(Job(key, work, (number,), timeout_factor), first=True)
+        until = None if outlasts_limit else self._deadline
+        self._executor.submit(Job(key, work, (number,), timeout_factor, until), first=True)
 
     def check_determinism(self, groups: Sequence[RunGroup]) -> dict[str, str]:
         """Submit jobs that check that the first seed of each group gives the same run every time.
@@ -111,16 +120,18 @@ class Runner:
         digests: dict[str, str] = {}
         for at in range(0, len(groups), GROUPS_PER_CHECK):
             batch = tuple(groups[at : at + GROUPS_PER_CHECK])
-            key = f"checking the determinism of {batch[0].name}"
+            key = f"checking the determinism of {_label(batch[0])}"
             self._activities[key] = "checking determinism"
-            self.submit(key, partial(_check_determinism, batch), self.options.seed, digests.update, may_be_lost=True)
+            work = partial(_check_determinism, batch, hash_seeds.PINNED)
+            self.submit(key, work, self.options.seed, digests.update, may_be_lost=True)
         return digests
 
     def run(self, campaigns: Sequence[Campaign], select: SelectFailures | None = None) -> None:
         """Run until each campaign is over, shrinking the first failure of each claim along the way.
 
         The first failures of the first few systems are announced immediately. With `select`, shrinking waits until the
-        end, and is limited to the claims that it returns when given the refuted ones.
+        end, and is limited to the claims that it returns when given the refuted ones. After the time limit, only the
+        first of them is saved.
         """
 
         def on_failure(campaign: Campaign, claim: str, kind: str) -> None:
@@ -135,7 +146,7 @@ class Runner:
             self._run_round(campaigns, on_failure)
         if select is not None:
             refuted = {claim: campaign for campaign in campaigns for claim in campaign.refuted}
-            for claim in select(refuted.keys()):
+            for claim in list(select(refuted.keys()))[: 1 if self.cut_short == TIME_IS_UP else None]:
                 self._shrink(refuted[claim], claim, next(iter(refuted[claim].tallies[claim].failures)))
 
     def run_until_failure(self, campaigns: Sequence[Campaign]) -> None:
@@ -175,7 +186,7 @@ class Runner:
         """Run one round of each unfinished campaign, and all auxiliary jobs."""
         active = {campaign.group.name: campaign for campaign in campaigns if not campaign.is_over}
         for campaign in active.values():
-            self._executor.submit(campaign.next_round())
+            self._executor.submit(replace(campaign.next_round(), until=self._deadline))
         if self._callbacks and not active:
             self._report(msgspec.structs.replace(self._progress, doing=self._activity(next(iter(self._callbacks)), ())))
         for seed_result in self._completed():
@@ -189,6 +200,16 @@ class Runner:
                 self._finish_job(seed_result)
             self._check_time_limit(active)
             self._report_progress(campaigns, seed_result)
+        self._check_time_limit()
+        if self.cut_short == TIME_IS_UP:
+            self._drop_unfinished_jobs()
+
+    def _drop_unfinished_jobs(self) -> None:
+        """Announce and forget the auxiliary jobs that the time limit ended."""
+        for activity in dict.fromkeys(self._activity(key, ()) for key in self._callbacks):
+            self._report(msgspec.structs.replace(self._progress, news=f"stopped {activity}: {TIME_IS_UP}"))
+        self._callbacks.clear()
+        self._required_jobs.clear()
 
     def _completed(self) -> Iterator[SeedResult]:
         """Yield finished work until there is no work or no worker left.
@@ -225,7 +246,7 @@ class Runner:
             return
         first = campaigns[0]
         work = partial(_run_all, [partial(each.group.result, each.open_claims) for each in campaigns])
-        self._executor.submit(Job(first.group.name, work, first.seeds[first.taken :]))
+        self._executor.submit(Job(first.group.name, work, first.seeds[first.taken :], until=self._deadline))
         buffered: dict[int, SeedResult] = {}
         for seed_result in self._completed():
             buffered[seed_result.seed] = seed_result
@@ -235,6 +256,7 @@ class Runner:
                 _distribute(campaigns, next_result.seed, next_result.result, next_result.lost)
             self._check_time_limit([first.group.name])
             self._report_progress(campaigns, seed_result)
+        self._check_time_limit()
 
     def _save_original(self, campaign: Campaign, claim: str, kind: str) -> None:
         """Save and announce the first failure of this kind before shrinking it, which may take long."""
@@ -249,9 +271,9 @@ class Runner:
 
         group = replace(campaign.group, store=None)
         work = partial(reproduce_failure, group, claim, kind, self.options.store)
-        key = f"saving {kind} of {claim} of {group.name}"
+        key = f"saving {kind} of {claim} of {_label(group)}"
         self._activities[key] = f"saving a failure of {_subject(group)}"
-        self.submit(key, work, seed, announce, is_needed=False)
+        self.submit(key, work, seed, announce, is_needed=False, outlasts_limit=True)
         self.finish()
 
     def _announce(self, campaign: Campaign, claim: str, kind: str) -> None:
@@ -263,7 +285,7 @@ class Runner:
             self._report(msgspec.structs.replace(self._progress, news=f"{_subject(group)} violates {claim}: {summary}"))
 
         work = partial(reproduce_failure, group, claim, kind, None)
-        key = f"explaining {kind} of {claim} of {group.name}"
+        key = f"explaining {kind} of {claim} of {_label(group)}"
         self._activities[key] = f"explaining a failure of {_subject(group)}"
         self.submit(key, work, campaign.tallies[claim].failures[kind], announce, is_needed=False)
 
@@ -271,11 +293,13 @@ class Runner:
         """Submit a job that shrinks the first failure of this kind."""
         group = replace(campaign.group, store=None)  # only the last of the many runs is saved
         work = partial(shrink_failure, group, claim, kind, self.options.store, until=self._deadline)
-        key = f"shrinking {kind} of {claim} of {group.name}"
+        key = f"shrinking {kind} of {claim} of {_label(group)}"
         self._activities[key] = f"shrinking a run of {_subject(group)}"
         seed = campaign.tallies[claim].failures[kind]
         on_result = partial(campaign.minimal.__setitem__, (claim, kind))
-        self.submit(key, work, seed, on_result, timeout_factor=SHRINK_TIMEOUT_FACTOR, is_needed=False)
+        self.submit(
+            key, work, seed, on_result, timeout_factor=SHRINK_TIMEOUT_FACTOR, is_needed=False, outlasts_limit=True
+        )
 
     def _finish_job(self, seed_result: SeedResult) -> None:
         key, on_result = seed_result.key, self._callbacks.pop(seed_result.key)
@@ -287,9 +311,9 @@ class Runner:
         else:
             raise UsageError(f"{key}: {seed_result.lost}. Check whether a node loops forever or exits the process")
 
-    def _check_time_limit(self, active: Iterable[str]) -> None:
-        if self._deadline is not None and time.time() > self._deadline and not self.cut_short:
-            self.cut_short = "the time limit was reached"
+    def _check_time_limit(self, active: Iterable[str] = ()) -> None:
+        if self._deadline is not None and time.time() >= self._deadline and not self.cut_short:
+            self.cut_short = TIME_IS_UP
             for key in active:
                 self._executor.cancel(key)
 
@@ -313,17 +337,24 @@ class Runner:
 
 
 def _subject(group: RunGroup) -> str:
-    return f"{group.system.name} {'+'.join((group.variant, *group.mutants))}"
+    """Name the code under test. A conformance suite calls the user's implementation `reference`, so that is omitted."""
+    variant = () if split_origin(group.origin)[1] else (group.variant,)
+    return f"{group.system.name} {'+'.join((*variant, *group.mutants))}".rstrip()
 
 
-def _check_determinism(groups: Sequence[RunGroup], seed: int) -> dict[str, str]:
+def _label(group: RunGroup) -> str:
+    """Return the name of a group for messages."""
+    return group.name.replace(f"{group.system.name} {'+'.join((group.variant, *group.mutants))}", _subject(group), 1)
+
+
+def _check_determinism(groups: Sequence[RunGroup], hash_seed: str | None, seed: int) -> dict[str, str]:
     """Return the digest of this seed's run by group name, after repeating the run here and in a fresh process.
 
     Raises:
         NondeterministicRun: The repetitions differ.
     """
     cases = [(group.plan(seed), f"{group.origin}:SYSTEM") for group in groups]
-    return dict(zip((group.name for group in groups), check_digests(cases), strict=True))
+    return dict(zip((group.name for group in groups), check_digests(cases, hash_seed), strict=True))
 
 
 def _run_all(functions: Sequence[Callable[[int], RunResult]], seed: int) -> tuple[RunResult, ...]:

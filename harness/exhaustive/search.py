@@ -159,6 +159,10 @@ def search(
         NondeterministicRun: A handler triggered a determinism guard, or behaved differently in the same state.
     """
     variant = system.variant(plan.variant, plan.mutants)
+    if variant.ordered_links:
+        raise UsageError(
+            f"{system.name} needs ordered links, but an exhaustive search reorders messages; use `upheld run`"
+        )
     observers = {claim: observers_of(checker, plan) for claim, checker in checkers.items()}
     deadline = inf if options.seconds_max is None else monotonic() + options.seconds_max
     while True:  # restarts at most once for each dictionary of a monitor

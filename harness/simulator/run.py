@@ -22,6 +22,7 @@ from ...histories.trace import TRANSPORT, Note, Trace
 from ...histories.values import Map, freeze, thaw
 from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
+from ..ordered_links import with_ordered_links
 from ..plan import Plan
 from ..system import System
 from ..timing import plan_delays
@@ -180,15 +181,21 @@ class Simulator(PlanRunner[Plan, Run]):
         check_plan(plan, self.system)
         self.check_faults(fault.fault for fault in plan.faults)
         variant = self.system.variant(plan.variant, plan.mutants)
+        effective = with_ordered_links(plan) if variant.ordered_links else plan
         with collector_paused(), determinism_guards(plan, (variant.nodes, variant.client, variant.operator)):
             events = HistoryBuilder() if self.history is None else self.history
             kernel = Kernel(
-                plan, variant, full=self.trace == "full", watch=self.watch, history=events, events_max=self.events_max
+                effective,
+                variant,
+                full=self.trace == "full",
+                watch=self.watch,
+                history=events,
+                events_max=self.events_max,
             )
             simulation = Simulation(kernel)
             with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
                 simulation.run()
-        header = header_of(msgspec.structs.replace(plan, settings=kernel.settings))
+        header = header_of(msgspec.structs.replace(effective, settings=kernel.settings))
         exceptions = tuple(kernel.findings[:-1] if kernel.is_cut_off else kernel.findings)
         evidence = Evidence(kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids), exceptions)
         return Run(

@@ -21,6 +21,7 @@ from threading import Lock
 from typing import Any, Final
 
 from ....histories.errors import UsageError
+from .. import hash_seeds
 from .backlog import Backlog
 from .contract import Job, NoWorkers, SeedResult
 from .work import (
@@ -223,6 +224,8 @@ def _cluster(jobs: int) -> Iterator[Any]:
         "distributed.scheduler.allowed-failures": FAILURES_ALLOWED,
         "distributed.deploy.lost-worker-timeout": "365 days",
     }
+    if hash_seeds.PINNED:
+        config["distributed.nanny.pre-spawn-environ.PYTHONHASHSEED"] = hash_seeds.PINNED
     with dask.config.set(config):
         cluster = distributed.LocalCluster(
             n_workers=jobs,

@@ -50,7 +50,10 @@ class Local:
             for worker in [worker for worker in self._workers if worker.seeds]:
                 yield from self._collect(worker)
                 limit_s = worker.block.timeout_factor * self._hang_s if worker.has_started else START_TIMEOUT_S
-                if worker.waited_s() > limit_s:
+                if worker.seeds and worker.block.is_expired:
+                    worker.kill()
+                    self._remove(worker)
+                elif worker.waited_s() > limit_s:
                     worker.kill()
                     yield from self._replace(worker, f"hung for more than {limit_s:g} s", is_certain=True)
                 elif worker.seeds and (reason := worker.exit_reason()):
@@ -67,6 +70,7 @@ class Local:
 
     def _dispatch(self) -> bool:
         """Give each idle worker a block, and return whether any worker is busy."""
+        self._backlog.discard_expired()
         idle = sum(not worker.seeds for worker in self._workers)
         while len(self._workers) < self._jobs and len(self._backlog) > idle:
             self._workers.append(Worker.start(self._memory_max))
@@ -86,9 +90,7 @@ class Local:
         """Replace a dead worker and continue its block, without the seed that certainly killed it, if any."""
         yield from self._collect(worker)  # results sent before it died
         culprit, remaining = worker.culprit(), list(worker.seeds)
-        worker.seeds.clear()
-        worker.close()
-        self._workers.remove(worker)
+        self._remove(worker)
         self._check_exit(worker, culprit, reason)
         if culprit is not None:
             remaining.remove(culprit)
@@ -101,6 +103,11 @@ class Local:
             replacement = Worker.start(self._memory_max)
             replacement.assign(replace(worker.block, seeds=remaining))
             self._workers.append(replacement)
+
+    def _remove(self, worker: Worker) -> None:
+        worker.seeds.clear()
+        worker.close()
+        self._workers.remove(worker)
 
     def _check_exit(self, worker: Worker, culprit: int | None, reason: str) -> None:
         """Raise an error if the worker failed to start, or if too many workers exited between seeds."""

@@ -23,6 +23,7 @@ from tempfile import TemporaryFile
 from threading import Thread
 from typing import Final
 
+from .. import hash_seeds
 from .contract import Job
 from .work import SINGLE_THREADED, SeedRunner, WorkerReply, memory_limited, out_of_memory_reason
 
@@ -68,7 +69,7 @@ class Worker:
     def start(cls, memory_max: int) -> Worker:
         """Start an interpreter with our `sys.path`, a fixed hash seed and single-threaded libraries."""
         parent_end, child_end = Pipe()
-        overrides = {"PYTHONHASHSEED": "0", "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
+        overrides = {"PYTHONHASHSEED": hash_seeds.PINNED or "0", "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
         with TemporaryFile() as shared:
             shared.write(bytes(POSITION_BYTES))
             shared.flush()

@@ -27,7 +27,10 @@ def _cut(cluster: Cluster, fault: Fault) -> Rule:
 
 
 def _duplicate(cluster: Cluster, fault: Fault) -> Rule:
-    return Duplication(fault, None if cluster.kernel.variant.duplicates_requests else cluster.machines)
+    variant = cluster.kernel.variant
+    if variant.ordered_links:
+        return Duplication(fault, senders=())
+    return Duplication(fault, None if variant.duplicates_requests else cluster.machines)
 
 
 RULES: Final[Mapping[str, Callable[[Cluster, Fault], Rule]]] = {

@@ -1,0 +1,24 @@
+"""Links that deliver messages in order and at most once, for variants with `ordered_links`."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from .plan import Link, Plan
+
+DISORDERING_FAULTS: Final = frozenset({"duplication", "reordering"})
+"""The kinds of fault that have no effect on ordered links."""
+
+
+def with_ordered_links(plan: Plan) -> Plan:
+    """Return the plan with FIFO links that do not duplicate.
+
+    An override that delivers a message bypasses its link, so only the overrides that drop a message remain.
+    """
+    return replace(
+        plan,
+        links={name: replace(link, fifo=True, duplicate=0.0) for name, link in {"*": Link(), **plan.links}.items()},
+        deliveries={name: each for name, each in plan.deliveries.items() if each.delay_ns is None},
+    )
