@@ -128,6 +128,8 @@ class Variant:
             for nodes that would execute a repeated request twice.
         checks_message_values: Whether a run with a full trace rejects a message that holds a mutable collection in a
             field of an immutable type.
+        ordered_links: Whether every link delivers messages in order and at most once, as TCP does, whatever the plan
+            says. The faults duplication and reordering are not injected. Messages can still be lost.
     """
 
     nodes: NodeFactory
@@ -145,6 +147,7 @@ class Variant:
     drops_late: bool = False
     duplicates_requests: bool = True
     checks_message_values: bool = False
+    ordered_links: bool = False
 
 
 @renamed_fields(forsaken="permanent_crashes")

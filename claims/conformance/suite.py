@@ -118,6 +118,7 @@ def system_of(  # the defaults of a suite
         services=implementation.services,
         duplicates_requests=duplicates_requests,
         checks_message_values=True,
+        ordered_links=implementation.ordered_links,
     )
     return System(
         name=name,
