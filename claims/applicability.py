@@ -85,7 +85,8 @@ def describe_missing(kinds: Iterable[str]) -> str:
 def _recorded_kinds(claims: Sequence[SuiteClaim], registry: Registry, options: Options) -> set[str] | None:
     """Run the groups of these claims until every note that they need has appeared, and return the kinds recorded.
 
-    Return None if the time limit ends the search. A run that kills its worker ends the search. The campaign reports such runs.
+    Return None if the time limit ends the search. A run that kills its worker also ends it, and the campaign reports
+    such runs.
     """
     recorded: set[str] = set()
     groups, deadline = run_groups(claims, registry, options), options.deadline(time.time())

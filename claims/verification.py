@@ -20,7 +20,7 @@ from ..harness.campaigns.runner import Runner, SelectFailures
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
 from ..harness.faults import kinds_of
-from ..harness.modules import display_path
+from ..harness.modules import display_path, split_origin
 from ..harness.ordered_links import DISORDERING_FAULTS
 from ..harness.plan import read_plan
 from ..harness.simulator.run import Run, run_plan
@@ -41,6 +41,12 @@ from .state_coverage import state_coverage, with_state_coverage
 
 RUNS: Final = 1000
 """Default number of seeds per run group."""
+
+SUITE_FAULT_WAIT: Final = 100
+"""The number of seeds that a conformance suite tries before it gives up on a fault kind, also with few `--runs`."""
+
+SUITE_KILLED_MAX: Final = 2
+"""The number of killed runs that ends a conformance suite. No claim can be upheld then, and each hang takes minutes."""
 
 
 class Interrupted(KeyboardInterrupt):
@@ -144,8 +150,13 @@ def _campaign_until_decided(group: RunGroup, failed: Container[tuple[str, str]],
     """Return a campaign that runs until each claim that has not already failed has enough runs."""
     claims = [claim for claim in group.claims if (group.name, claim) not in failed]
     needed = options.runs or group.system.variant(group.variant).runs
-    seeds = range(options.seed, options.seed + needed * SEEDS_PER_RUN)
-    return Campaign(group, claims, seeds, needed=needed, until="decided", first=1)
+    is_suite = bool(split_origin(group.origin)[1])
+    fault_wait = SUITE_FAULT_WAIT if is_suite and not options.accepts_undecided else 0
+    seeds = range(options.seed, options.seed + max(needed * SEEDS_PER_RUN, fault_wait))
+    killed_max = SUITE_KILLED_MAX if is_suite and not options.accepts_undecided else None
+    return Campaign(
+        group, claims, seeds, needed=needed, until="decided", first=1, fault_wait_min=fault_wait, killed_max=killed_max
+    )
 
 
 def _with_premises(claims: Sequence[Claim], variants: Sequence[str], registry: Registry) -> dict[str, list[Claim]]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
 from functools import partial
 from typing import Final
@@ -26,7 +27,8 @@ def run_preflight(groups: Sequence[RunGroup], options: Options) -> None:
     if not groups:
         return
     try:
-        options.engine.submit(Job(f"trying {groups[0].name}", partial(_try_nodes, tuple(groups)), (0,)))
+        work, deadline = partial(_try_nodes, tuple(groups)), options.deadline(time.time())
+        options.engine.submit(Job(f"trying {groups[0].name}", work, (0,), until=deadline))
         for _ in options.engine.completed():
             pass
     finally:

@@ -136,6 +136,8 @@ class Campaign:
         needed: int,
         until: Literal["decided", "failed", "end"],
         first: int = ROUND_MIN,
+        fault_wait_min: int = 0,
+        killed_max: int | None = None,
     ) -> None:
         """Create a campaign with no results.
 
@@ -147,6 +149,8 @@ class Campaign:
             until: When to stop checking a claim: once it has failed or has enough runs ("decided"), once it has failed
                 ("failed"), or after the last seed ("end").
             first: The number of seeds in the first round. Use 1 if many groups are waiting.
+            fault_wait_min: The number of seeds for which to wait for a fault kind, however few runs are needed.
+            killed_max: The number of killed runs that ends the campaign, or None for no limit.
         """
         self.group, self.seeds, self.needed = group, seeds, needed
         self.taken, self.first_digest, self.is_over = 0, "", not claims
@@ -157,7 +161,8 @@ class Campaign:
         self.errors: dict[str, tuple[NodeError, RunCount]] = {}
         self.unproven: Counter[str] = Counter()
         self.search = GuidedSearch()
-        self._until = until
+        self._until, self._killed_max = until, killed_max
+        self._fault_wait = max(FAULT_WAIT_FACTOR * needed, fault_wait_min)
         self._kinds = () if until == "failed" else group.kinds
         self._sometimes = {each.claim for each in group.properties if each.is_sometimes}
         self._buffered: dict[int, SeedResult] = {}
@@ -243,7 +248,9 @@ class Campaign:
                 yield claim, summary.kind
 
     def _is_complete(self) -> bool:
-        awaits_faults = bool(self.open_claims and self.unfired_kinds) and self.taken < FAULT_WAIT_FACTOR * self.needed
+        if self._killed_max and any(tally.killed.runs >= self._killed_max for tally in self.tallies.values()):
+            return True
+        awaits_faults = bool(self.open_claims and self.unfired_kinds) and self.taken < self._fault_wait
         return not awaits_faults and all(map(self._has_enough, self.open_claims))
 
     def _has_enough(self, claim: str) -> bool:

@@ -47,7 +47,7 @@ COMMANDS: dict[str, tuple[list[object], set[str]]] = {
     "verify": (["verify", CELL, "--runs", "3", "--engine", "inline"], {"claims", "report"}),
     "conform": (
         ["conform", "crdt-counter", "--reference", "--runs", "1", "--claim", "converges"],
-        {"suite", "implementation", "verdict", "claims", "tiers", "not_applicable", "skipped"},
+        {"suite", "implementation", "verdict", "claims", "tiers", "notes", "not_applicable", "skipped"},
     ),
     "run": (["run", CELL, "--runs", "3", "--engine", "inline", "--variant", "as-written"], {"claims", "groups"}),
     "replay": (["replay", "runs/latest/plan.json", CELL], {"plan", "digest", "expected", "differs_at", "claims"}),

@@ -177,3 +177,15 @@ def test_each_suite_has_a_skeleton_and_a_page_that_lists_its_claims_and_features
     claims = json.loads(upheld("list", "claims", f"{suite.reference}@{suite.name}", "--json").out)["claims"]
     names = [row["claim"].rpartition(".")[2] for row in claims]
     assert [name for name in (*names, *suite.features) if f"{name}`" not in page] == []
+
+
+def test_few_runs_are_extended_until_every_fault_has_had_an_effect(upheld):
+    result = upheld("conform", "raft", "single.py", "--nodes", "1", "--runs", "1", "--faults", "crash,pause,loss,delay")
+    assert result.status == 0, result.out
+
+
+def test_two_killed_runs_end_the_suite(upheld):
+    Path("exits.py").write_text(SINGLE.replace("out.sync()", "__import__('os')._exit(0)"))
+    result = upheld("conform", "raft", "exits.py", "--nodes", "1", "--tier", "black-box", "--json")
+    assert result.status == 3
+    assert {row["evidence"]["seeds"] for row in json.loads(result.out)["claims"]} == {2}
