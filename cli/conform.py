@@ -45,6 +45,7 @@ def conform(
         ),
     ] = None,
     nodes: Annotated[int | None, Option(min=1, help="Cluster size. Default: random for each run.")] = None,
+    beyond_budget: Annotated[bool, Option(help="Also inject the --faults that are outside the fault budget.")] = False,
     mutant: Annotated[str | None, Option(metavar="A+B", help="Mutants (planted bugs) to apply.")] = None,
     options: CampaignOptions,
 ) -> Status:
@@ -72,7 +73,9 @@ def conform(
         raise UsageError(f"name the file with your implementation, or pass --reference; {skeleton_hint(chosen)}")
     origin, mutants = suite_origin(chosen, source or chosen.reference), mutant.split("+") if mutant else []
     with output.progress(f"running the suite {suite}") as line:
-        settings = options.to_options(output, line, runs=runs, mutants=mutants, faults=faults, nodes=nodes)
+        settings = options.to_options(
+            output, line, runs=runs, mutants=mutants, faults=faults, nodes=nodes, beyond_budget=beyond_budget
+        )
         try:
             result, status = run_suite(origin, settings, only=claim or (), skip=skip or (), tier=tier), None
         except Interrupted as stopped:
