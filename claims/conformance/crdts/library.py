@@ -8,6 +8,7 @@ from copy import deepcopy
 from pathlib import Path
 from typing import Any, ClassVar, Final
 
+from ....harness.guards.user_code import is_stop
 from ....histories.errors import UpheldError, UsageError
 from ....histories.values import Value
 from ....impl.node import Message
@@ -150,9 +151,9 @@ class Library:
         try:
             result = getattr(self.adapter, method)(*arguments)
             return list(result) if hasattr(result, "__next__") else result  # an iterator runs the library's code later
-        except (UpheldError, MemoryError, KeyboardInterrupt):
-            raise
         except BaseException as error:  # a panic in Rust is not an Exception
+            if isinstance(error, UpheldError) or is_stop(error):
+                raise
             frames = list(traceback.walk_tb(error.__traceback__))
             frame, line = frames[-1]
             place = f"{Path(frame.f_code.co_filename).name}:{line}"
