@@ -16,7 +16,7 @@ from ..harness.modules import display_path
 from .findings import group_by_reason
 from .run_coverage import first_screen_lines
 from .summaries import format_names, render_failure, replay_command
-from .text import SIGNS, STYLES, Headed, counted, indented, plain, tally, verdict_word
+from .text import SIGNS, STYLES, Headed, Indented, StyledLine, counted, indented, plain, tally, verdict_word
 
 
 def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableType:
@@ -70,9 +70,8 @@ def _tier(tier: str, result: SuiteResult, shown: ClaimResult | None) -> Iterator
     refuted = [row for row in rows if row.verdict == "refuted"]
     for row in refuted:
         if row is shown or row.plan:
-            yield _line(
-                "refuted", f"{row.id}: {'above' if row is shown else replay_command(row)}", indent=2, is_whole=True
-            )
+            detail = "above" if row is shown else replay_command(row)
+            yield StyledLine((f"  {SIGNS['refuted']} {plain(f'{row.id}: {detail}')}", STYLES["refuted"]), is_whole=True)
     if unshrunk := [row.id for row in refuted if row is not shown and not row.plan]:
         yield _line("refuted", f"{', '.join(unshrunk)}: not shrunk; select one with --claim to see why", indent=2)
     if upheld := [row for row in rows if row.verdict == "upheld"]:
@@ -84,18 +83,15 @@ def _tier(tier: str, result: SuiteResult, shown: ClaimResult | None) -> Iterator
     yield from _not_applicable(others, has_rows=bool(rows))
 
 
-def _not_applicable(claims: Sequence[NotApplicable], *, has_rows: bool) -> Iterator[Text]:
+def _not_applicable(claims: Sequence[NotApplicable], *, has_rows: bool) -> Iterator[Indented]:
     """Yield one line for each reason. If no claim of the tier applies, all missing notes are one reason."""
     all_missing = "" if has_rows else describe_missing(kind for each in claims for kind in each.missing_notes)
     by_reason: dict[str, list[str]] = {}
     for each in claims:
         by_reason.setdefault((each.missing_notes and all_missing) or each.reason, []).append(each.id)
     for reason, names in by_reason.items():
-        yield Text(plain(f"  - {', '.join(names)}: not applicable; {reason}"))
+        yield Indented([f"- {', '.join(names)}: not applicable; {reason}"], by=2)
 
 
-def _line(verdict: str, text: str, *, indent: int = 0, is_whole: bool = False) -> Text:
-    sign = (SIGNS[verdict], STYLES[verdict])
-    return Text.assemble(
-        " " * indent, sign, f" {plain(text)}", no_wrap=is_whole or None, overflow="ignore" if is_whole else None
-    )
+def _line(verdict: str, text: str, *, indent: int = 0) -> Indented:
+    return Indented([f"{SIGNS[verdict]} {text}"], STYLES[verdict], by=indent)
