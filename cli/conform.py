@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING, Annotated
 
 from .campaigns import CampaignOptions
@@ -88,18 +88,21 @@ def conform(
     return status or status_of(result.verdict)
 
 
-def applicable_claims(claims: Sequence[Claim], registry: Registry, options: Options) -> Sequence[Claim]:
+def applicable_claims(
+    claims: Sequence[Claim], registry: Registry, options: Options, named: Collection[str]
+) -> Sequence[Claim]:
     """Return the claims that apply, and name the others, for `upheld run FILE@SUITE` and `upheld verify FILE@SUITE`.
 
     Raises:
-        UsageError: None of the claims applies.
+        UsageError: None of the claims applies, or one whose id is among `named` does not.
     """
     from ..claims.applicability import split_applicable
     from ..histories.errors import UsageError
 
     applicable, others = split_applicable(claims, registry, options)
-    if others and not applicable:
-        raise UsageError(f"{others[0].id} is not applicable; {others[0].reason}")
+    for each in others:
+        if each.id in named or not applicable:
+            raise UsageError(f"{each.id} is not applicable; {each.reason}")
     if others:
         print_error(f"not applicable: {', '.join(each.id for each in others)}", prefix="note")
     return applicable

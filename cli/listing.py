@@ -71,6 +71,8 @@ def list_entries(
     requested = modules or []
     if requested and one_of("list", what, LISTS) not in SYSTEM_LISTS:
         raise UsageError(f"`upheld list {what}` takes no further arguments, got {requested[0]!r}")
+    if requested:
+        _check_names(_without_prefixes(requested))
     rows = (_matrix if matrix else LISTS[one_of("list", what, LISTS)])(requested)
     entries = [_entry(what, row) for row in rows]
     if what != "claims" and (groups := {entry.group for entry in entries} & set(requested)):
@@ -135,9 +137,28 @@ def _systems(modules: list[str]) -> Rows:
     ]
 
 
+def _without_prefixes(names: list[str]) -> list[str]:
+    """Return the names that are not the first part of a claim id, such as `raft`."""
+    prefixes = {claim.partition(".")[0] for claim in registry_of(()).claims} if names else set()
+    return [name for name in names if name not in prefixes]
+
+
+def _check_names(names: list[str]) -> None:
+    """Raise a UsageError for a name that is neither registered nor a module."""
+    from ..claims.registry import open_registry
+    from ..harness.modules import is_module
+    from ..histories.errors import no_such
+
+    registry = open_registry(names)
+    for name in names:
+        if not (
+            registry.knows(name) or is_module(name) or any(each.startswith(f"{name}.") for each in registry.claims)
+        ):
+            raise no_such("system or module", name, registry.systems)
+
+
 def _claims(modules: list[str]) -> Rows:
-    prefixes = {name.partition(".")[0] for name in registry_of(()).claims} if modules else set()
-    registry = registry_of(name for name in modules if name not in prefixes)
+    registry = registry_of(_without_prefixes(modules))
     claims = registry.claims.values()
     requested = set(modules) & {*registry.systems, *(claim.id.partition(".")[0] for claim in claims)}
     return [

@@ -108,7 +108,7 @@ def run(
             is_guided=guide is not None and bool(one_of("--guide", guide, ("spec",))),
         )
         if split_origin(system)[1]:
-            claims = applicable_claims(claims or registry.select(), registry, settings)
+            claims = applicable_claims(claims or registry.select(), registry, settings, claim or ())
         try:
             result, status = verification.run_system(system, registry, settings, claims), None
         except verification.Interrupted as stopped:

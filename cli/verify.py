@@ -67,7 +67,7 @@ def verify(
     with output.progress("verifying") as line:
         try:
             settings = options.to_options(output, line, runs=runs)
-            claims = applicable_claims(registry.select(names or ()), registry, settings)
+            claims = applicable_claims(registry.select(names or ()), registry, settings, names or ())
             results, status = verification.verify(claims, registry, settings, variants), None
         except verification.Interrupted as stopped:
             results, status = stopped.results, Status.INTERRUPTED

@@ -132,6 +132,11 @@ def test_run_takes_an_implementation_with_its_suite(upheld):
         ("verify raft-kv single.py", "upheld conform SUITE single.py"),
         ("run chat --claim chat.causal_order --claim raft.durable", "raft.durable does not apply"),
         ("verify chat raft.refines --variant as-written", "no claim of raft.refines applies"),
+        (
+            "run single.py@raft --nodes 1 --claim raft.durable --claim raft.snapshots",
+            "raft.snapshots is not applicable",
+        ),
+        ("list systems nonsense", "no system or module 'nonsense'"),
         ("list models single.py", "takes no further arguments"),
     ],
 )
