@@ -77,7 +77,8 @@ class Rules:
     """The compiled form of a protocol, as `rules_of` returns it.
 
     Attributes:
-        initial: The initial state.
+        initial: The first initial state.
+        other_initial: The further initial states.
         actions: The actions, in definition order.
         invariants: The state predicates that must always hold, by name.
         goals: The liveness properties.
@@ -85,9 +86,11 @@ class Rules:
         unnamed: The protocol's `canonical` method, for symmetry reduction, or None.
         abstraction: The protocol that this one refines, or None.
         view: The refinement mapping to states of the abstraction, or None.
+        is_final: The protocol's `is_final` method, which is true of states in which a run may end, or None.
     """
 
     initial: Any
+    other_initial: tuple[Any, ...] = ()
     actions: tuple[Action, ...]
     invariants: Mapping[str, Callable[[Any], bool]]
     goals: tuple[Goal, ...] = ()
@@ -95,6 +98,12 @@ class Rules:
     unnamed: Callable[[Any], Any] | None = None
     abstraction: Rules | None = None
     view: Callable[[Any], Any] | None = None
+    is_final: Callable[[Any], bool] | None = None
+
+    @property
+    def initial_states(self) -> tuple[Any, ...]:
+        """All initial states."""
+        return (self.initial, *self.other_initial)
 
     def successors(self, state: Any) -> Iterator[tuple[int, Any, Any]]:
         """Yield the action index, the parameters and the next state of every step that is enabled in `state`."""
@@ -131,16 +140,19 @@ def rules_of(protocol: Any) -> Rules:
             state constraint.
     """
     name = type(protocol).__name__
-    if not callable(getattr(protocol, "initial", None)):
+    several = getattr(protocol, "initial_states", None)
+    if not callable(several or getattr(protocol, "initial", None)):
         raise UsageError(f"{name} is not a protocol: it needs a method 'initial' that returns the initial state")
     actions = _marks_of(protocol, ActionMark)
     if not actions:
         raise UsageError(f"{name} has no action; mark at least one method with @action")
-    initial, within = protocol.initial(), getattr(protocol, "within", None)
+    initial, *other_initial = in_order(set(several())) if several else [protocol.initial()]
+    within = getattr(protocol, "within", None)
     if within is not None and not within(initial):
         raise UsageError(f"the initial state of {name} violates its state constraint: 'within' returns false")
     return Rules(
         initial=initial,
+        other_initial=tuple(other_initial),
         actions=tuple(_action(protocol, each, mark) for each, mark in actions.items()),
         invariants={each: getattr(protocol, each) for each in _marks_of(protocol, InvariantMark)},
         goals=tuple(_goal(protocol, each, mark) for each, mark in _marks_of(protocol, EventuallyMark).items()),
@@ -148,6 +160,7 @@ def rules_of(protocol: Any) -> Rules:
         unnamed=canonical_of(protocol),
         abstraction=rules_of(protocol.abstraction) if hasattr(protocol, "abstraction") else None,
         view=getattr(protocol, "view", None),
+        is_final=getattr(protocol, "is_final", None),
     )
 
 

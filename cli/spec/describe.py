@@ -1,0 +1,46 @@
+"""`upheld spec list` and `upheld spec show`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ..output import Output
+from ..specifications import load_specification, parse_bounds, report_user_errors
+from ..status import Status
+from .parameters import BoundsOption, MutantOption, ProtocolArgument
+
+if TYPE_CHECKING:
+    pass
+
+
+def list_protocols(output: Output) -> Status:
+    """List the built-in protocol specifications."""
+    from ...reports.protocols import protocol_row, protocol_table
+    from ...specs.protocols.registry import PROTOCOL_MODULES, specification
+
+    rows = [protocol_row(specification(name)) for name in PROTOCOL_MODULES]
+    output.show(lambda: protocol_table(rows))
+    output.emit_json({"protocols": rows})
+    return Status.UPHELD
+
+
+def show(
+    output: Output, protocol: ProtocolArgument, *, bounds: BoundsOption = None, mutant: MutantOption = ""
+) -> Status:
+    """Describe a protocol.
+
+    Shows its bounds, actions, invariants, liveness properties and mutants, and draws the state graph if it is small.
+    """
+    from ...reports.protocols import ProtocolDescription, draw_states
+    from ...specs.protocols import rules_of
+
+    specification = load_specification(protocol)
+    with report_user_errors(specification.protocol):
+        overrides = parse_bounds(bounds or [])
+        rules = rules_of(specification.build(mutant, overrides))
+        description = ProtocolDescription(
+            specification, {**specification.bounds, **overrides}, rules, draw_states(rules)
+        )
+        output.show(lambda: description)
+    output.emit_json(description.to_json())
+    return Status.UPHELD
