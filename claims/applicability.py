@@ -27,6 +27,8 @@ PROBE_ROUNDS: Final = (range(4), range(4, 20))
 """The seeds of the runs that look for notes. They do not depend on `--seed`. Nodes that record no note at all in the
 first round are not run again."""
 
+KILLED: Final = "a run was killed during the search for notes; find the handler that hangs or ends its process"
+
 
 class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
     """A claim that was not tested.
@@ -37,6 +39,7 @@ class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
         tier: `black-box` or `white-box`.
         reason: What would enable it.
         missing_notes: The kinds of note that it needs and that no node recorded.
+        is_undecided: Whether the claim might apply, because a killed run ended the search for notes.
     """
 
     id: str
@@ -44,6 +47,7 @@ class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
     tier: str
     reason: str
     missing_notes: tuple[str, ...] = ()
+    is_undecided: bool = False
 
 
 def split_applicable(
@@ -59,7 +63,7 @@ def split_applicable(
     """
     of_suites = [claim for claim in claims if isinstance(claim, SuiteClaim)]
     run_preflight(run_groups([each for each in of_suites if not each.not_applicable], registry, options), options)
-    recorded = _recorded_kinds(
+    recorded, was_killed = _recorded_kinds(
         [each for each in of_suites if each.notes and not each.not_applicable], registry, options
     )
     others: dict[str, NotApplicable] = {}
@@ -69,10 +73,11 @@ def split_applicable(
             if claim.not_applicable or recorded is None
             else tuple(kind for kind in claim.notes if kind not in recorded)
         )
-        if reason := claim.not_applicable or describe_missing(missing):
-            others[claim.id] = NotApplicable(
-                id=claim.id, statement=claim.statement, tier=tier_of(claim), reason=reason, missing_notes=missing
-            )
+        untested = partial(NotApplicable, id=claim.id, statement=claim.statement, tier=tier_of(claim))
+        if missing and was_killed:
+            others[claim.id] = untested(reason=KILLED, is_undecided=True)
+        elif reason := claim.not_applicable or describe_missing(missing):
+            others[claim.id] = untested(reason=reason, missing_notes=missing)
     return [claim for claim in claims if claim.id not in others], list(others.values())
 
 
@@ -82,11 +87,10 @@ def describe_missing(kinds: Iterable[str]) -> str:
     return f"record the note{'s' * (len(names) > 1)} {', '.join(names)}" if names else ""
 
 
-def _recorded_kinds(claims: Sequence[SuiteClaim], registry: Registry, options: Options) -> set[str] | None:
-    """Run the groups of these claims until every note that they need has appeared, and return the kinds recorded.
+def _recorded_kinds(claims: Sequence[SuiteClaim], registry: Registry, options: Options) -> tuple[set[str] | None, bool]:
+    """Run the groups of these claims until every note that they need has appeared.
 
-    Return None if the time limit ends the search. A run that kills its worker also ends it, and the campaign reports
-    such runs.
+    Return the kinds recorded, or None if the time limit ends the search, and whether a killed run ended it.
     """
     recorded: set[str] = set()
     groups, deadline = run_groups(claims, registry, options), options.deadline(time.time())
@@ -99,19 +103,19 @@ def _recorded_kinds(claims: Sequence[SuiteClaim], registry: Registry, options: O
                         break
                     job = Job(f"looking for notes in {group.name}", partial(_kinds, group), (seed,), until=deadline)
                     if job.is_expired:
-                        return None
+                        return None, False
                     options.engine.submit(job)
                     results = list(options.engine.completed())
                     if not results:
-                        return None
+                        return None, False
                     if results[0].lost:
-                        return recorded
+                        return recorded, True
                     recorded.update(results[0].result)
             if recorded <= set(LIFECYCLE):
                 break
     finally:
         options.engine.cancel()
-    return recorded
+    return recorded, False
 
 
 def _kinds(group: RunGroup, seed: int) -> list[str]:

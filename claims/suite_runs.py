@@ -86,7 +86,7 @@ def run_suite(
     if not selected:
         raise UsageError("the options leave no claim to test")
     applicable, others = split_applicable(selected, registry, options)
-    lacks_requested = any(each.id in named or (tier and each.missing_notes) for each in others)
+    lacks_requested = any(each.is_undecided or each.id in named or (tier and each.missing_notes) for each in others)
 
     def result(rows: list[ClaimResult]) -> SuiteResult:
         source, suffix = split_origin(origin)

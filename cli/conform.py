@@ -94,14 +94,15 @@ def applicable_claims(
     """Return the claims that apply, and name the others, for `upheld run FILE@SUITE` and `upheld verify FILE@SUITE`.
 
     Raises:
-        UsageError: None of the claims applies, or one whose id is among `named` does not.
+        UsageError: None of the claims applies, or one whose id is among `named` does not, or it is unknown
+            whether one applies.
     """
     from ..claims.applicability import split_applicable
     from ..histories.errors import UsageError
 
     applicable, others = split_applicable(claims, registry, options)
     for each in others:
-        if each.id in named or not applicable:
+        if each.is_undecided or each.id in named or not applicable:
             raise UsageError(f"{each.id} is not applicable; {each.reason}")
     if others:
         print_error(f"not applicable: {', '.join(each.id for each in others)}", prefix="note")
