@@ -3,20 +3,15 @@
 from __future__ import annotations
 
 import inspect
-from textwrap import wrap
 from typing import Any, Final
 
 from ...specs.protocols.rules import Goal, Rules
 from ..verdict import Anomaly, Verdict, conclude
-from .changes import changes
 from .explore import ExplorationResult
 from .lasso import Lasso
-from .run import Behavior
+from .run import format_run
 
 CHECKER: Final = "exploration"
-
-WIDTH: Final = 76
-"""The line width of a printed run, which fits 80 columns after an indent of four."""
 
 
 def invariant_verdict(rules: Rules, explored: ExplorationResult) -> Verdict:
@@ -49,16 +44,6 @@ def liveness_verdict(goal: Goal, lasso: Lasso | None, states: int) -> Verdict:
         anomaly = Anomaly(kind=_kebab(goal.name), explanation=(head, *format_run(lasso.run)))
     method = f"searching for fair cycles in {states:,} states"
     return conclude(anomaly, checker=CHECKER, method=method, evidence={"states": states})
-
-
-def format_run(run: Behavior) -> list[str]:
-    """Return a line for each step, followed by the changes that it made."""
-    lines = []
-    for number, (step, before, after) in enumerate(zip(run.steps, run.states, run.states[1:], strict=False), 1):
-        lines += wrap(f"{number:>4}  {step}", WIDTH, subsequent_indent=" " * 8, drop_whitespace=True)
-        for change in changes(before, after):
-            lines += wrap(f"{'':10}{change}", WIDTH, subsequent_indent=" " * 12)
-    return lines
 
 
 def _invariant_anomaly(rules: Rules, explored: ExplorationResult) -> Anomaly | None:

@@ -1,0 +1,131 @@
+"""Checks of what a rule returns. Each gives the problem as a phrase that follows the rule's name, or "" if there is none."""
+
+from __future__ import annotations
+
+import dis
+import inspect
+from collections.abc import Awaitable, Callable, Iterator, Mapping
+from functools import lru_cache
+from itertools import pairwise
+from types import CodeType
+from typing import Any, Final
+
+from ...specs.protocols.values import fields_of, format_value
+from .snapshots import parts_reader
+
+__all__ = ["code_of", "describe_result", "hash_problem", "state_problem", "truth_problem"]
+
+_COMPUTED: Final = "computed"
+"""Stands for a returned value that is not a constant."""
+
+
+def truth_problem(result: Any, state: Any, rule: Callable[..., Any], *, is_invariant: bool) -> str:
+    """Return why the result of a predicate is no truth value.
+
+    Numbers and collections are truth values, because `a and b` returns them.
+    """
+    if result is None:
+        is_meant = _is_none_false(code_of(rule), is_invariant=is_invariant)
+        return "" if is_meant else "returned None; return True or False on every path"
+    if isinstance(result, Iterator):
+        return f"returned {_kind(result)}, which is always true; wrap it in all(...) or any(...)"
+    if isinstance(result, Awaitable) or inspect.isasyncgen(result):
+        return f"returned {_kind(result)}, which is always true; a rule cannot be async"
+    if inspect.isroutine(result):
+        return f"returned the function {result.__name__}, which is always true; call it"
+    if type(result) is type(state) and fields_of(result) is not None:
+        return "returned a state, which is always true; return True or False"
+    if isinstance(result, list | tuple | set | frozenset | Mapping) and result and fields_of(result) is None:
+        items = list(result.values() if isinstance(result, Mapping) else result)
+        if all(map(_is_boolean, items)):
+            return f"returned {_kind(result)} of booleans, which is true whatever they are; use all(...) or any(...)"
+        if isinstance(result, tuple) and _is_boolean(items[0]) and isinstance(items[-1], str):
+            return "returned a tuple of a boolean and a message, which is always true; return only the boolean"
+    try:
+        bool(result)
+    except (TypeError, ValueError):
+        return f"returned {_kind(result)}, which is neither true nor false; use all(...) or any(...)"
+    return ""
+
+
+def state_problem(result: Any, state: Any) -> str:
+    """Return why the result of an action in `state` is evidently not the next state."""
+    if result is None or type(result) is type(state):
+        return hash_problem(result)
+    is_record = fields_of(state) is not None
+    if isinstance(result, Iterator | Awaitable) or inspect.isroutine(result) or result is type(state):
+        kind = f"the class {result.__name__}" if isinstance(result, type) else _kind(result)
+        return f"returned {kind} instead of a state; return one next state, and make each choice a parameter"
+    is_bit = isinstance(state, int) and state in {0, 1}
+    is_empty = isinstance(result, int | tuple | frozenset | str) and not result and fields_of(result) is None
+    if (_is_boolean(result) and not is_bit) or (is_record and is_empty):
+        return f"returned {result!r} instead of a state; return the next state, or None if the action is not enabled"
+    is_collection = isinstance(result, list | tuple | set | frozenset) and fields_of(result) is None
+    if is_record and is_collection and any(type(each) is type(state) for each in result):
+        return f"returned {_kind(result)} of states; return one next state, and make each choice a parameter"
+    return hash_problem(result)
+
+
+def hash_problem(value: Any, what: str = "a state") -> str:
+    """Return which part of a returned value cannot be hashed."""
+    if _is_hashable(value):
+        return ""
+    path = ""
+    while parts_reader(type(value)) is not None:
+        record = fields_of(value)
+        parts = {f".{name}": each for name, each in (record or {}).items()}
+        if record is None and isinstance(value, tuple):
+            parts = {f"[{index}]": each for index, each in enumerate(value)}
+        name = next((name for name, each in parts.items() if not _is_hashable(each)), None)
+        if name is None:
+            break
+        path, value = path + name, parts[name]
+    culprit = f"{path.removeprefix('.') or 'it'} is {_kind(value)}"
+    advice = "build states from tuples, frozensets and Immutable classes"
+    return f"returned {what} that cannot be hashed, because {culprit}; {advice}"
+
+
+def describe_result(result: Any) -> str:
+    """Format the result of a rule, which need not be hashable."""
+    return format_value(result) if _is_hashable(result) else repr(result)
+
+
+def code_of(rule: Any) -> CodeType | None:
+    """Return the code of a function or method, looking through decorators and `partial`."""
+    rule = inspect.unwrap(rule)
+    return code_of(rule.func) if hasattr(rule, "func") else getattr(rule, "__code__", None)
+
+
+@lru_cache(maxsize=1 << 8)
+def _is_none_false(code: CodeType | None, *, is_invariant: bool) -> bool:
+    """Return whether None from this function means false, and is not a forgotten `return`.
+
+    It does if the only other result is the constant True. Except in an invariant, where a wrong guess would refute, it
+    also does if the None comes from an expression such as `state.request and ...`.
+    """
+    if code is None:
+        return False
+    results = set()
+    for before, instruction in pairwise(dis.get_instructions(code)):
+        if instruction.opname == "RETURN_CONST":
+            results.add(repr(instruction.argval))
+        elif instruction.opname == "RETURN_VALUE":
+            results.add(repr(before.argval) if before.opname == "LOAD_CONST" else _COMPUTED)
+    return results == {"True", "None"} or not (is_invariant or "None" in results)
+
+
+def _is_hashable(value: Any) -> bool:
+    try:
+        hash(value)
+    except TypeError:
+        return False
+    return True
+
+
+def _is_boolean(value: Any) -> bool:
+    return type(value).__name__ in {"bool", "bool_"}  # also NumPy's
+
+
+def _kind(value: Any) -> str:
+    name = type(value).__name__
+    return f"{'an' if name[0] in 'aeiouAEIOU' else 'a'} {name}"
