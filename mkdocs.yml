@@ -61,6 +61,7 @@ nav:
       - servers.md
       - exhaust.md
       - protocols.md
+      - liveness.md
       - logs.md
       - generate.md
       - faults.md

@@ -11,13 +11,18 @@ import networkx as nx
 from rich.console import RenderableType
 from rich.text import Text
 
-from ..checkers.exploration import build_graph, explore
+from ..checkers.exploration.graph import Graph, TooManyStates, build_graph
+from ..checkers.exploration.slips import checked, showing_run
 from ..specs.protocols import Rules, Specification
+from ..specs.protocols.values import format_value
 from .rows import Rows
 from .text import counted, indented, plain
 
 DRAWN_MAX: Final = 40
 """The most states that are drawn."""
+
+LISTED_MAX: Final = 5
+"""The most initial states that are listed."""
 
 
 def protocol_row(specification: Specification) -> dict[str, Any]:
@@ -71,7 +76,14 @@ class ProtocolDescription:
                 {"action": each.name, "fair": each.fairness, "what": summary_line(each.rule)} for each in rules.actions
             ],
             "invariants": [{"invariant": name, "what": summary_line(rule)} for name, rule in rules.invariants.items()],
-            "goals": [{"goal": goal.name, "what": summary_line(goal.holds)} for goal in rules.goals],
+            "goals": [
+                {"goal": goal.name, "formula": goal.formula, "what": summary_line(goal.holds)} for goal in rules.goals
+            ],
+            "fairness": [
+                {"fair": each.kind, "actions": list(each.actions), "per": list(each.per)} for each in rules.fairness
+            ],
+            "initial_states": len(rules.initial_states),
+            "final_states": None if rules.is_final is None else summary_line(rules.is_final),
         }
 
     def __rich_console__(self, *_: Any) -> Iterator[RenderableType]:
@@ -84,8 +96,11 @@ class ProtocolDescription:
                 "Actions",
                 [(each["action"] + _format_fairness(each["fair"]), each["what"]) for each in fields["actions"]],
             ),
+            ("Fairness", [(_format_condition(each), "") for each in fields["fairness"]]),
             ("Invariants", [(each["invariant"], each["what"]) for each in fields["invariants"]]),
-            ("Liveness properties", [(each["goal"], each["what"]) for each in fields["goals"]]),
+            ("Liveness properties", [(each["formula"], each["what"]) for each in fields["goals"]]),
+            (f"Initial states ({fields['initial_states']:,})", [(line, "") for line in self._initial_lines()]),
+            ("Final states", [] if fields["final_states"] is None else [("is_final", fields["final_states"])]),
             ("Mutants", [(name, summary_line(each)) for name, each in self.specification.broken.items()]),
         ):
             if rows:
@@ -94,27 +109,48 @@ class ProtocolDescription:
         yield Text("\nStates", style="bold")
         yield from (Text(f"    {plain(line)}", no_wrap=True, overflow="ellipsis") for line in self.states)
 
+    def _initial_lines(self) -> list[str]:
+        """Return the first few initial states, if there are several."""
+        states = self.rules.initial_states
+        more = [f"and {len(states) - LISTED_MAX:,} more"] if len(states) > LISTED_MAX else []
+        return [*map(format_value, states[:LISTED_MAX]), *more] if len(states) > 1 else []
+
 
 def draw_states(rules: Rules) -> list[str]:
-    """Draw the state graph as a tree of first discoveries, unless it has more than `DRAWN_MAX` states."""
-    explored = explore(rules, states_max=DRAWN_MAX)
-    if explored.cut_short:
+    """Draw the state graph as a forest of first discoveries, unless it has more than `DRAWN_MAX` states."""
+    try:
+        with showing_run(rules):
+            checked_rules = checked(rules)
+            states = build_graph(checked_rules, states_max=DRAWN_MAX)
+            graph = _graph(states, checked_rules)
+    except TooManyStates:
         return [f"There are more than {DRAWN_MAX} states, too many to draw. Try lower --bounds."]
-    head = f"{counted(explored.states, 'state')}; each is drawn below the state from which it was first reached."
-    return [head, *nx.generate_network_text(_graph(rules), sources=[0])]
+    head = f"{counted(len(graph), 'state')}; each is drawn below the state from which it was first reached."
+    return [head, *nx.generate_network_text(graph, sources=list(states.initial))]
 
 
 def _format_fairness(fairness: str) -> str:
     return f" ({fairness}ly fair)" if fairness else ""
 
 
-def _graph(rules: Rules) -> nx.DiGraph[int]:
-    state_graph = build_graph(rules)
+def _format_condition(condition: Mapping[str, Any]) -> str:
+    """Format a fairness condition, such as `weakly fair for each process: look or enter`."""
+    each = f"for each {' and '.join(condition['per'])}" if condition["per"] else "as a whole"
+    return f"{condition['fair']}ly fair {each}: {' or '.join(condition['actions'])}"
+
+
+def _graph(states: Graph, rules: Rules) -> nx.DiGraph[int]:
     graph: nx.DiGraph[int] = nx.DiGraph()
-    graph.add_node(0, label="0")
-    for state in range(len(state_graph.states)):
-        for successor, label in state_graph.successors(state):
+
+    def add_state(state: int, origin: object) -> None:
+        is_final = rules.is_final is not None and rules.is_final(states.states[state])
+        graph.add_node(state, label=f"{state} {origin}".rstrip() + " (final)" * is_final)
+
+    for state in states.initial:
+        add_state(state, format_value(states.states[state]) if len(states.initial) > 1 else "")
+    for state in range(len(states.states)):
+        for successor, label in states.successors(state):
             if successor not in graph:
-                graph.add_node(successor, label=f"{successor} {state_graph.steps[label]}")
+                add_state(successor, states.steps[label])
             graph.add_edge(state, successor)
     return graph

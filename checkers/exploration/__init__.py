@@ -1,10 +1,11 @@
 """An explicit-state model checker for protocols: invariants, liveness properties and refinement."""
 
 from .explore import ExplorationResult, explore
+from .goals import check_goals, liveness_verdict
 from .graph import build_graph
 from .liveness import find_lasso
 from .refinement import with_refinement_check
-from .verdicts import invariant_verdict, liveness_verdict
+from .verdicts import invariant_verdict
 
 Explored = ExplorationResult
 graph_of = build_graph
@@ -17,6 +18,7 @@ __all__ = [
     "ExplorationResult",
     "Explored",
     "build_graph",
+    "check_goals",
     "explore",
     "find_lasso",
     "graph_of",

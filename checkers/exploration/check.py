@@ -4,17 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Any
 
-from ...specs.protocols.rules import Goal, Rules
-from ..time_limit import TimeUp, time_limit
-from ..verdict import Undecided, Upheld, Verdict
+from ...specs.protocols.rules import Rules
+from ..verdict import Verdict
 from .explore import ExplorationResult, ProgressCallback, explore
-from .graph import build_graph
+from .goals import check_goals
 from .itf import to_itf
-from .liveness import find_lasso
 from .refinement import with_refinement_check
-from .verdicts import CHECKER, invariant_verdict, liveness_verdict
+from .verdicts import invariant_verdict
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -55,17 +53,15 @@ class PropertyResult:
     run: dict[str, Any] | None = None
 
 
-NOT_SAFE: Final = "liveness is checked only if there is at least one invariant and all invariants are upheld"
-
-
 def check(rules: Rules, options: CheckOptions, on_progress: ProgressCallback | None = None) -> Iterator[PropertyResult]:
     """Yield each result as soon as it is known. Liveness is checked only if the invariants hold."""
     safety = _check_invariants("invariants", rules, options, on_progress)
-    yield safety
+    if rules.invariants or not (options.liveness and rules.goals):
+        yield safety
     if options.refinement:
         yield _check_invariants("refinement", with_refinement_check(rules), options, on_progress)
-    for goal in rules.goals if options.liveness else ():
-        yield _check_liveness(goal, rules, options, is_safe=isinstance(safety.verdict, Upheld))
+    if options.liveness:
+        yield from _check_liveness(rules, options, safety.verdict)
 
 
 def _check_invariants(
@@ -84,15 +80,6 @@ def _check_invariants(
     return PropertyResult(about=about, verdict=invariant_verdict(rules, explored), run=run)
 
 
-def _check_liveness(goal: Goal, rules: Rules, options: CheckOptions, *, is_safe: bool) -> PropertyResult:
-    if not is_safe:
-        return PropertyResult(about=goal.name, verdict=Undecided(NOT_SAFE, checker=CHECKER))
-    try:
-        with time_limit(options.timeout_s):
-            graph = build_graph(rules)
-            lasso = find_lasso(rules, graph, goal)
-    except TimeUp:
-        reason = f"the liveness check timed out after {options.timeout_s:g} s"
-        return PropertyResult(about=goal.name, verdict=Undecided(reason, checker=CHECKER))
-    run = to_itf(lasso.run, about=f"{goal.name} never holds", back_to=lasso.back_to) if lasso else None
-    return PropertyResult(about=goal.name, verdict=liveness_verdict(goal, lasso, len(graph.states)), run=run)
+def _check_liveness(rules: Rules, options: CheckOptions, safety: Verdict) -> Iterator[PropertyResult]:
+    results = check_goals(rules, safety=safety, states_max=options.states_max, timeout_s=options.timeout_s)
+    return (PropertyResult(about=each.name, verdict=each.verdict, run=each.run) for each in results)

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Hashable, Iterable
 from dataclasses import dataclass
 from typing import Any
 
 from ...specs.protocols.rules import Goal, Rules, SpecStep
+from .fair_cycles import fair_sets_of
 from .run import Behavior, is_a_run
 
 
@@ -22,34 +23,33 @@ class Lasso:
         """The states that recur forever."""
         return self.run.states[self.back_to :]
 
-    @property
-    def recurring_steps(self) -> set[SpecStep]:
-        """The steps that recur forever."""
-        return set(self.run.steps[self.back_to :])
-
 
 def is_counterexample(rules: Rules, lasso: Lasso, goal: Goal) -> bool:
     """Verify against the protocol, step by step, that `lasso` is a fair run that violates `goal`."""
+    is_closed = lasso.run.states[-1] == lasso.run.states[lasso.back_to]
+    return is_closed and first_unmet(lasso, goal) is not None and is_a_run(rules, lasso.run) and is_fair(rules, lasso)
+
+
+def first_unmet(lasso: Lasso, goal: Goal) -> int | None:
+    """Return the index of the first state that starts an obligation which the run never meets, or None."""
     states = lasso.run.states
-    last_satisfied = max((number for number, state in enumerate(states) if goal.holds(state)), default=-1)
-    violates_goal = last_satisfied < lasso.back_to and any(goal.after(state) for state in states[last_satisfied + 1 :])
-    return (
-        violates_goal and is_a_run(rules, lasso.run) and states[-1] == states[lasso.back_to] and is_fair(rules, lasso)
-    )
+    satisfied = [number for number, state in enumerate(states) if goal.holds(state)]
+    if goal.kind == "eventually_once":
+        return None if satisfied else 0
+    if goal.kind == "eventually_always":
+        first = 0 if not all(map(goal.holds, lasso.cycle)) else len(states)
+    else:
+        first = satisfied[-1] + 1 if satisfied else 0
+        first = first if first <= lasso.back_to else len(states)
+    return next((number for number in range(first, len(states)) if goal.after(states[number])), None)
 
 
 def is_fair(rules: Rules, lasso: Lasso) -> bool:
-    """Return whether the cycle takes every fair step that is enabled continuously (weak) or repeatedly (strong)."""
-    enabled = [{step for step, after in rules.steps(state) if after != state} for state in lasso.cycle]
-    return all(
-        step in lasso.recurring_steps
-        for action in rules.actions
-        if action.fairness
-        for step in _enabled_in(all if action.fairness == "weak" else any, enabled)
-        if step.action == action.name
-    )
+    """Return whether the cycle takes every fair set of steps that is enabled continuously (weak) or repeatedly (strong)."""
 
+    def sets_of(steps: Iterable[SpecStep]) -> set[tuple[str, Hashable]]:
+        return {each for step in steps for each in fair_sets_of(rules, step)}
 
-def _enabled_in(quantifier: Callable[[Iterable[bool]], bool], enabled: list[set[SpecStep]]) -> set[SpecStep]:
-    """Return the steps that are enabled in all, or in any, of the states."""
-    return {step for step in set().union(*enabled) if quantifier(step in steps for steps in enabled)}
+    enabled = [sets_of(step for step, after in rules.steps(state) if after != state) for state in lasso.cycle]
+    untaken = set.union(*enabled) - sets_of(lasso.run.steps[lasso.back_to :])
+    return not any(each[0] == "strong" for each in untaken) and untaken.isdisjoint(set.intersection(*enabled))

@@ -1,163 +1,146 @@
-"""Liveness checking under weak and strong fairness, by a search for fair cycles.
+"""The search for a fair run that violates a liveness property.
 
-Source: Emerson and Lei, "Modalities for Model Checking" (1987).
+A state is *pending* if a run can reach it with an obligation that is still open. For `eventually` and `eventually_once`,
+an obligation is open until the goal holds, so a counterexample is a fair cycle of pending states. For
+`eventually_always` it never closes, and a counterexample is a fair cycle of pending states in one of which the goal is
+false.
 
-A run that violates a liveness property eventually stays within one strongly connected component of the states in which
-the goal is false. A component has a fair run if each weakly fair step is taken in it or disabled somewhere in it, and
-each strongly fair step is taken in it or disabled everywhere. If a strongly fair step is enabled but never taken, the
-states that enable it are removed and the remainder is examined again.
+As in TLC, a step that leaves the bounds counts as enabled, but no cycle takes it. The absence of a counterexample
+therefore says nothing about runs that leave the bounds with an open obligation. `GoalSearch.escape` finds such a run.
 
 Precondition: the whole state graph fits in memory.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Container, Iterable, Iterator
-from dataclasses import dataclass
+from collections.abc import Callable, Container, Iterator
+from functools import cached_property
+from inspect import unwrap
 from itertools import chain
-from typing import TypeAlias
+from typing import Any
 
+from ...specs.protocols.properties import always
 from ...specs.protocols.rules import Goal, Rules
-from .components import components
-from .graph import Graph
+from .fair_cycles import FairCycles
+from .graph import Exit, Graph
 from .lasso import Lasso
+from .paths import Path, path_to, reachable, shortest_path
+from .returns import truth_problem
 from .run import Behavior
-
-_Parents: TypeAlias = dict[int, tuple[int, int] | None]
+from .slips import PASSED_ON, format_raised, location_of, rule_error
 
 
 def find_lasso(rules: Rules, graph: Graph, goal: Goal) -> Lasso | None:
     """Return a fair run that violates the liveness property `goal`, or None if there is none within the bounds."""
-    return _Search(rules, graph, goal).lasso()
+    return GoalSearch(FairCycles(rules, graph), goal).lasso()
 
 
-@dataclass(frozen=True)
-class _Path:
-    """A path in the graph, as state indices and step labels."""
+class GoalSearch:
+    """The analysis of one liveness property.
 
-    states: tuple[int, ...]
-    labels: tuple[int, ...] = ()
+    Attributes:
+        unsatisfied: The states in which the goal is false.
+        triggered: The states that start an obligation, in order. It may be met in the same state.
+        pending: The states that a run can reach with an open obligation.
 
-    @property
-    def end(self) -> int:
-        return self.states[-1]
+    Raises:
+        UsageError: The goal or its trigger raises an exception or returns no truth value.
+    """
 
-    def __add__(self, other: _Path) -> _Path:
-        return _Path(self.states + other.states[1:], self.labels + other.labels)
-
-
-class _Search:
-    """The search for a counterexample to one liveness property."""
-
-    def __init__(self, rules: Rules, graph: Graph, goal: Goal) -> None:
-        fairness = {action.name: action.fairness for action in rules.actions}
-        self.graph, self.goal = graph, goal
-        self.weak = {label for label, step in enumerate(graph.steps) if fairness[step.action] == "weak"}
-        self.strong = {label for label, step in enumerate(graph.steps) if fairness[step.action] == "strong"}
+    def __init__(self, cycles: FairCycles, goal: Goal) -> None:
+        self._cycles, self._graph, self._goal = cycles, cycles.graph, goal
+        self._all = range(len(self._graph.states))
+        self.unsatisfied = {each for each in self._all if not self._holds(each)}
+        self.triggered = list(self._graph.initial if goal.kind == "eventually_once" else self._all)
+        if goal.after is not always:
+            name = f"the trigger {goal.trigger or 'after'} of the liveness property {goal.name}"
+            self.triggered = [each for each in self.triggered if self._evaluate(name, goal.after, each)]
+        self._open: Container[int] = self._all if goal.kind == "eventually_always" else self.unsatisfied
+        self._sources = [each for each in self.triggered if each in self._open]
+        self.pending = reachable(self._graph, self._sources, self._open)
 
     def lasso(self) -> Lasso | None:
-        states = self.graph.states
-        unsatisfied = {number for number, state in enumerate(states) if not self.goal.holds(state)}
-        triggered = [number for number in sorted(unsatisfied) if self.goal.after(states[number])]
+        """Return a fair run within the bounds that violates the property, or None."""
+        if self.pending.isdisjoint(self.unsatisfied):
+            return None
         component_of = {
-            state: members
-            for members in self._fair_components(self._search(triggered, unsatisfied, _never))
-            for state in members
+            state: members for members in self._cycles.components(self.pending) for state in members & self.unsatisfied
         }
         if not component_of:
             return None
-        to_component = self._shortest_path(triggered, unsatisfied, component_of.__contains__)
-        path = self._shortest_path([0], range(len(states)), to_component.states[0].__eq__) + to_component
-        return Lasso(self._to_behavior(path + self._cycle(path.end, component_of[path.end])), back_to=len(path.labels))
+        path = self._pending_path(component_of.__contains__)
+        back_to = len(path.labels)
+        path.extend(self._cycles.cycle(path.end, component_of[path.end]))
+        return Lasso(path.to_behavior(self._graph), back_to)
 
-    def _to_behavior(self, path: _Path) -> Behavior:
-        steps, states = self.graph.steps, self.graph.states
-        return Behavior(tuple(states[each] for each in path.states), tuple(steps[each] for each in path.labels))
+    def escape(self) -> Behavior | None:
+        """Return a run whose last step leaves the bounds while the outcome of the property is open, or None."""
+        exits = {each.source: each for each in reversed(list(self._escapes()))}
+        if not exits:
+            return None
+        if self.pending.isdisjoint(exits):
+            return self._run_to(next(reversed(exits.values())))
+        path = self._pending_path(exits.__contains__)
+        last = exits[path.end]
+        return path.to_behavior(self._graph).then(self._graph.steps[last.label], last.state)
 
-    def _fair_components(self, part: Collection[int]) -> Iterator[set[int]]:
-        """Yield the strongly connected sets of states that contain a fair cycle."""
-        parts = [part]
-        while parts:
-            for component in components(self.graph, parts.pop()):
-                members = set(component)
-                taken = {
-                    label
-                    for state in component
-                    for successor, label in self.graph.successors(state)
-                    if successor in members
-                }
-                if self.weak.intersection(*map(self.graph.enabled_labels, component)) - taken:
-                    continue
-                starved = self.strong.intersection(chain(*map(self.graph.enabled_labels, component))) - taken
-                if not starved:
-                    yield members
-                else:
-                    parts.append([state for state in component if starved.isdisjoint(self.graph.enabled_labels(state))])
+    def _escapes(self) -> Iterator[Exit]:
+        goal = self._goal
+        must_recur = goal.kind == "eventually" and unwrap(goal.after) is always
+        for each in self._graph.exits:
+            if each.source in self.pending:
+                if (goal.kind == "eventually_always" and each.source in self._unsettled) or not self._holds(each):
+                    yield each
+            elif must_recur and each.source not in self._can_stay and not self._holds(each):
+                yield each
 
-    def _cycle(self, start: int, members: set[int]) -> _Path:
-        """Return a fair cycle through `start`."""
-        path = _Path((start,))
-        for label in sorted(self.weak | self.strong):
-            path += self._fair_extension(path, label, members)
-        return path + self._shortest_path([path.end], members, start.__eq__)
+    @cached_property
+    def _unsettled(self) -> set[int]:
+        """The pending states in which the goal is false, or can have become false again after it was true."""
+        satisfied = self.pending - self.unsatisfied
+        lapses = {after for each in satisfied for after, _ in self._graph.successors(each) if after in self.unsatisfied}
+        return self.unsatisfied | reachable(self._graph, lapses, self._all)
 
-    def _fair_extension(self, path: _Path, label: int, members: set[int]) -> _Path:
-        """Return the extension that makes `path` fair to the step `label`.
+    @cached_property
+    def _can_stay(self) -> set[int]:
+        """The states from which some fair run stays within the bounds."""
+        predecessors: list[list[int]] = [[] for _ in self._all]
+        for state in self._all:
+            for successor, _ in self._graph.successors(state):
+                predecessors[successor].append(state)
+        waiting = list(chain.from_iterable(self._cycles.components(self._all)))
+        reached = set(waiting)
+        while waiting:
+            new = set(predecessors[waiting.pop()]) - reached
+            reached |= new
+            waiting += new
+        return reached
 
-        The extension takes the step or, under weak fairness, reaches a state in which the step is disabled.
-        """
+    def _pending_path(self, is_end: Callable[[int], bool]) -> Path:
+        """Return a short path from an initial state that reaches a state satisfying `is_end` with an open obligation."""
+        suffix = shortest_path(self._graph, self._sources, self._open, is_end)
+        path = path_to(self._graph, suffix.states[0])
+        path.extend(suffix)
+        return path
 
-        def is_disabled(state: int) -> bool:
-            return label in self.weak and label not in self.graph.enabled_labels(state)
+    def _holds(self, where: int | Exit) -> bool:
+        return self._evaluate(f"the liveness property {self._goal.name}", self._goal.holds, where)
 
-        def target_of(state: int) -> int | None:
-            return next(
-                (
-                    successor
-                    for successor, edge_label in self.graph.successors(state)
-                    if edge_label == label and successor in members
-                ),
-                None,
-            )
+    def _evaluate(self, name: str, rule: Callable[[Any], Any], where: int | Exit) -> bool:
+        """Evaluate a user's predicate in the state with this index, or in the state after this exit."""
+        state = self._graph.states[where] if isinstance(where, int) else where.state
+        try:
+            result = rule(state)
+        except PASSED_ON:
+            raise
+        except (Exception, SystemExit) as error:
+            location = location_of(rule, error)
+            raise rule_error(name, format_raised(error), self._run_to(where), location=location) from error
+        if type(result) is not bool and (problem := truth_problem(result, state, rule, is_invariant=False)):
+            raise rule_error(name, problem, self._run_to(where), location=location_of(rule))
+        return bool(result)
 
-        empty = _Path((path.end,))
-        if label in path.labels or any(map(is_disabled, path.states)):
-            return empty
-        if not any(is_disabled(state) or target_of(state) is not None for state in members):
-            return empty  # the step is strongly fair and never enabled
-        extension = self._shortest_path(
-            [path.end], members, lambda state: is_disabled(state) or target_of(state) is not None
-        )
-        successor = target_of(extension.end)
-        return (
-            extension
-            if is_disabled(extension.end) or successor is None
-            else extension + _Path((extension.end, successor), (label,))
-        )
-
-    def _shortest_path(self, sources: Iterable[int], part: Container[int], is_end: Callable[[int], bool]) -> _Path:
-        """Return a shortest path within `part` from one of `sources` to a state that satisfies `is_end`."""
-        parents = self._search(sources, part, is_end)
-        states, labels = [next(reversed(parents))], list[int]()
-        while (parent := parents[states[-1]]) is not None:
-            states.append(parent[0])
-            labels.append(parent[1])
-        return _Path(tuple(reversed(states)), tuple(reversed(labels)))
-
-    def _search(self, sources: Iterable[int], part: Container[int], is_end: Callable[[int], bool]) -> _Parents:
-        """Search breadth first, and return each state's predecessor and step. If an end is found, it is the last key."""
-        parents: _Parents = dict.fromkeys(sources)
-        reached = list(parents)
-        for state in reached:  # the list grows during iteration
-            if is_end(state):
-                parents[state] = parents.pop(state)
-                return parents
-            for successor, label in self.graph.successors(state):
-                if successor in part and successor not in parents:
-                    parents[successor] = (state, label)
-                    reached.append(successor)
-        return parents
-
-
-def _never(_state: int) -> bool:
-    return False
+    def _run_to(self, where: int | Exit) -> Behavior:
+        if isinstance(where, int):
+            return path_to(self._graph, where).to_behavior(self._graph)
+        return self._run_to(where.source).then(self._graph.steps[where.label], where.state)

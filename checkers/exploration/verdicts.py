@@ -5,10 +5,9 @@ from __future__ import annotations
 import inspect
 from typing import Any, Final
 
-from ...specs.protocols.rules import Goal, Rules
+from ...specs.protocols.rules import Rules
 from ..verdict import Anomaly, Verdict, conclude
 from .explore import ExplorationResult
-from .lasso import Lasso
 from .run import format_run
 
 CHECKER: Final = "exploration"
@@ -31,19 +30,6 @@ def invariant_verdict(rules: Rules, explored: ExplorationResult) -> Verdict:
         evidence=evidence,
         notes=tuple(f"{name} was never enabled" for name in explored.never_fired),
     )
-
-
-def liveness_verdict(goal: Goal, lasso: Lasso | None, states: int) -> Verdict:
-    """Return the verdict on the liveness property `goal`, given the result of `find_lasso` and the number of states."""
-    anomaly = None
-    if lasso is not None:
-        steps, cycle = lasso.back_to, len(lasso.run.steps) - lasso.back_to
-        then = f"the run repeats the last {_count_steps(cycle)} forever" if cycle else "the run stutters forever"
-        when = f"After {_count_steps(steps)}" if steps else "From the initial state"
-        head = f"A fair run violates the liveness property: {_describe(goal.name, goal.holds)} {when} {then}."
-        anomaly = Anomaly(kind=_kebab(goal.name), explanation=(head, *format_run(lasso.run)))
-    method = f"searching for fair cycles in {states:,} states"
-    return conclude(anomaly, checker=CHECKER, method=method, evidence={"states": states})
 
 
 def _invariant_anomaly(rules: Rules, explored: ExplorationResult) -> Anomaly | None:

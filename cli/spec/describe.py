@@ -2,15 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from ..output import Output
 from ..specifications import load_specification, parse_bounds, report_user_errors
 from ..status import Status
 from .parameters import BoundsOption, MutantOption, ProtocolArgument
-
-if TYPE_CHECKING:
-    pass
 
 
 def list_protocols(output: Output) -> Status:
@@ -29,7 +24,8 @@ def show(
 ) -> Status:
     """Describe a protocol.
 
-    Shows its bounds, actions, invariants, liveness properties and mutants, and draws the state graph if it is small.
+    Shows its bounds, actions, fairness, properties, initial and final states and mutants, and draws the state graph if
+    it is small.
     """
     from ...reports.protocols import ProtocolDescription, draw_states
     from ...specs.protocols import rules_of

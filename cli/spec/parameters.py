@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 from ..parameters import Argument, Option
-
-if TYPE_CHECKING:
-    pass
 
 
 def protocols(incomplete: str) -> list[str]:

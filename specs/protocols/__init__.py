@@ -1,6 +1,17 @@
 """Protocol specifications as transition systems: actions, invariants and liveness properties."""
 
-from .protocol import Immutable, action, eventually, invariant, put, replace
+from .protocol import (
+    Immutable,
+    action,
+    eventually,
+    eventually_always,
+    eventually_once,
+    invariant,
+    put,
+    replace,
+    strong_fairness,
+    weak_fairness,
+)
 from .rules import Rules, SpecStep, rules_of, step
 from .specification import Specification
 
@@ -11,9 +22,13 @@ __all__ = [
     "Specification",
     "action",
     "eventually",
+    "eventually_always",
+    "eventually_once",
     "invariant",
     "put",
     "replace",
     "rules_of",
     "step",
+    "strong_fairness",
+    "weak_fairness",
 ]

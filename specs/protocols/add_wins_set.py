@@ -121,4 +121,5 @@ SPEC: Final = Specification(
     name="add-wins-set",
     protocol=AddWinsSet,
     broken={"forgets-removed": ForgetsRemoved, "removes-unseen": RemovesUnseen},
+    minimums={"replicas": 1, "adds": 1},
 )

@@ -69,4 +69,5 @@ SPEC: Final = Specification(
     name="atomic-commit",
     protocol=AtomicCommit,
     broken={"commits-unprepared": CommitsUnprepared, "aborts-late": AbortsLate},
+    minimums={"managers": 1},
 )

@@ -114,4 +114,5 @@ SPEC: Final = Specification(
     name="causal-broadcast",
     protocol=CausalBroadcast,
     broken={"in-order-of-senders": InOrderOfSenders, "as-they-come": AsTheyCome},
+    minimums={"processes": 1, "messages": 1},
 )

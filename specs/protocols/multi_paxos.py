@@ -143,4 +143,5 @@ SPEC: Final = Specification(
     name="multi-paxos",
     protocol=PaxosLog,
     broken={"proposes-anything": ProposesAnything, "decides-unasked": DecidesUnasked},
+    minimums={"nodes": 1, "ballots": 1, "slots": 1},
 )

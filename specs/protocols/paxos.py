@@ -141,4 +141,5 @@ SPEC: Final = Specification(
     name="paxos",
     protocol=Paxos,
     broken={"forgets-promises": ForgetsPromises, "ignores-votes": IgnoresVotes},
+    minimums={"acceptors": 1, "values": 1, "ballots": 1},
 )

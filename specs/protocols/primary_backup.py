@@ -108,4 +108,5 @@ SPEC: Final = Specification(
     name="primary-backup",
     protocol=PrimaryBackup,
     broken={"answers-early": AnswersEarly, "hears-the-dead": HearsTheDead},
+    minimums={"replicas": 1},
 )

@@ -140,4 +140,5 @@ SPEC: Final = Specification(
     name="quorum-register",
     protocol=QuorumRegister,
     broken={"answers-early": AnswersEarly, "asks-too-few": AsksTooFew},
+    minimums={"replicas": 1},
 )

@@ -121,5 +121,8 @@ class LogNotOnDisk(Raft):
 
 
 SPEC: Final = Specification(
-    name="raft", protocol=Raft, broken={"ignores-logs": IgnoresLogs, "log-not-on-disk": LogNotOnDisk}
+    name="raft",
+    protocol=Raft,
+    broken={"ignores-logs": IgnoresLogs, "log-not-on-disk": LogNotOnDisk},
+    minimums={"nodes": 1, "terms": 1},
 )

@@ -138,4 +138,5 @@ SPEC: Final = Specification(
     name="raft-election",
     protocol=Election,
     broken={"vote-not-on-disk": VoteNotOnDisk, "counts-old-votes": CountsOldVotes},
+    minimums={"nodes": 1, "terms": 1},
 )

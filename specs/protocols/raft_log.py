@@ -97,5 +97,8 @@ class DeletesWhatAgrees(RaftLog):
 
 
 SPEC: Final = Specification(
-    name="raft-log", protocol=RaftLog, broken={"votes-for-all": VotesForAll, "deletes-what-agrees": DeletesWhatAgrees}
+    name="raft-log",
+    protocol=RaftLog,
+    broken={"votes-for-all": VotesForAll, "deletes-what-agrees": DeletesWhatAgrees},
+    minimums={"nodes": 1, "founders": 1, "terms": 1},
 )

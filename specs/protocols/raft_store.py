@@ -122,5 +122,8 @@ class ExecutesRepeats(RaftStore):
 
 
 SPEC: Final = Specification(
-    name="raft-store", protocol=RaftStore, broken={"reads-too-soon": ReadsTooSoon, "executes-repeats": ExecutesRepeats}
+    name="raft-store",
+    protocol=RaftStore,
+    broken={"reads-too-soon": ReadsTooSoon, "executes-repeats": ExecutesRepeats},
+    minimums={"nodes": 1, "terms": 1},
 )

@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import cached_property, lru_cache, partial
+from functools import cached_property
 from itertools import product
-from types import MethodType
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
-from ...histories.errors import UsageError, no_such
+from ...histories.errors import UsageError
 from ..renamed import member_name
-from .protocol import MARK, ActionMark, EventuallyMark, Fairness, InvariantMark
-from .values import format_value, in_order
+from .fairness import FairnessCondition, fairness_conditions
+from .initial import initial_method, initial_states_of
+from .marks import Fairness, Mark, mark_of, marks_of
+from .methods import action_method, domains_of, optional_method, ordered_choices
+from .properties import Goal, goals_of, invariants_of
+from .values import format_value
 
-M = TypeVar("M")
+__all__ = ["Action", "Goal", "Rules", "SpecStep", "canonical_of", "rules_of", "step"]
 
 
 class SpecStep(NamedTuple):
@@ -41,7 +43,7 @@ class Action:
         name: The name of the method.
         rule: A function of a state and the parameters that returns the next state, or None if the step is not enabled.
         domains: The domain of each parameter: a collection, or a function that computes one from the state.
-        fairness: "weak", "strong", or "" for none.
+        fairness: The fairness of each choice: "weak", "strong", or "" for none.
     """
 
     name: str
@@ -56,7 +58,7 @@ class Action:
 
     def choices(self, state: Any) -> Sequence[Any]:
         """Return the choices of parameters in `state`, in an order that is the same in every process."""
-        domains = [in_order(domain(state)) if callable(domain) else domain for domain in self.domains]
+        domains = [ordered_choices(domain, state) if callable(domain) else domain for domain in self.domains]
         return tuple(domains[0] if len(domains) == 1 else product(*domains))
 
     def with_choice(self, chosen: Any) -> SpecStep:
@@ -64,24 +66,17 @@ class Action:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Goal:
-    """A liveness property: whenever `after` is true, `holds` is true then or later."""
-
-    name: str
-    after: Callable[[Any], bool]
-    holds: Callable[[Any], bool]
-
-
-@dataclass(frozen=True, kw_only=True)
 class Rules:
     """The compiled form of a protocol, as `rules_of` returns it.
 
     Attributes:
-        initial: The first initial state.
-        other_initial: The further initial states.
+        initial: The first initial state, which satisfies the state constraint.
+        other_initial: The further initial states. Those that violate the state constraint come last.
         actions: The actions, in definition order.
-        invariants: The state predicates that must always hold, by name.
-        goals: The liveness properties.
+        invariants: The state predicates that must always hold, by name. A property with parameters has one entry for
+            each choice, such as `is_safe(0)`.
+        goals: The liveness properties, also one for each choice.
+        fairness: The fairness conditions on sets of steps. They apply in addition to the fairness of each action.
         within: The state constraint, or None. States for which it is false are not expanded.
         unnamed: The protocol's `canonical` method, for symmetry reduction, or None.
         abstraction: The protocol that this one refines, or None.
@@ -94,15 +89,16 @@ class Rules:
     actions: tuple[Action, ...]
     invariants: Mapping[str, Callable[[Any], bool]]
     goals: tuple[Goal, ...] = ()
+    fairness: tuple[FairnessCondition, ...] = ()
     within: Callable[[Any], bool] | None = None
     unnamed: Callable[[Any], Any] | None = None
     abstraction: Rules | None = None
     view: Callable[[Any], Any] | None = None
     is_final: Callable[[Any], bool] | None = None
 
-    @property
+    @cached_property
     def initial_states(self) -> tuple[Any, ...]:
-        """All initial states."""
+        """All distinct initial states, including those that violate the state constraint."""
         return (self.initial, *self.other_initial)
 
     def successors(self, state: Any) -> Iterator[tuple[int, Any, Any]]:
@@ -136,31 +132,33 @@ def rules_of(protocol: Any) -> Rules:
     """Compile a protocol instance to `Rules`.
 
     Raises:
-        UsageError: The object is not a protocol, an action names an unknown domain, or the initial state violates the
-            state constraint.
+        UsageError: The object is not a protocol, or one of its rules, domains or initial states is malformed.
     """
+    if isinstance(protocol, type):
+        raise UsageError(f"expected an instance of a protocol, got the class; write {protocol.__name__}()")
     name = type(protocol).__name__
-    several = getattr(protocol, "initial_states", None)
-    if not callable(several or getattr(protocol, "initial", None)):
-        raise UsageError(f"{name} is not a protocol: it needs a method 'initial' that returns the initial state")
-    actions = _marks_of(protocol, ActionMark)
+    marks = marks_of(type(protocol))  # type: ignore[arg-type]  # classes can be hashed
+    source = initial_method(protocol, marks.rules)
+    for attribute, value in getattr(protocol, "__dict__", {}).items():
+        if callable(value) and mark_of(value) and not hasattr(value, "__self__") and attribute not in marks.rules:
+            raise UsageError(f"{name}.{attribute} is marked as a rule, but is set on the instance; make it a method")
+    actions = tuple(_action(protocol, each, mark) for each, mark in marks.rules.items() if mark.decorator == "action")
     if not actions:
         raise UsageError(f"{name} has no action; mark at least one method with @action")
-    initial, *other_initial = in_order(set(several())) if several else [protocol.initial()]
-    within = getattr(protocol, "within", None)
-    if within is not None and not within(initial):
-        raise UsageError(f"the initial state of {name} violates its state constraint: 'within' returns false")
+    within = optional_method(protocol, "within")
+    initial, *other_initial = initial_states_of(protocol, source, within)
     return Rules(
         initial=initial,
         other_initial=tuple(other_initial),
-        actions=tuple(_action(protocol, each, mark) for each, mark in actions.items()),
-        invariants={each: getattr(protocol, each) for each in _marks_of(protocol, InvariantMark)},
-        goals=tuple(_goal(protocol, each, mark) for each, mark in _marks_of(protocol, EventuallyMark).items()),
+        actions=actions,
+        invariants=invariants_of(protocol, marks.rules),
+        goals=goals_of(protocol, marks.rules),
+        fairness=fairness_conditions(protocol, marks),
         within=within,
         unnamed=canonical_of(protocol),
         abstraction=rules_of(protocol.abstraction) if hasattr(protocol, "abstraction") else None,
         view=getattr(protocol, "view", None),
-        is_final=getattr(protocol, "is_final", None),
+        is_final=optional_method(protocol, "is_final"),
     )
 
 
@@ -169,61 +167,6 @@ def canonical_of(protocol: Any) -> Callable[[Any], Any] | None:
     return getattr(protocol, member_name(protocol, "canonical", "unnamed"), None)
 
 
-def _marks_of(protocol: Any, kind: type[M]) -> dict[str, M]:
-    """Return the marks of this kind by method name. An overriding method inherits the mark."""
-    return _marks_of_class(type(protocol), kind)  # type: ignore[arg-type]  # classes can be hashed
-
-
-@lru_cache(maxsize=1 << 8)
-def _marks_of_class(protocol: type, kind: type[M]) -> dict[str, M]:
-    """Cache the marks per class, because a log may have thousands of runs, each with its own protocol instance."""
-    marks: dict[str, M] = {}
-    for base in reversed(protocol.__mro__):
-        for name, member in vars(base).items():
-            mark = getattr(member, "__dict__", {}).get(MARK)
-            if isinstance(mark, kind):
-                marks[name] = mark
-    return marks
-
-
-def _action(protocol: Any, name: str, mark: ActionMark) -> Action:
-    rule = getattr(protocol, name)
-    where = f"{type(protocol).__name__}.{name}"
-    implicit = 2 if isinstance(rule, MethodType) else 1  # `self`, if it is a method, and the state
-    count = _parameter_count(getattr(rule, "__func__", rule)) - implicit
-    if count != len(mark.choices):
-        raise UsageError(f"{where} takes {count} parameters after the state, and @action names {len(mark.choices)}")
-    domains = tuple(_domain(protocol, each, where) for each in mark.choices)
-    return Action(name=name, rule=rule, domains=domains, fairness=mark.fairness)
-
-
-@lru_cache(maxsize=1 << 10)
-def _parameter_count(rule: Callable[..., Any]) -> int:
-    return len(inspect.signature(rule).parameters)
-
-
-def _domain(protocol: Any, name: str | type, where: str) -> Any:
-    if isinstance(name, type):
-        return partial(_messages, name)
-    if not hasattr(protocol, name):
-        attributes = [each for each in dir(protocol) if not each.startswith("_")]
-        raise no_such("choice", name, attributes, of=where)
-    domain = getattr(protocol, name)
-    return domain if callable(domain) else tuple(domain)
-
-
-def _messages(kind: type, state: Any) -> list[Any]:
-    return [message for message in state.messages if isinstance(message, kind)]
-
-
-def _goal(protocol: Any, name: str, mark: EventuallyMark) -> Goal:
-    if mark.after and not callable(getattr(protocol, mark.after, None)):
-        raise UsageError(
-            f"{type(protocol).__name__}.{name} has after={mark.after!r}, which is not a method of the protocol"
-        )
-    after = getattr(protocol, mark.after) if mark.after else _always
-    return Goal(name=name, after=after, holds=getattr(protocol, name))
-
-
-def _always(_state: Any) -> bool:
-    return True
+def _action(protocol: Any, name: str, mark: Mark) -> Action:
+    rule = action_method(protocol, name, mark)
+    return Action(name=name, rule=rule, domains=domains_of(protocol, name, mark), fairness=mark.fairness)

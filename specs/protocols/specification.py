@@ -19,16 +19,29 @@ class Specification:
         protocol: The protocol class. Its constructor's parameters are the bounds, and each needs an integer default.
         broken: The mutants by name: subclasses with one changed rule, each of which violates an invariant or
             refinement.
+        minimums: The least value of each bound for which zero is meaningless.
 
     Raises:
-        UsageError: A bound has no integer default.
+        UsageError: The protocol or a mutant is not a class, or a bound has no integer default.
     """
 
     name: str
     protocol: type[Any]
     broken: Mapping[str, type[Any]] = field(default_factory=dict)
+    minimums: Mapping[str, int] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
+        if not isinstance(self.broken, Mapping):
+            raise UsageError(f'broken= of {self.name} must map names to classes, such as {{"no-lock": NoLock}}')
+        for each in (self.protocol, *self.broken.values()):
+            if not callable(each):
+                raise UsageError(
+                    f"{self.name} needs the class of a protocol, not an instance; write {type(each).__name__} "
+                    "without parentheses"
+                )
+        for name in self.minimums:
+            if name not in self.bounds:
+                raise no_such("bound", name, self.bounds, of=self.name)
         for name, bound in self.bounds.items():
             if type(bound) is not int:
                 raise UsageError(f"the bound {name} of {self.name} needs an integer default")
@@ -42,15 +55,15 @@ class Specification:
         """Instantiate the protocol, or its mutant `variant`, with `bounds` overriding the defaults.
 
         Raises:
-            UsageError: The mutant or a bound is unknown, or a bound is less than 1.
+            UsageError: The mutant or a bound is unknown, or a bound is below its minimum.
         """
         if variant and variant not in self.broken:
             raise no_such("mutant", variant, self.broken, of=self.name)
         for name, bound in (bounds or {}).items():
             if name not in self.bounds:
                 raise no_such("bound", name, self.bounds, of=self.name)
-            if bound < 1:
-                raise UsageError(f"{self.name} with {name}={bound}: a bound must be at least 1")
+            if bound < (minimum := self.minimums.get(name, 0)):
+                raise UsageError(f"{self.name} with {name}={bound}: this bound must be at least {minimum}")
         return (self.broken[variant] if variant else self.protocol)(**(bounds or {}))
 
     def built(self, variant: str = "", bounds: Mapping[str, int] | None = None) -> Any:

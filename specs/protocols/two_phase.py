@@ -142,5 +142,8 @@ class AbortsAlone(TwoPhase):
 
 
 SPEC: Final = Specification(
-    name="two-phase", protocol=TwoPhase, broken={"commits-early": CommitsEarly, "aborts-alone": AbortsAlone}
+    name="two-phase",
+    protocol=TwoPhase,
+    broken={"commits-early": CommitsEarly, "aborts-alone": AbortsAlone},
+    minimums={"managers": 1},
 )

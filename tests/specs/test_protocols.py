@@ -78,7 +78,7 @@ def test_a_bound_or_variant_that_is_unknown_is_refused_with_those_that_there_are
         found.build(bounds={"mangers": 3})
     with pytest.raises(UsageError, match="has no mutant 'slow'; it has commits-early, aborts-alone"):
         found.build("slow")
-    with pytest.raises(UsageError, match="managers=0: a bound must be at least 1"):
+    with pytest.raises(UsageError, match="managers=0: this bound must be at least 1"):
         found.build(bounds={"managers": 0})
     with pytest.raises(UsageError, match=r"there is no protocol 'paxso'; did you mean paxos\?"):
         specification("paxso")
