@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ...histories.errors import UsageError, no_such
 from .marks import Fairness, FairnessMark, Mark, Marks
 from .methods import parameter_names
-
-if TYPE_CHECKING:
-    from .rules import SpecStep
+from .steps import SpecStep
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import EnumType
 from functools import lru_cache, partial
-from itertools import pairwise
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from ...histories.errors import UsageError, no_such
@@ -131,8 +132,8 @@ def _domain(protocol: Any, name: str | type, where: str) -> Any:
         if not accepts(domain, 1):
             raise UsageError(f"{subject} must be a collection, or a method of the state: def {name}(self, state)")
         return domain
-    if isinstance(domain, str):
-        _check_alphabet(domain, subject)
+    if isinstance(domain, str) and (_is_word(domain) or _lacks_comma(type(protocol), domain)):  # type: ignore[arg-type]
+        raise _string_error(domain, subject)
     if isinstance(domain, Iterator) and domain is getattr(protocol, name):  # a property may return a new one each time
         raise UsageError(f"{subject} is an iterator, which is empty after its first use; wrap it in tuple(...)")
     if not isinstance(domain, Iterable) and not hasattr(domain, "__getitem__"):
@@ -144,18 +145,31 @@ def _domain(protocol: Any, name: str | type, where: str) -> Any:
 def ordered_choices(domain: Callable[[Any], Any], state: Any) -> Sequence[Any]:
     """Return the values of a domain that depends on the state, in an order that is the same in every process."""
     values = domain(state)
-    if type(values) is str:
-        _check_alphabet(values, f"the domain {getattr(domain, '__name__', '')!r}")
+    if type(values) is str and _is_word(values):
+        raise _string_error(values, f"the domain {getattr(domain, '__name__', '')!r}")
     return in_order(values)
 
 
-def _check_alphabet(domain: str, subject: str) -> None:
-    """Refuse a string, unless its characters are consecutive as in "abc". `("ann")` is a tuple that lacks its comma."""
-    if any(ord(second) != ord(first) + 1 for first, second in pairwise(domain)):
-        raise UsageError(
-            f"{subject} is the string {domain!r}; write ({domain!r},) for one value, or tuple({domain!r}) for its "
-            "characters"
-        )
+def _is_word(domain: str) -> bool:
+    """Return whether a string is evidently one value, such as "bob" or "n1", and not an alphabet such as "rw"."""
+    is_mixed = len(domain) > 1 and re.search(r"[\s,]|[^\W\d][-_]?\d", domain) is not None
+    return is_mixed or len(set(domain)) < len(domain)
+
+
+@lru_cache(maxsize=1 << 8)
+def _lacks_comma(protocol: type, domain: str) -> bool:
+    """Return whether the protocol's module assigns `("alice")`, which is a string and not a tuple."""
+    try:
+        source = Path(inspect.getfile(protocol)).read_text(encoding="utf-8")
+    except (OSError, TypeError, ValueError):
+        return False
+    return len(domain) > 1 and re.search(rf"""=\s*\(\s*["']{re.escape(domain)}["']\s*\)""", source) is not None
+
+
+def _string_error(domain: str, subject: str) -> UsageError:
+    return UsageError(
+        f"{subject} is the string {domain!r}; write ({domain!r},) for one value, or tuple({domain!r}) for its characters"
+    )
 
 
 def _messages(kind: type, state: Any) -> list[Any]:

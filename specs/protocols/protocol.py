@@ -37,16 +37,14 @@ A protocol may also define these members:
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
-from typing import TYPE_CHECKING, Any, TypeVar, dataclass_transform, get_args, overload
+from typing import Any, TypeVar, dataclass_transform, get_args, overload
 
 import msgspec
 from msgspec.structs import replace
 
 from ...histories.errors import UsageError
 from .marks import FAIRNESS, Fairness, FairnessMark, Mark, function_of, is_already_defined, put_mark
-
-if TYPE_CHECKING:
-    from .rules import SpecStep
+from .steps import SpecStep
 
 __all__ = [
     "Immutable",

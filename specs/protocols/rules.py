@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import product
-from typing import Any, NamedTuple
+from typing import Any
 
 from ...histories.errors import UsageError
 from ..renamed import member_name
@@ -15,24 +15,9 @@ from .initial import initial_method, initial_states_of
 from .marks import Fairness, Mark, mark_of, marks_of
 from .methods import action_method, domains_of, optional_method, ordered_choices
 from .properties import Goal, goals_of, invariants_of
-from .values import format_value
+from .steps import SpecStep, step
 
 __all__ = ["Action", "Goal", "Rules", "SpecStep", "canonical_of", "rules_of", "step"]
-
-
-class SpecStep(NamedTuple):
-    """A step of a protocol: the name of an action, and its parameters."""
-
-    action: str
-    chosen: tuple[Any, ...] = ()
-
-    def __str__(self) -> str:
-        return f"{self.action}({', '.join(map(format_value, self.chosen))})"
-
-
-def step(action: str, *chosen: Any) -> SpecStep:
-    """Return the step that takes `action` with the parameters `chosen`."""
-    return SpecStep(action, chosen)
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import inspect
 import re
+from collections.abc import Callable
 from itertools import permutations
+from pathlib import Path
 from textwrap import indent
 from typing import Any
 
@@ -100,6 +102,7 @@ MISTAKES = {
     "def initial_states(self): return [1, 2]\ndef within(self, state): return False": "every initial state",
     "def is_final(self): return True": "is_final must be a plain method",
     "nodes = ('ann')": "is the string 'ann'; write ('ann',)",
+    "nodes = 'n1'": "is the string 'n1'",
     "nodes = 3": "use range(3)",
     "nodes = iter([1])": "is an iterator",
     "def nodes(self): return [1]": "def nodes(self, state)",
@@ -128,6 +131,12 @@ def test_a_rule_inside_another_method_is_a_usage_error() -> None:
 
     with pytest.raises(UsageError, match="check the indentation"):
         rules_of(Nested())
+
+
+def test_a_tuple_without_its_comma_is_a_usage_error(upheld: Callable[..., Any]) -> None:
+    Path("names.py").write_text(f"{PRELUDE}    nodes = ('alice')\nSPEC = Specification(name='names', protocol=Base)")
+    result = upheld("spec", "show", "names.py")
+    assert (result.status, "write ('alice',)" in result.err) == (2, True)
 
 
 def test_a_rule_outside_the_class_is_a_usage_error() -> None:
@@ -166,7 +175,7 @@ def test_fairness_on_a_class_and_on_an_action() -> None:
         ("{'b': 0, 'a': 0}", ["b", "a"]),
         ("set('dbeacf')", list("abcdef")),
         ("frozenset([9, 1, 17])", [1, 9, 17]),
-        ("'xy'", ["x", "y"]),
+        ("'wr'", ["w", "r"]),
         ("property(lambda self: iter([2, 1]))", [2, 1]),
         ("enum.IntEnum('Color', 'RED BLUE')", [1, 2]),
     ],
