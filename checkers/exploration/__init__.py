@@ -4,6 +4,7 @@ from .explore import ExplorationResult, explore
 from .graph import build_graph
 from .liveness import find_lasso
 from .refinement import with_refinement_check
+from .simulate import Simulation, simulate
 from .verdicts import invariant_verdict, liveness_verdict
 
 Explored = ExplorationResult
@@ -16,6 +17,7 @@ watched = with_refinement_check
 __all__ = [
     "ExplorationResult",
     "Explored",
+    "Simulation",
     "build_graph",
     "explore",
     "find_lasso",
@@ -25,6 +27,7 @@ __all__ = [
     "judged_goal",
     "liveness_verdict",
     "miss",
+    "simulate",
     "watched",
     "with_refinement_check",
 ]

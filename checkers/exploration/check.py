@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from ...specs.protocols.rules import Goal, Rules
 from ..time_limit import TimeUp, time_limit
-from ..verdict import Undecided, Upheld, Verdict
+from ..verdict import Refuted, Undecided, Upheld, Verdict
+from .coverage import remarks_on, remarks_on_skipped
 from .explore import ExplorationResult, ProgressCallback, explore
 from .graph import build_graph
 from .itf import to_itf
 from .liveness import find_lasso
 from .refinement import with_refinement_check
-from .verdicts import CHECKER, invariant_verdict, liveness_verdict
+from .simulate import Simulation, simulate
+from .verdicts import CHECKER, explain_deadlock, invariant_verdict, liveness_verdict, with_remarks
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -29,6 +31,9 @@ class CheckOptions:
         states_max: The state limit of each search, or None.
         timeout_s: The time limit of each check in seconds, or None.
         jobs: The number of processes.
+        deadlock: Whether a deadlock refutes. By default it does if the protocol has `is_final`.
+        simulation: The random runs to take instead of visiting all states, or None.
+        accept: The names of the unchecked coverage entries that the user accepts.
     """
 
     refinement: bool = False
@@ -38,6 +43,9 @@ class CheckOptions:
     states_max: int | None = None
     timeout_s: float | None = None
     jobs: int = 1
+    deadlock: bool | None = None
+    simulation: Simulation | None = None
+    accept: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -48,30 +56,66 @@ class PropertyResult:
         about: `invariants`, `refinement`, or the name of a liveness property.
         verdict: The verdict.
         run: A counterexample in the Informal Trace Format, or None.
+        deadlock: A run to a deadlock in the same format, whether or not it refutes, or None.
+        details: The explanation of a deadlock that does not refute.
     """
 
     about: str
     verdict: Verdict
     run: dict[str, Any] | None = None
+    deadlock: dict[str, Any] | None = None
+    details: tuple[str, ...] = ()
 
 
-NOT_SAFE: Final = "liveness is checked only if there is at least one invariant and all invariants are upheld"
+NOT_SAFE: Final = "liveness is checked only if the invariants are upheld"
 
 
 def check(rules: Rules, options: CheckOptions, on_progress: ProgressCallback | None = None) -> Iterator[PropertyResult]:
-    """Yield each result as soon as it is known. Liveness is checked only if the invariants hold."""
-    safety = _check_invariants("invariants", rules, options, on_progress)
-    yield safety
-    if options.refinement:
-        yield _check_invariants("refinement", with_refinement_check(rules), options, on_progress)
+    """Yield each result as soon as it is known. Liveness is checked only if the invariants hold.
+
+    A protocol with neither invariants nor a deadlock check has no result for them if it has other results. The first of
+    those then carries the coverage.
+    """
+    refining = with_refinement_check(rules) if options.refinement else None
+    explored = _search(rules, options, on_progress)
+    skipped = [
+        *remarks_on_skipped(
+            rules, liveness=options.liveness, refinement=options.refinement, is_simulated=explored.runs is not None
+        )
+    ]
+    safety = _result("invariants", rules, explored, options)
+    has_others = options.refinement or (options.liveness and bool(rules.goals))
+    is_empty = not rules.invariants and explored.deadlock_mode != "refute" and not explored.cut_short
+    others = _check_others(
+        rules, refining, options, on_progress, is_safe=is_empty or isinstance(safety.verdict, Upheld)
+    )
+    if has_others and is_empty:
+        safety = replace(next(others), deadlock=safety.deadlock, details=safety.details)
+        skipped[:0] = remarks_on(explored)
+    if isinstance(safety.verdict, Refuted):
+        skipped = [each._replace(note="") for each in skipped]
+    yield replace(safety, verdict=with_remarks(safety.verdict, skipped, accept=options.accept))
+    yield from others
+
+
+def _check_others(
+    rules: Rules, refining: Rules | None, options: CheckOptions, on_progress: ProgressCallback | None, *, is_safe: bool
+) -> Iterator[PropertyResult]:
+    if refining is not None:
+        explored = _search(refining, replace(options, deadlock=False), on_progress)
+        explored = replace(explored, deadlock_run=None)  # the search for the invariants has reported it
+        result = _result("refinement", refining, explored, options)
+        yield replace(result, verdict=replace(result.verdict, notes=()))
     for goal in rules.goals if options.liveness else ():
-        yield _check_liveness(goal, rules, options, is_safe=isinstance(safety.verdict, Upheld))
+        yield _check_liveness(goal, rules, options, is_safe=is_safe)
 
 
-def _check_invariants(
-    about: str, rules: Rules, options: CheckOptions, on_progress: ProgressCallback | None
-) -> PropertyResult:
-    explored: ExplorationResult = explore(
+def _search(rules: Rules, options: CheckOptions, on_progress: ProgressCallback | None) -> ExplorationResult:
+    if options.simulation is not None:
+        return simulate(
+            rules, options.simulation, timeout_s=options.timeout_s, on_progress=on_progress, deadlock=options.deadlock
+        )
+    explored = explore(
         rules,
         fingerprints=options.fingerprints,
         symmetric=options.symmetric,
@@ -79,9 +123,27 @@ def _check_invariants(
         timeout_s=options.timeout_s,
         on_progress=on_progress,
         jobs=options.jobs,
+        deadlock=options.deadlock,
     )
-    run = to_itf(explored.run, about=f"{explored.broken} does not hold") if explored.run else None
-    return PropertyResult(about=about, verdict=invariant_verdict(rules, explored), run=run)
+    if not explored.cut_short:
+        return explored
+    limit = "--states" if options.states_max is not None and explored.states > options.states_max else "--timeout"
+    advice = f"lower --bounds, raise {limit}, or search random runs with --simulate"
+    return replace(explored, cut_short=f"{explored.cut_short}; {advice}")
+
+
+def _result(about: str, rules: Rules, explored: ExplorationResult, options: CheckOptions) -> PropertyResult:
+    deadlock = to_itf(explored.deadlock_run, about="no action is enabled") if explored.deadlock_run else None
+    violation = to_itf(explored.run, about=f"{explored.broken} does not hold") if explored.run else None
+    return PropertyResult(
+        about=about,
+        verdict=invariant_verdict(rules, explored, accept=options.accept),
+        run=deadlock if explored.is_deadlocked else violation,
+        deadlock=deadlock,
+        details=explain_deadlock(rules, explored.deadlock_run)
+        if explored.deadlock_run and not explored.is_deadlocked
+        else (),
+    )
 
 
 def _check_liveness(goal: Goal, rules: Rules, options: CheckOptions, *, is_safe: bool) -> PropertyResult:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from textwrap import wrap
 from typing import Any, Final
@@ -14,6 +15,8 @@ from .changes import changes
 WIDTH: Final = 76
 """The line width of a printed run, which fits 80 columns after an indent of four."""
 
+_ADDRESS: Final = re.compile(r"<(?:\S+?\.)?(\w+) object at 0x[0-9a-fA-F]+>")
+
 SEARCHED_STATES_MAX: Final = 200_000
 """The most states that `find_run` visits."""
 
@@ -24,6 +27,15 @@ class Behavior:
 
     states: tuple[Any, ...]
     steps: tuple[SpecStep, ...]
+
+    @classmethod
+    def from_links(cls, reached_by: Mapping[Any, tuple[Any, SpecStep] | None], last: Any) -> Behavior:
+        """Return the run to `last`, given the state and step by which each state was reached, or None for the first."""
+        states, steps = [last], []
+        while (link := reached_by[states[-1]]) is not None:
+            states.append(link[0])
+            steps.append(link[1])
+        return cls(tuple(reversed(states)), tuple(reversed(steps)))
 
     def then(self, step: SpecStep, state: Any) -> Behavior:
         """Return the run with one more step."""
@@ -67,13 +79,7 @@ def find_run(rules: Rules, target: Any) -> Behavior | None:
                 waiting.append(after)
             if after == target:
                 break
-    if target not in reached_by:
-        return None
-    states, steps = [target], []
-    while (link := reached_by[states[-1]]) is not None:
-        states.append(link[0])
-        steps.append(link[1])
-    return Behavior(tuple(reversed(states)), tuple(reversed(steps)))
+    return Behavior.from_links(reached_by, target) if target in reached_by else None
 
 
 def is_a_run(rules: Rules, run: Behavior) -> bool:
@@ -90,9 +96,18 @@ def format_run(run: Behavior, *, show_initial: bool = False) -> list[str]:
     """Return a line for each step, followed by the changes that it made. `show_initial` adds the first state."""
     lines = []
     if show_initial:
-        lines += wrap(f"{0:>4}  initial state: {format_value(run.states[0])}", WIDTH, subsequent_indent=" " * 8)
+        lines += _wrap(f"{0:>4}  initial state: {format_value(run.states[0])}", 8)
     for number, (step, before, after) in enumerate(zip(run.steps, run.states, run.states[1:], strict=False), 1):
-        lines += wrap(f"{number:>4}  {step}", WIDTH, subsequent_indent=" " * 8, drop_whitespace=True)
+        lines += _wrap(f"{number:>4}  {step}", 8)
         for change in changes(before, after):
-            lines += wrap(f"{'':10}{change}", WIDTH, subsequent_indent=" " * 12)
+            lines += _wrap(f"{'':10}{change}", 12)
     return lines
+
+
+def without_addresses(text: str) -> str:
+    """Remove the memory addresses of objects from a text, because they differ between processes."""
+    return _ADDRESS.sub(r"<\1>", text)
+
+
+def _wrap(line: str, indent: int) -> list[str]:
+    return wrap(without_addresses(line), WIDTH, subsequent_indent=" " * indent)

@@ -13,6 +13,7 @@ A caller that keeps no runs can use `with showing_run(rules):` instead.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
@@ -26,7 +27,7 @@ from ...histories.errors import UsageError
 from ...specs.protocols.rules import Action, Rules, SpecStep
 from ..time_limit import TimeUp
 from .returns import code_of, describe_result, hash_problem, state_problem, truth_problem
-from .run import Behavior, find_run, format_run
+from .run import Behavior, find_run, format_run, without_addresses
 from .snapshots import Snapshot, identity_class
 
 __all__ = ["Slip", "check_initial_states", "checked", "location_of", "rule_error", "showing_run"]
@@ -36,7 +37,7 @@ PASSED_ON: Final = (TimeUp, MemoryError)
 
 NONDETERMINISM_ADVICE: Final = "a rule may depend only on its arguments, so make each choice a parameter of an action"
 
-_NOT_THE_USERS: Final = (str(Path(__file__).parents[1]), get_path("stdlib"), get_path("purelib"), "<")
+_NOT_THE_USERS: Final = (f"{Path(__file__).parents[1]}{os.sep}", get_path("stdlib"), get_path("purelib"), "<")
 
 
 def rule_error(
@@ -51,10 +52,10 @@ def rule_error(
         location: The user's file and line, from `location_of`.
         step: The step that failed in the last state of the run, if the rule is an action.
     """
-    lines = [f"{location}{location and ': '}{rule_name} {problem}"]
+    lines = [f"{location}{location and ': '}{rule_name} {without_addresses(problem)}"]
     if run is not None:
         lines += ["The run that leads there:", *format_run(run, show_initial=True)]
-        lines += [f"{len(run.steps) + 1:>4}  {step}  <- fails"] if step else []
+        lines += [f"{len(run.steps) + 1:>4}  {without_addresses(str(step))}  <- fails"] if step else []
     return UsageError("\n".join(lines))
 
 
@@ -244,7 +245,7 @@ class CheckedCalls:
             result = call_once(state, chosen)
             for _ in range(self._repeats):
                 if compared(again := call_once(state, chosen)) != compared(result):
-                    raise slip(_difference(result, again), state, chosen)
+                    raise slip(format_difference(result, again), state, chosen)
             return result
 
         return update_wrapper(call, rule)
@@ -255,7 +256,7 @@ class CheckedCalls:
         return self._snapshot
 
 
-def _difference(result: Any, again: Any) -> str:
+def format_difference(result: Any, again: Any) -> str:
     """Return the problem of a rule that gave two results for the same arguments."""
     if kind := identity_class(result, again):
         return (

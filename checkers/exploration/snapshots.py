@@ -22,6 +22,8 @@ from typing import Any, Final
 
 import msgspec
 
+from ...specs.protocols.values import fields_of
+
 __all__ = ["Snapshot", "has_mutable_part", "identity_class", "parts_reader"]
 
 _ATOMS: Final = (Number, str, bytes, Enum, type, FunctionType, MethodType, ModuleType, PurePath)
@@ -87,11 +89,24 @@ class Snapshot:
     """The contents of the mutable objects in a value, at one moment."""
 
     def __init__(self, value: Any) -> None:
-        self._saved = [(part, _contents(part)) for part in _walk(value) if parts_reader(type(part)) is None]
+        self._saved: list[tuple[Any, tuple[list[Any], dict[str, Any]]]] = []
+        self._records: list[tuple[Any, Callable[[Any], Any], Any]] = []
+        for part in _walk(value):
+            read = parts_reader(type(part))
+            if read is None:
+                self._saved.append((part, _contents(part)))
+            elif isinstance(part, msgspec.Struct) or is_dataclass(type(part)):  # `object.__setattr__` can change it
+                self._records.append((part, read, read(part)))
 
     def undo_changes(self) -> str:
         """Restore the contents. Return the first change, such as `Account.balance`, or "" if there was none."""
         first = ""
+        for record, read, values in self._records:
+            if read(record) != values:
+                for (name, now), before in zip((fields_of(record) or {}).items(), values, strict=True):
+                    if now is not before:
+                        first = first or f"{type(record).__name__}.{name}"
+                        _reset(record, name, before)
         for part, (items, attributes) in self._saved:
             items_now, attributes_now = _contents(part)
             if len(items) != len(items_now) or not all(map(_is_same, items, items_now)):
@@ -125,7 +140,7 @@ def _walk(value: Any) -> Iterable[Any]:
 
 def _contents(part: Any) -> tuple[list[Any], dict[str, Any]]:
     """Return the items of a mutable object, with keys and values alternating, and its attributes other than caches."""
-    items = (
+    items: Iterable[Any] = (
         chain.from_iterable(part.items()) if isinstance(part, dict) else part if isinstance(part, _CONTAINERS) else ()
     )
     kind = type(part)
@@ -159,5 +174,7 @@ def _reset(part: Any, name: str, value: Any) -> None:
     with suppress(AttributeError, TypeError):  # only the printed run depends on it
         if value is _MISSING:
             delattr(part, name)
+        elif isinstance(part, msgspec.Struct):
+            msgspec.structs.force_setattr(part, name, value)
         else:
-            setattr(part, name, value)
+            object.__setattr__(part, name, value)

@@ -3,34 +3,59 @@
 from __future__ import annotations
 
 import inspect
+from collections.abc import Collection, Iterable
+from dataclasses import replace
 from typing import Any, Final
 
 from ...specs.protocols.rules import Goal, Rules
+from ..coverage import add_entries
 from ..verdict import Anomaly, Verdict, conclude
-from .explore import ExplorationResult
+from .coverage import Remark, counted, remarks_on
 from .lasso import Lasso
-from .run import format_run
+from .result import ExplorationResult
+from .run import Behavior, format_run
 
 CHECKER: Final = "exploration"
 
 
-def invariant_verdict(rules: Rules, explored: ExplorationResult) -> Verdict:
-    """Return the verdict on the invariants for `explored`, a result of `explore(rules)`."""
+def invariant_verdict(rules: Rules, explored: ExplorationResult, *, accept: Collection[str] = ()) -> Verdict:
+    """Return the verdict on the invariants and deadlocks for `explored`, a result of `explore` or `simulate`.
+
+    A simulation without a counterexample is undecided, unless `accept` names what it did not reach.
+    """
     evidence = {
         "states": explored.states,
         "generated": explored.generated,
         "depth": explored.depth,
         "fired": dict(explored.fired),
+        "initial_states": len(rules.initial_states),
+        "cut_off": explored.cut_off,
+        "deadlocks": explored.deadlocks,
+        **({} if explored.runs is None else {"runs": explored.runs}),
     }
-    return conclude(
-        _invariant_anomaly(rules, explored),
+    verdict = conclude(
+        _anomaly(rules, explored),
         undecided_reason=explored.cut_short,
         vacuous=_vacuous_reason(rules, explored),
         checker=CHECKER,
-        method=f"visiting {'' if explored.run or explored.cut_short else 'all '}{explored.states:,} states",
+        method=_method(explored),
         evidence=evidence,
-        notes=tuple(f"{name} was never enabled" for name in explored.never_fired),
     )
+    return with_remarks(verdict, remarks_on(explored), accept=accept)
+
+
+def with_remarks(verdict: Verdict, remarks: Iterable[Remark], *, accept: Collection[str] = ()) -> Verdict:
+    """Return the verdict with the coverage entries and notes of the remarks."""
+    listed = list(remarks)
+    notes = tuple(dict.fromkeys(filter(None, (*verdict.notes, *(each.note for each in listed)))))
+    return add_entries(replace(verdict, notes=notes), (each.entry for each in listed), accept=accept)
+
+
+def explain_deadlock(rules: Rules, run: Behavior) -> tuple[str, ...]:
+    """Return the explanation of a deadlock in the last state of `run`."""
+    when = f"After {_count_steps(len(run.steps))}" if run.steps else "In an initial state"
+    final = "" if rules.is_final is None else ", and the state is not final"
+    return (f"{when} there is a deadlock: no action is enabled{final}.", *_format_counterexample(rules, run))
 
 
 def liveness_verdict(goal: Goal, lasso: Lasso | None, states: int) -> Verdict:
@@ -46,18 +71,33 @@ def liveness_verdict(goal: Goal, lasso: Lasso | None, states: int) -> Verdict:
     return conclude(anomaly, checker=CHECKER, method=method, evidence={"states": states})
 
 
-def _invariant_anomaly(rules: Rules, explored: ExplorationResult) -> Anomaly | None:
+def _anomaly(rules: Rules, explored: ExplorationResult) -> Anomaly | None:
     if explored.run is None:
         return None
+    if explored.is_deadlocked:
+        return Anomaly(kind=explored.broken, explanation=explain_deadlock(rules, explored.run))
     rule = _describe(explored.broken, rules.invariants[explored.broken])
     head = f"After {_count_steps(len(explored.run.steps))} an invariant is violated: {rule}"
-    return Anomaly(kind=_kebab(explored.broken), explanation=(head, *format_run(explored.run)))
+    return Anomaly(kind=_kebab(explored.broken), explanation=(head, *_format_counterexample(rules, explored.run)))
+
+
+def _format_counterexample(rules: Rules, run: Behavior) -> list[str]:
+    return format_run(run, show_initial=bool(rules.other_initial) or not run.steps)
+
+
+def _method(explored: ExplorationResult) -> str:
+    if explored.runs is not None:
+        return f"simulating {counted(explored.runs, 'random run')} through {counted(explored.states, 'state')}"
+    return f"visiting {'' if explored.run or explored.cut_short else 'all '}{counted(explored.states, 'state')}"
 
 
 def _vacuous_reason(rules: Rules, explored: ExplorationResult) -> str:
-    if not rules.invariants:
-        return "the protocol has no invariants; mark one with @invariant"
-    return "" if explored.generated > 1 else "no action is enabled in the initial state"
+    if not rules.invariants and explored.deadlock_mode != "refute":
+        options = ["--deadlock", *["--liveness"] * bool(rules.goals), *["--refinement"] * bool(rules.abstraction)]
+        return f"the protocol has no invariants; mark one with @invariant, or pass {' or '.join(options)}"
+    if any(explored.fired.values()):
+        return ""
+    return f"no action is enabled in {'any' if rules.other_initial else 'the'} initial state"
 
 
 def _describe(name: str, rule: Any) -> str:

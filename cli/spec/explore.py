@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Mapping
+from dataclasses import asdict, dataclass
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import TYPE_CHECKING, Annotated, Any, Final
 
+from ...histories.errors import UsageError
 from ..options import parse_seconds
-from ..output import Output
+from ..output import Output, one_of
 from ..parameters import Option
 from ..specifications import load_specification, parse_bounds, report_user_errors
 from ..status import Status, most_severe, status_of
@@ -16,6 +20,48 @@ if TYPE_CHECKING:
     from rich.console import RenderableType
 
     from ...checkers.exploration.check import PropertyResult
+    from ...checkers.exploration.simulate import Simulation
+    from ...specs.protocols import Rules
+
+STATES_DEFAULT: Final = 5_000_000
+
+
+@dataclass(frozen=True)
+class SimulationOptions:
+    """The options of random simulation."""
+
+    simulate: Annotated[bool, Option("--simulate", help="Take random runs instead of visiting all states.")] = False
+    runs: Annotated[
+        int | None, Option(min=1, metavar="N", help="Number of random runs. Default: 1000, or until --timeout.")
+    ] = None
+    depth: Annotated[int | None, Option(min=1, metavar="N", help="Most steps in a random run. Default: 100.")] = None
+    accept: Annotated[
+        str | None, Option(metavar="NAME,...|all", help="Decide although the random runs did not reach these.")
+    ] = None
+
+    def simulation(self, seed: int | None, *, has_timeout: bool, exhaustive: Mapping[str, bool]) -> Simulation | None:
+        """Return the simulation that the options ask for, or None.
+
+        Args:
+            seed: The value of `--seed`.
+            has_timeout: Whether `--timeout` was given.
+            exhaustive: For each option of an exhaustive search, whether it was given.
+
+        Raises:
+            UsageError: An option would have no effect.
+        """
+        from ...checkers.exploration.simulate import DEPTH_DEFAULT, RUNS_DEFAULT, Simulation
+
+        if not self.simulate:
+            for option, value in {"--runs": self.runs, "--depth": self.depth, "--accept": self.accept}.items():
+                if value is not None:
+                    raise UsageError(f"{option} applies only to random runs; add --simulate, or omit it")
+            return None
+        for option, is_given in exhaustive.items():
+            if is_given:
+                raise UsageError(f"{option} applies only to a search of all states; omit it, or omit --simulate")
+        runs = self.runs or (None if has_timeout else RUNS_DEFAULT)
+        return Simulation(runs=runs, depth=self.depth or DEPTH_DEFAULT, seed=seed or 0)
 
 
 def explore(
@@ -28,16 +74,22 @@ def explore(
     refinement: Annotated[
         bool, Option("--refinement", help="Also check that the protocol refines its abstraction.")
     ] = False,
+    deadlock: Annotated[
+        bool, Option("--deadlock", help="Refute a deadlock. This is the default if the protocol has is_final.")
+    ] = False,
+    no_deadlock: Annotated[bool, Option("--no-deadlock", help="Allow deadlocks.")] = False,
     symmetry: Annotated[bool, Option("--symmetry", help="Apply symmetry reduction.")] = False,
     fingerprints: Annotated[
         bool, Option("--fingerprints", "--lean", help="Store 64-bit state fingerprints to save memory.")
     ] = False,
     jobs: Annotated[int, Option("--jobs", "-j", min=1, metavar="N", help="Number of worker processes.")] = 1,
-    states: Annotated[int, Option(min=1, metavar="N", help="Stop after N states.")] = 5_000_000,
+    states: Annotated[int, Option(min=1, metavar="N", help="Stop after N states.")] = STATES_DEFAULT,
     timeout: Annotated[str | None, Option(metavar="DURATION", help="Time limit for each check, such as 90s.")] = None,
+    sampling: SimulationOptions,
     itf: Annotated[
         Path | None, Option("--itf", metavar="FILE", help="Write the first counterexample as ITF JSON.")
     ] = None,
+    details: Annotated[bool, Option("--details", help="Show the coverage, and the run to a deadlock.")] = False,
 ) -> Status:
     """Model-check a protocol.
 
@@ -46,6 +98,16 @@ def explore(
     from ...checkers.exploration.check import CheckOptions, check
     from ...specs.protocols import rules_of
 
+    if deadlock and no_deadlock:
+        raise UsageError("--deadlock and --no-deadlock contradict each other; omit one")
+    exhaustive = {
+        "--liveness": liveness,
+        "--symmetry": symmetry,
+        "--fingerprints": fingerprints,
+        "--jobs": jobs > 1,
+        "--states": states != STATES_DEFAULT,
+    }
+    simulation = sampling.simulation(output.seed, has_timeout=timeout is not None, exhaustive=exhaustive)
     specification = load_specification(protocol)
     all_bounds = {**specification.bounds, **parse_bounds(bounds or [])}
     options = CheckOptions(
@@ -56,6 +118,9 @@ def explore(
         states_max=states,
         jobs=jobs,
         timeout_s=parse_seconds(timeout, "--timeout"),
+        deadlock=deadlock if deadlock or no_deadlock else None,
+        simulation=simulation,
+        accept=tuple(filter(None, map(str.strip, (sampling.accept or "").split(",")))),
     )
     subject = " ".join(
         [specification.name, *([mutant] if mutant else []), *(f"{name}={bound}" for name, bound in all_bounds.items())]
@@ -63,23 +128,40 @@ def explore(
     results = []
     with output.progress(f"exploring {subject}") as line, report_user_errors(specification.protocol):
 
-        def on_progress(count: int, depth: int) -> None:
-            line.text = f"exploring {subject}: {count:,} states, depth {depth:,}"
+        def on_progress(count: int, stage: int) -> None:
+            line.text = f"exploring {subject}: {count:,} states, {'run' if simulation else 'depth'} {stage:,}"
 
-        for result in check(rules_of(specification.build(mutant, all_bounds)), options, on_progress):
+        rules = rules_of(specification.build(mutant, all_bounds))
+        _check_accepted(options.accept, rules)
+        for result in check(rules, options, on_progress):
             results.append(result)
-            output.show(lambda result=result: _render_property(subject, result))  # type: ignore[misc]  # binds the current result
+            output.show(partial(_render_property, subject, result, details=details))
     _write_counterexample(itf, results)
-    return _finish(output, {"protocol": specification.name, "variant": mutant, "bounds": all_bounds}, results)
+    header = {"protocol": specification.name, "variant": mutant, "bounds": all_bounds}
+    return _finish(output, header | ({"simulation": asdict(simulation)} if simulation else {}), results)
 
 
-def _render_property(subject: str, result: PropertyResult) -> RenderableType:
+def _check_accepted(names: Iterable[str], rules: Rules) -> None:
+    """Raise `UsageError` if `--accept` names something that a simulation cannot leave unchecked."""
+    from ...checkers.exploration.coverage import UNVISITED
+    from ...histories.coverage import ACCEPT_ALL
+
+    for name in names:
+        one_of("--accept", name, (ACCEPT_ALL, UNVISITED, *(action.name for action in rules.actions)))
+
+
+def _render_property(subject: str, result: PropertyResult, *, details: bool) -> RenderableType:
     from ...checkers.verdict import describe
+    from ...reports.coverage import render_coverage
+    from ...reports.text import Passage, indented
     from ...reports.verdicts import render_verdict
 
     labels = {"invariants": "", "refinement": ", refinement"}
     label = labels.get(result.about, f", liveness property '{result.about}'")
-    return render_verdict(subject + label, {**describe(result.verdict), "checker": "model checking"})
+    verdict = {**describe(result.verdict), "checker": "model checking"}
+    prominent = [entry.to_json() for entry in result.verdict.coverage if entry.treatment in {"unchecked", "accepted"}]
+    summary = render_verdict(subject + label, verdict | {"coverage": {"entries": prominent}})  # notes name the others
+    return Passage(summary, indented(result.details), render_coverage(verdict, details=True)) if details else summary
 
 
 def _write_counterexample(path: Path | None, results: list[PropertyResult]) -> None:
@@ -97,6 +179,9 @@ def _finish(output: Output, header: dict[str, Any], results: list[PropertyResult
     from ...checkers.verdict import describe, most_severe_name, verdict_name
 
     outcomes = [verdict_name(result.verdict) for result in results]
-    verdicts = [{"about": result.about, **describe(result.verdict), "run": result.run} for result in results]
+    verdicts = [
+        {"about": result.about, **describe(result.verdict), "run": result.run, "deadlock": result.deadlock}
+        for result in results
+    ]
     output.emit_json({**header, "verdict": most_severe_name(outcomes), "verdicts": verdicts})
     return most_severe(map(status_of, outcomes))

@@ -1,0 +1,121 @@
+"""What a search covered, as coverage entries and as the notes that name its gaps on the first screen.
+
+An exhaustive search decides the invariants for the bounds that it was given, so an action that never fired or a state
+outside the bounds cannot change its verdict: these are `ignored`, and named in a note. What a simulation did not reach
+could change its verdict, and is `unchecked`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+from ...histories.coverage import CoverageEntry
+from ...specs.protocols.rules import Rules
+from .result import DEADLOCK, ExplorationResult
+
+__all__ = ["UNVISITED", "Remark", "counted", "remarks_on", "remarks_on_skipped"]
+
+UNVISITED: Final = "unvisited"
+"""The name of the entry for the states that a simulation did not reach."""
+
+NAMED_GOALS_MAX: Final = 4
+
+
+class Remark(NamedTuple):
+    """A coverage entry, and the note about it, or "" if it needs none."""
+
+    entry: CoverageEntry
+    note: str = ""
+
+
+def remarks_on(explored: ExplorationResult) -> Iterator[Remark]:
+    """Yield the remarks on the actions, the bounds and the deadlocks of a search."""
+    if explored.runs is not None and explored.run is None:
+        reason = f"{counted(explored.runs, 'random run')} of up to {counted(max(explored.depth - 1, 0), 'step')} may have missed some states"
+        remedy = "raise --runs and --depth, or lower --bounds and omit --simulate"
+        yield Remark(CoverageEntry(kind="state", name=UNVISITED, treatment="unchecked", reason=reason, remedy=remedy))
+    yield from (_on_action(explored, name, steps) for name, steps in explored.fired.items())
+    if explored.cut_off:
+        entry = CoverageEntry(
+            kind="state",
+            name="out-of-bounds",
+            treatment="ignored",
+            reason="checked against the invariants, but not expanded, because `within` is false",
+            count=explored.cut_off,
+            remedy="raise --bounds",
+        )
+        yield Remark(
+            entry, f"{counted(explored.cut_off, 'step')} led to states outside the bounds, which were not expanded"
+        )
+    if explored.deadlock_run is not None or explored.deadlock_mode == "refute":
+        yield _on_deadlocks(explored)
+
+
+def remarks_on_skipped(rules: Rules, *, liveness: bool, refinement: bool, is_simulated: bool) -> Iterator[Remark]:
+    """Yield a remark on each property of the protocol that the options leave out."""
+    names = list(dict.fromkeys(goal.name for goal in rules.goals))
+    remedy = "pass --liveness" + " without --simulate" * is_simulated
+    more = f" and {len(names) - NAMED_GOALS_MAX} more" if len(names) > NAMED_GOALS_MAX else ""
+    note = f"liveness was not checked ({', '.join(names[:NAMED_GOALS_MAX])}{more}); {remedy}"
+    for name in () if liveness else names:
+        yield Remark(_skipped(name, "a liveness property that was not checked", remedy), note)
+    if liveness and not names:
+        reason = "the protocol has no liveness property"
+        remedy = "mark one with @eventually"
+        yield Remark(_skipped("liveness", reason, remedy), f"--liveness checked nothing: {reason}; {remedy}")
+    if rules.abstraction is not None and not refinement:
+        remedy = "pass --refinement"
+        yield Remark(_skipped("refinement", "not checked", remedy), f"refinement was not checked; {remedy}")
+
+
+def counted(number: int, noun: str) -> str:
+    """Return a number with its noun, such as `1 step` or `1,200 steps`."""
+    return f"{number:,} {noun}{'s' * (number != 1)}"
+
+
+def _skipped(name: str, reason: str, remedy: str) -> CoverageEntry:
+    return CoverageEntry(kind="property", name=name, treatment="ignored", reason=reason, remedy=remedy)
+
+
+def _on_action(explored: ExplorationResult, name: str, steps: int) -> Remark:
+    if steps and name not in explored.stuttering:
+        return Remark(CoverageEntry(kind="action", name=name, treatment="checked", count=steps))
+    problem = (
+        "never changed the state" if steps else "was never enabled" if explored.runs is None else "was never taken"
+    )
+    if explored.run is not None or explored.cut_short:
+        reason = f"{problem} before the search stopped"
+        entry = CoverageEntry(kind="action", name=name, treatment="ignored", reason=reason, count=steps)
+        return Remark(entry, "" if steps or explored.run else f"{name} {reason}")
+    is_missed = explored.runs is not None and not steps
+    entry = CoverageEntry(
+        kind="action",
+        name=name,
+        treatment="unchecked" if is_missed else "ignored",
+        reason=problem,
+        count=steps,
+        remedy="check what it returns"
+        if steps
+        else f"check its condition, or raise {'--depth' if is_missed else '--bounds'}",
+    )
+    return Remark(entry, "" if is_missed else f"{name} {problem}")
+
+
+def _on_deadlocks(explored: ExplorationResult) -> Remark:
+    entry = CoverageEntry(kind="state", name=DEADLOCK, treatment="checked", count=explored.deadlocks)
+    if explored.deadlock_mode == "refute" or explored.deadlock_run is None:
+        return Remark(entry)
+    steps = counted(len(explored.deadlock_run.steps), "step")
+    remedy = "pass --deadlock to refute it, or declare final states with is_final(state)"
+    is_allowed = explored.deadlock_mode == "allow"
+    entry = CoverageEntry(
+        kind="state",
+        name=DEADLOCK,
+        treatment="ignored",
+        reason=f"no action is enabled after {steps}{', which --no-deadlock allows' * is_allowed}",
+        count=explored.deadlocks,
+        remedy="" if is_allowed else remedy,
+    )
+    note = f"deadlock after {steps} (--details shows the run); {remedy}"
+    return Remark(entry, "" if is_allowed or explored.run else note)

@@ -1,0 +1,69 @@
+"""The result of an exhaustive search or a random simulation."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Final, Literal, TypeAlias
+
+from ...specs.protocols.rules import Rules
+from .run import Behavior
+
+__all__ = ["DEADLOCK", "DeadlockMode", "ExplorationResult", "deadlock_mode"]
+
+DEADLOCK: Final = "deadlock"
+"""The value of `ExplorationResult.broken` for a deadlock."""
+
+DeadlockMode: TypeAlias = Literal["refute", "report", "allow"]
+
+
+def deadlock_mode(rules: Rules, *, deadlock: bool | None) -> DeadlockMode:
+    """Return what a deadlock means, given the user's choice. Without one, it refutes if the protocol has `is_final`."""
+    if deadlock is None:
+        return "report" if rules.is_final is None else "refute"
+    return "refute" if deadlock else "allow"
+
+
+@dataclass(frozen=True, kw_only=True)
+class ExplorationResult:
+    """The result of `explore` or `simulate`.
+
+    Attributes:
+        states: The number of distinct states found within the bounds. A simulation counts every visit.
+        generated: The number of steps taken, including those that leave the bounds, plus the initial states.
+        depth: The number of states in the longest of the shortest runs, or in the longest run of a simulation.
+        fired: The number of steps taken, by action.
+        broken: The name of the violated invariant, `DEADLOCK`, or "" if there is no counterexample.
+        run: The counterexample, or None. That of an exhaustive search is a shortest one.
+        cut_short: The reason why the search stopped early, or "" if it did not.
+        stuttering: The actions that fired, but never changed the state.
+        cut_off: The number of steps that led to a state outside the bounds.
+        deadlock_mode: Whether a deadlock refutes, is only reported, or is allowed.
+        deadlocks: The number of states found that are not final and have no enabled step.
+        deadlock_run: A run to the first of them, or None.
+        runs: The number of runs of a simulation, or None for an exhaustive search.
+    """
+
+    states: int
+    generated: int
+    depth: int
+    fired: Mapping[str, int]
+    broken: str = ""
+    run: Behavior | None = None
+    cut_short: str = ""
+    stuttering: tuple[str, ...] = ()
+    cut_off: int = 0
+    deadlock_mode: DeadlockMode = "report"
+    deadlocks: int = 0
+    deadlock_run: Behavior | None = None
+    runs: int | None = None
+
+    @property
+    def never_fired(self) -> list[str]:
+        """The actions that were never enabled."""
+        return [name for name, steps in self.fired.items() if not steps]
+
+    @property
+    def is_deadlocked(self) -> bool:
+        """Whether the counterexample is a deadlock."""
+        return self.run is not None and self.run is self.deadlock_run
