@@ -126,7 +126,7 @@ def draw_states(rules: Rules) -> list[str]:
     except TooManyStates:
         return [f"There are more than {DRAWN_MAX} states, too many to draw. Try lower --bounds."]
     head = f"{counted(len(graph), 'state')}; each is drawn below the state from which it was first reached."
-    return [head, *nx.generate_network_text(graph, sources=list(states.initial))]
+    return [head, "An arrow lists further successors.", *nx.generate_network_text(graph, sources=list(states.initial))]
 
 
 def _format_fairness(fairness: str) -> str:
@@ -152,5 +152,7 @@ def _graph(states: Graph, rules: Rules) -> nx.DiGraph[int]:
         for successor, label in states.successors(state):
             if successor not in graph:
                 add_state(successor, states.steps[label])
-            graph.add_edge(state, successor)
+                graph.add_edge(state, successor)
+        if others := sorted({successor for successor, _ in states.successors(state)} - set(graph[state])):
+            graph.nodes[state]["label"] += f"  → {', '.join(map(str, others))}"
     return graph

@@ -5,6 +5,7 @@ from .goals import check_goals, liveness_verdict
 from .graph import build_graph
 from .liveness import find_lasso
 from .refinement import with_refinement_check
+from .simulate import Simulation, simulate
 from .verdicts import invariant_verdict
 
 Explored = ExplorationResult
@@ -17,6 +18,7 @@ watched = with_refinement_check
 __all__ = [
     "ExplorationResult",
     "Explored",
+    "Simulation",
     "build_graph",
     "check_goals",
     "explore",
@@ -27,6 +29,7 @@ __all__ = [
     "judged_goal",
     "liveness_verdict",
     "miss",
+    "simulate",
     "watched",
     "with_refinement_check",
 ]

@@ -10,7 +10,8 @@ from typing import Any, Final, NamedTuple
 from ...histories.coverage import Coverage, CoverageEntry
 from ...specs.protocols.rules import Goal, Rules
 from ..time_limit import TimeUp, time_limit
-from ..verdict import Anomaly, Refuted, Undecided, Verdict, conclude, finding_fields
+from ..verdict import Anomaly, Undecided, Verdict, conclude, finding_fields
+from .coverage import counted
 from .fair_cycles import FairCycles
 from .graph import Graph, TooManyStates, build_graph
 from .itf import to_itf
@@ -33,15 +34,11 @@ class GoalResult(NamedTuple):
     run: dict[str, Any] | None = None
 
 
-def check_goals(
-    rules: Rules, *, safety: Verdict | None = None, states_max: int | None = None, timeout_s: float | None = None
-) -> Iterator[GoalResult]:
+def check_goals(rules: Rules, *, states_max: int | None = None, timeout_s: float | None = None) -> Iterator[GoalResult]:
     """Yield the result for each liveness property. The state graph is built once.
 
     Args:
         rules: The protocol, from `rules_of`.
-        safety: The verdict on the invariants, if it is known. If one is violated, the states may be unbounded, so
-            nothing is checked.
         states_max: The most states that the graph may have.
         timeout_s: The time limit in seconds for building the graph, and for each property.
 
@@ -50,17 +47,14 @@ def check_goals(
     """
     if not rules.goals:
         return
-    if isinstance(safety, Refuted):
-        yield from _skip_goals(rules, "liveness is not checked until the violation above is fixed")
-        return
     try:
         with time_limit(timeout_s):
             cycles = FairCycles(rules, build_graph(rules, states_max=states_max))
     except TooManyStates:
-        yield from _skip_goals(rules, f"there are more than {states_max:,} states; raise --states or lower --bounds")
+        yield from skip_goals(rules, f"there are more than {states_max:,} states; raise --states or lower --bounds")
         return
     except TimeUp:
-        yield from _skip_goals(rules, _timed_out(timeout_s))
+        yield from skip_goals(rules, _timed_out(timeout_s))
         return
     for goal in rules.goals:
         try:
@@ -71,7 +65,7 @@ def check_goals(
         yield result
 
 
-def _skip_goals(rules: Rules, reason: str) -> Iterator[GoalResult]:
+def skip_goals(rules: Rules, reason: str) -> Iterator[GoalResult]:
     """Yield an undecided result with this reason for each liveness property."""
     return (_skipped(goal, reason) for goal in rules.goals)
 
@@ -110,8 +104,10 @@ def _check_goal(rules: Rules, cycles: FairCycles, goal: Goal) -> GoalResult:
         where += f" in which {goal.trigger} holds" if goal.trigger else ""
         verdict = replace(verdict, notes=(f"{goal.name} is already true in {where}, so no run has to wait for it",))
     if graph.exits:
-        reason = "steps leave the bounds, none of them while the property is pending"
-        entry = CoverageEntry(kind="bound", name="within", treatment="ignored", reason=reason, count=len(graph.exits))
+        reason = "steps leave the bounds, but none while the property is open"
+        entry = CoverageEntry(
+            kind="state", name="out-of-bounds", treatment="ignored", reason=reason, count=len(graph.exits)
+        )
         verdict = replace(verdict, coverage=Coverage((entry,)))
     return GoalResult(goal.name, verdict)
 
@@ -129,12 +125,12 @@ def _vacuity(goal: Goal, search: GoalSearch, graph: Graph) -> CoverageEntry | No
 
 
 def _verdict(states: int, anomaly: Anomaly | None) -> Verdict:
-    method = f"searching for fair cycles in {states:,} state{'s' * (states != 1)}"
+    method = f"searching for fair cycles in {counted(states, 'state')}"
     return conclude(anomaly, checker=CHECKER, method=method, evidence={"states": states})
 
 
 def _unchecked(goal: Goal, reason: str, remedy: str = "") -> CoverageEntry:
-    return CoverageEntry(kind="goal", name=goal.name, treatment="unchecked", reason=reason, remedy=remedy)
+    return CoverageEntry(kind="property", name=goal.name, treatment="unchecked", reason=reason, remedy=remedy)
 
 
 def _undecided(
@@ -158,8 +154,8 @@ def _format_escape(run: Behavior, *, show_initial: bool) -> tuple[str, ...]:
 
 def _anomaly(goal: Goal, lasso: Lasso, *, show_initial: bool) -> Anomaly:
     steps, cycle = lasso.back_to, len(lasso.run.steps) - lasso.back_to
-    then = f"the run repeats the last {_count_steps(cycle)} forever" if cycle else "the run stutters forever"
-    when = f"After {_count_steps(steps)}" if steps else "From the initial state"
+    then = f"the run repeats the last {counted(cycle, 'step')} forever" if cycle else "the run stutters forever"
+    when = f"After {counted(steps, 'step')}" if steps else "From the initial state"
     summary = (inspect.getdoc(goal.holds) or f"{goal.name}.").partition("\n")[0]
     head = f"A fair run violates the liveness property: {summary} {when} {then}."
     lines = (head, *format_run(lasso.run, show_initial=show_initial), _describe_failure(goal, lasso))
@@ -180,7 +176,3 @@ def _describe_failure(goal: Goal, lasso: Lasso) -> str:
 
 def _position(steps: int) -> str:
     return f"after step {steps:,}" if steps else "in the initial state"
-
-
-def _count_steps(number: int) -> str:
-    return "1 step" if number == 1 else f"{number:,} steps"

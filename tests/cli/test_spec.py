@@ -163,7 +163,7 @@ def test_protocols_are_listed_and_shown(upheld: Callable[..., Any]) -> None:
     assert "raft" in names
     shown = upheld("spec", "show", "atomic-commit", "--bounds", "managers=1").out
     assert "commits-unprepared: A resource manager commits while others are still working." in shown
-    assert "├─╼ 3 commit(0)" in shown
+    assert "├─╼ 1 prepare(0)  → 2\n        │   └─╼ 3 commit(0)" in shown
     assert "too many to draw" in upheld("spec", "show", "paxos").out
     told = json.loads(upheld("spec", "show", "two-phase", "--json").out)
     assert told["actions"][0] == {

@@ -86,6 +86,24 @@ def test_a_trigger_that_never_holds_is_undecided() -> None:
     assert "its trigger asked never holds" in verdict.coverage.unchecked[0].reason
 
 
+def test_an_empty_domain_is_undecided() -> None:
+    class Nobody:
+        nodes = range(0)
+
+        def initial(self) -> int:
+            return 0
+
+        @action
+        def start(self, state: int) -> int:
+            return 1
+
+        @eventually("nodes")
+        def done(self, state: int, node: int) -> bool:
+            return False
+
+    assert "its domain 'nodes' is empty" in str(verdict_of(rules_of(Nobody())))
+
+
 def test_the_state_limit_applies() -> None:
     rules = counter(eventually_once, lambda n: n == 2)
     assert isinstance(verdict_of(rules, states_max=6), Upheld)
@@ -154,8 +172,6 @@ def test_each_process_has_a_verdict_even_without_invariants(upheld: Callable[...
     assert "A request is served (process=1)." in story[0]
     assert "initial state: (waiting, waiting)" in story[1]
     assert story[-1].startswith("is_waiting(1) is true in the initial state, but served(1) is false")
-    empty = upheld("spec", "explore", "queue_spec.py", "--liveness", "--bounds", "processes=0")
-    assert (empty.status, "its domain 'processes' is empty" in empty.out) == (3, True)
 
 
 def test_show_lists_fairness_formulas_and_initial_and_final_states(upheld: Callable[..., Any]) -> None:
