@@ -1,10 +1,12 @@
 """An explicit-state model checker for protocols: invariants, liveness properties and refinement."""
 
 from .explore import ExplorationResult, explore
+from .goals import check_goals, liveness_verdict
 from .graph import build_graph
 from .liveness import find_lasso
 from .refinement import with_refinement_check
-from .verdicts import invariant_verdict, liveness_verdict
+from .simulate import Simulation, simulate
+from .verdicts import invariant_verdict
 
 Explored = ExplorationResult
 graph_of = build_graph
@@ -16,7 +18,9 @@ watched = with_refinement_check
 __all__ = [
     "ExplorationResult",
     "Explored",
+    "Simulation",
     "build_graph",
+    "check_goals",
     "explore",
     "find_lasso",
     "graph_of",
@@ -25,6 +29,7 @@ __all__ = [
     "judged_goal",
     "liveness_verdict",
     "miss",
+    "simulate",
     "watched",
     "with_refinement_check",
 ]
