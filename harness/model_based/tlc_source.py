@@ -1,0 +1,73 @@
+"""A state graph from TLC as a source of behaviors."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Final
+
+from ...histories.errors import UsageError
+from ...specs.formats.tlc_graph import DUMP_HINT, read_tlc_graph
+from ...specs.formats.values import FrozenMap
+from .labels import DEFAULT_LABEL_OPTIONS, Label, Labeler, LabelOptions, by_position, short_names
+from .stored_source import StoredSource, differing_variables
+
+_COMMENT: Final = re.compile(r'\\\*[^\n]*|\(\*.*?\*\)|"[^"\n]*"', re.DOTALL)
+_REDUCTION: Final = re.compile(r"\b(SYMMETRY|VIEW)\b")
+
+
+def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIONS) -> StoredSource:
+    """Load a graph that TLC wrote with `-dump dot,actionlabels`.
+
+    Raises:
+        UsageError: The file cannot be read, or the action of an edge is unknown.
+        MalformedHistory: The file is not a complete graph from TLC.
+    """
+    graph = read_tlc_graph(path)
+    _refuse_reduction(Path(path))
+    states = graph.states
+    labeler = Labeler(options, states[0], graph.path)
+    source = StoredSource()
+    source.coverage += labeler.coverage()
+    for index, state in enumerate(states):
+        source.add_state(index, labeler.compared(state))
+    differing = differing_variables([source.variables(index) for index in graph.initial])
+    for index, arguments in zip(graph.initial, differing, strict=True):
+        source.add_initial(Label("init", FrozenMap(arguments)), index)
+
+    # An action that never changes the record of the last step, such as PlusCal's `Terminating`, leaves the record of an
+    # earlier step there.
+    records = [labeler.record_of(state) for state in states]
+    recording = {edge.action for edge in graph.edges if records[edge.source] != records[edge.target]}
+    names = short_names({edge.action for edge in graph.edges})
+    labels = {
+        call: Label(names[call[0]], by_position(call[1]))
+        for call in {(edge.action, edge.arguments) for edge in graph.edges}
+    }
+    for edge in graph.edges:
+        label, where = labels[edge.action, edge.arguments], f"{graph.path}, line {edge.line}"
+        if edge.action in recording or not recording:
+            label = labeler.from_variables(label, states[edge.target], where)
+        label = labeler.from_function(label, states[edge.source], states[edge.target], where)
+        if not label.action:
+            raise UsageError(f"{where}: the edge does not name its action. {DUMP_HINT}")
+        source.add_transition(edge.source, label, edge.target)
+    return source
+
+
+def _refuse_reduction(path: Path) -> None:
+    """Refuse a graph if every TLC configuration beside it merges states.
+
+    An edge of such a graph leads to a representative of the next state, so correct code would be refuted. The graph
+    itself does not show this.
+    """
+    configurations = [each for each in sorted(path.parent.glob("*.cfg")) if each.is_file()] if path.is_file() else []
+    try:
+        found = [_REDUCTION.search(_COMMENT.sub(" ", each.read_text(errors="replace"))) for each in configurations]
+    except OSError:
+        return
+    if found and found[0] and all(found):
+        raise UsageError(
+            f"{path}: {configurations[0].name} has {found[0][1]}, with which an edge does not lead to the exact next "
+            "state; dump the graph without it, or move the graph to another directory if it was"
+        )
