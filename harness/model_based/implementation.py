@@ -2,8 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, Protocol
+
+
+class Refused(Exception):
+    """Raised by a Python driver if the implementation refuses a step. The argument is the reason."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Interface:
+    """What a specification asks of a driver.
+
+    Attributes:
+        arguments: For each action, the lists of argument names that it is known to occur with.
+        is_exact: Whether each action uses all of its arguments. Quint, for example, also lists those of other actions.
+        has_initial_choice: Whether the initial states differ in their arguments.
+    """
+
+    arguments: Mapping[str, Sequence[tuple[str, ...]]]
+    is_exact: bool = False
+    has_initial_choice: bool = False
 
 
 class StepFailed(Exception):

@@ -1,0 +1,267 @@
+"""The connection to a driver that is a program. The protocol is described in `docs/model-based-testing.md`."""
+
+from __future__ import annotations
+
+import json
+import os
+import select
+import shlex
+import tempfile
+from collections.abc import Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from enum import Enum
+from pathlib import Path
+from time import monotonic
+from typing import IO, Any, Final
+
+from ...histories.errors import UsageError
+from ...specs.protocols.values import fields_of
+from ..programs.child import CHUNK, Child, Launch
+from .implementation import StepFailed
+from .records import NULL, TAG
+
+__all__ = ["ProcessDriver", "to_json"]
+
+STARTUP_FACTOR: Final = 3
+"""How many times longer than a step a process may take for its first answer, which may include compiling it."""
+
+GRACE_S: Final = 0.5
+"""The time that a process has to exit once its input is closed."""
+
+ANSWER_BYTES_MAX: Final = 1 << 26
+STDERR_BYTES_MAX: Final = 1 << 16
+STDERR_LINES_MAX: Final = 20
+ANSWERS: Final = ("state", "refused", "error", "unsupported")
+
+
+class _Exited(Exception):
+    """The process has closed its output. The argument describes its exit."""
+
+
+class _Process(Child):
+    """A child process that answers each line with a line."""
+
+    def exchange(self, request: bytes, seconds: float) -> bytes | None:
+        """Send `request`, and return the next line of output that is not blank, or None if `seconds` pass."""
+        deadline = monotonic() + seconds
+        self.write(request)
+        while True:
+            line, newline, rest = self._unread.lstrip().partition(b"\n")
+            if newline or len(line) > ANSWER_BYTES_MAX:
+                self._unread = rest
+                return bytes(line)
+            while not self._receive(deadline):
+                if monotonic() >= deadline:
+                    return None
+            if monotonic() >= deadline + GRACE_S:  # it writes nothing but blank lines
+                return None
+
+    def _receive(self, deadline: float) -> bool:
+        """Wait for output, and return whether a line may be complete."""
+        if self.unsent:
+            select.select([], [self.input], [], 0.001)
+            self.write()
+        if not self.wait(0 if self.unsent else min(max(deadline - monotonic(), 0), 60)):
+            return False
+        if not (chunk := os.read(self.output, CHUNK)):
+            raise _Exited(self._describe_exit())
+        self._unread += chunk
+        return b"\n" in chunk or len(self._unread) > ANSWER_BYTES_MAX
+
+    def surplus(self) -> bytes:
+        """Return the output that has arrived and is not part of an answer."""
+        if self.wait(0):
+            self._unread += os.read(self.output, CHUNK)
+        return bytes(self._unread.strip())
+
+    def close_input(self) -> None:
+        """Let the process read the end of its input. The descriptor stays valid until `end`."""
+        with Path(os.devnull).open("wb") as nothing:
+            os.dup2(nothing.fileno(), self.input, inheritable=False)
+
+
+class ProcessDriver:
+    """An `Implementation` that exchanges JSON lines with a process, which it starts when it is needed.
+
+    Args:
+        command: The program and its arguments.
+        folder: Its working directory.
+        step_timeout_s: The time limit of each answer.
+    """
+
+    def __init__(self, command: Sequence[str], folder: Path, step_timeout_s: float) -> None:
+        self._command, self._folder, self._timeout_s = command, folder, step_timeout_s
+        self._process: _Process | None = None
+        self._log: IO[bytes] | None = None
+        self._has_answered = False
+        self._has_hung = False
+
+    def start(self, arguments: Mapping[str, Any], /) -> Mapping[str, Any]:
+        """Ask for a new instance, and return its variables."""
+        request = {"type": "start", "arguments": to_json(arguments)}
+        if self._log is not None:
+            self._log.truncate(0)
+        if self._process is not None:
+            try:
+                return self._ask(request, self._timeout_s)
+            except StepFailed as failure:
+                if failure.kind != "exited":  # a process may serve only one behavior
+                    raise
+        self._launch()
+        return self._ask(request, self._timeout_s * STARTUP_FACTOR)
+
+    def step(self, action: str, arguments: Mapping[str, Any], /) -> Mapping[str, Any]:
+        """Ask for a step, and return the variables after it."""
+        return self._ask({"type": "step", "action": action, "arguments": to_json(arguments)}, self._timeout_s)
+
+    def close(self) -> None:
+        """Let the process exit, and then kill its process group."""
+        try:
+            if self._process is not None:
+                self._last_output()
+        finally:
+            self._kill()
+            if self._log is not None:
+                self._log.close()
+                self._log = None
+
+    def standard_error(self) -> list[str]:
+        """Return a heading and the last lines that the process wrote to standard error in this behavior, if any."""
+        if self._log is None:
+            return []
+        size = os.fstat(self._log.fileno()).st_size
+        tail = os.pread(self._log.fileno(), STDERR_BYTES_MAX, max(size - STDERR_BYTES_MAX, 0))
+        lines = [f"  {line[:300]}" for line in tail.decode(errors="replace").splitlines() if line.strip()]
+        if len(lines) > STDERR_LINES_MAX:  # a panic names its cause first, and a Python traceback last
+            lines[STDERR_LINES_MAX // 2 : -STDERR_LINES_MAX // 2] = ["  ..."]
+        return ["The driver's standard error:", *lines] if lines else []
+
+    def _launch(self) -> None:
+        self._log = self._log or tempfile.TemporaryFile("a+b", buffering=0)  # noqa: SIM115  # until `close`
+        self._process = _Process()
+        try:
+            self._process.start(Launch(command=self._command, folder=self._folder, log=self._log, seed=0), {})
+        except UsageError as error:
+            self._kill()
+            raise UsageError(
+                f"the driver {self._command[0]} cannot be started: {getattr(error.__cause__, 'strerror', error)}; "
+                "name an executable or an interpreter, as in `-- ./driver` or `-- python driver.py`"
+            ) from error
+
+    def _kill(self) -> None:
+        process, self._process = self._process, None
+        if process is not None:
+            process.end()
+
+    def _last_output(self) -> bytes:
+        """Close the input of the process, and return what it writes before it exits."""
+        assert self._process is not None
+        self._process.close_input()
+        try:
+            return self._process.exchange(b"", GRACE_S) or self._process.surplus()
+        except _Exited:
+            return self._process.surplus()
+
+    def _ask(self, request: Mapping[str, Any], seconds: float) -> Mapping[str, Any]:
+        assert self._process is not None, "a behavior begins with `start`"
+        text = json.dumps(request)
+        if surplus := self._process.surplus():
+            raise self._mistake(f"wrote {_quote(surplus)} without a request; write one line for each request")
+        try:
+            line = self._process.exchange(f"{text}\n".encode(), seconds)
+        except _Exited as end:
+            if not self._has_answered:
+                raise self._mistake(f"{end} before it answered {text}") from None
+            raise self._failure("exited", f"the driver {end}") from None
+        if line is None:
+            raise self._silence(text, seconds)
+        return self._decode(line, text)
+
+    def _silence(self, request: str, seconds: float) -> Exception:
+        """Return the error for a missing answer. An answer that only the end of the input releases was buffered."""
+        assert self._process is not None
+        if partial := self._process.surplus():
+            return self._mistake(
+                f"wrote {_quote(partial)} but no newline within {seconds:g} s; end each answer with one"
+            )
+        if not self._has_hung and self._last_output():
+            return self._mistake(
+                f"answered {request} only after {seconds:g} s, when its input was closed; "
+                "flush the output after each answer, or raise --step-timeout"
+            )
+        if not self._has_answered:
+            return self._mistake(
+                f"did not answer {request} within {seconds:g} s; "
+                "read one line at a time and flush each answer, or raise --step-timeout"
+            )
+        self._has_hung = True
+        return self._failure("timed-out", f"no answer after {seconds:g} s (--step-timeout)")
+
+    def _decode(self, line: bytes, request: str) -> Mapping[str, Any]:
+        try:
+            answer = json.loads(line)
+            members = answer.items() if isinstance(answer, dict) else ()
+            fields = {name: _mark_nulls(value) for name, value in members if value is not None and value != ""}
+        except (ValueError, RecursionError):
+            raise self._mistake(
+                f"answered {request} with {_quote(line)}, which is not one line of JSON; "
+                "write everything but the answers to standard error"
+            ) from None
+        if fields.get("unsupported"):
+            raise self._mistake(f"does not support {request}: {fields['unsupported']}")
+        for name, kind in (("error", "raised"), ("refused", "refused")):
+            if (reason := fields.get(name)) or (isinstance(answer, dict) and list(answer) == [name]):
+                self._has_answered = True
+                raise self._failure(kind, str(reason) if reason and reason is not True else "no reason was given")
+        if not isinstance(state := fields.get("state"), dict):
+            raise self._mistake(
+                f'answered {request} with {_quote(line)}; answer with {{"state": {{...}}}}, which holds the variables, '
+                f"or with one of {', '.join(ANSWERS[1:])}"
+            )
+        self._has_answered = True
+        return state
+
+    def _failure(self, kind: str, reason: str) -> StepFailed:
+        self._kill()
+        return StepFailed(kind, "\n".join([reason, *self.standard_error()]))
+
+    def _mistake(self, problem: str) -> UsageError:
+        self._kill()
+        return UsageError("\n".join([f"the driver `{shlex.join(self._command)}` {problem}", *self.standard_error()]))
+
+
+def _quote(output: bytes) -> str:
+    return repr(output[:200].decode(errors="replace")) + "..." * (len(output) > 200)
+
+
+def _mark_nulls(value: Any) -> Any:
+    if isinstance(value, dict):
+        return {key: _mark_nulls(each) for key, each in value.items()}
+    if isinstance(value, list):
+        return [_mark_nulls(each) for each in value]
+    return NULL if value is None else value
+
+
+def to_json(value: Any) -> Any:
+    """Return a value of a specification as plain JSON. A record that has a class names it in `tag`.
+
+    Raises:
+        UsageError: The value has no form in JSON.
+    """
+    if isinstance(value, Enum):
+        return value.name
+    if value is None or isinstance(value, int | float | str):
+        return value
+    if (record := fields_of(value)) is not None:
+        return {TAG: type(value).__name__} | {name: to_json(each) for name, each in record.items()}
+    if isinstance(value, Mapping):
+        pairs = [[to_json(key), to_json(each)] for key, each in value.items()]
+        is_object = all(isinstance(key, str) for key, _ in pairs) or all(type(key) is int for key, _ in pairs)
+        return {str(key): each for key, each in pairs} if is_object else pairs
+    if isinstance(value, AbstractSet):
+        return sorted(map(to_json, value), key=lambda each: (each, "") if type(each) is int else (0, json.dumps(each)))
+    if isinstance(value, tuple | list | range):
+        return [to_json(each) for each in value]
+    if isinstance(value, bytes):
+        return value.decode("latin-1")
+    raise UsageError(f"the argument {value!r} cannot be sent to a driver as JSON; use numbers, strings or records")
