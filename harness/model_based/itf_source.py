@@ -2,13 +2,12 @@
 
 Equal states are merged, so that shrinking can continue one trace with the steps of another. This is sound because the
 next steps of a specification depend only on its variables and constants. Therefore the identity of a state includes the
-specification's name, its parameters and the variables that are not compared. It excludes what Quint adds with `--mbt`,
+specification's name, its parameters and the variables that are not compared. It excludes what Quint and Apalache add,
 which a specification cannot read. A state with an unserializable value is never merged.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Hashable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -23,8 +22,8 @@ from .stored_source import StoredSource, differing_variables
 QUINT_VARIABLES: Final = (("mbt::actionTaken", "mbt::nondetPicks"), ("action_taken", "nondet_picks"))
 """The variables for the action and its arguments, as Quint names them now and as it first did."""
 
-_AUXILIARY: Final = re.compile(r"__(InLoop|loop_|saved_|temporal_)")
-"""The variables that Apalache adds to check a temporal property."""
+APALACHE_LOOP_VARIABLE: Final = "__InLoop"
+"""To check a temporal property, Apalache adds this variable and others whose names start with two underscores."""
 
 
 class _Step(NamedTuple):
@@ -72,19 +71,20 @@ def _add_states(
     """Add the states of `trace` to `source`, and return its steps, beginning with the one into the initial state."""
     variables = trace.states[0].variables
     quint = next((pair for pair in QUINT_VARIABLES if variables.keys() >= set(pair)), ())
-    names = short_names([name for name in variables if name not in quint])
+    auxiliary = {name for name in variables if name.startswith("__") and APALACHE_LOOP_VARIABLE in variables}
+    names = short_names([name for name in variables if name not in quint and name not in auxiliary])
     labeler = Labeler(options, names.values(), trace.path)
     unserializable = {names[name] for state in trace.states for name in state.unserializable if name in names}
-    auxiliary = set(filter(_AUXILIARY.match, names.values()))
     source.coverage += [*labeler.coverage(), *_set_aside(unserializable, auxiliary)]
-    hidden, context = unserializable | auxiliary, (trace.specification, trace.parameters, frozenset(names))
+    context = trace.specification, trace.parameters, frozenset(names)
 
     steps: list[_Step] = []
     before: Mapping[str, Any] = {}
     for index, state in enumerate(trace.states):
         after = FrozenMap((short, state.variables[name]) for name, short in names.items())
         target = identities.setdefault((trace.path, index) if unserializable else (context, after), len(identities))
-        source.add_state(target, {name: each for name, each in labeler.compared(after).items() if name not in hidden})
+        compared = labeler.compared(after)
+        source.add_state(target, {name: each for name, each in compared.items() if name not in unserializable})
         label, where = _given_label(state, quint), f"{trace.path}, state {index}"
         if index == 0:
             label = Label("init", FrozenMap(trace.parameters | label.arguments | labeler.initial_arguments(after)))
@@ -121,11 +121,9 @@ def _given_label(state: ItfState, quint: tuple[str, ...]) -> Label:
 def _set_aside(unserializable: set[str], auxiliary: set[str]) -> Iterable[CoverageEntry]:
     for name in sorted(auxiliary):
         yield CoverageEntry(kind="variable", name=name, treatment="ignored", reason="added by Apalache")
-    for name in sorted(unserializable - auxiliary):
-        reason = "not compared, because a trace has an unserializable value for it"
-        yield CoverageEntry(
-            kind="variable", name=name, treatment="unchecked", reason=reason, remedy=f"pass --ignore {name}"
-        )
+    for name in sorted(unserializable):
+        reason, remedy = "a trace has an unserializable value for it", f"do not report it, and pass --accept {name}"
+        yield CoverageEntry(kind="variable", name=name, treatment="unchecked", reason=reason, remedy=remedy)
 
 
 def _distinguish(starts: list[_Step], source: StoredSource) -> list[_Step]:

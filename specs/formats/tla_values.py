@@ -96,8 +96,10 @@ class _Parser:
                 return FrozenMap(self.list_of(self._field, ",", "]"))
             case "(":
                 return FrozenMap(self.list_of(self._pair, "@@", ")"))
-            case "TRUE" | "FALSE":
-                return token == "TRUE"
+            case "TRUE":
+                return True
+            case "FALSE":
+                return False
         if len(token) > 1 and token[0] == '"':
             return _ESCAPE.sub(lambda match: _ESCAPED.get(match[1], match[1]), token[1:-1])
         if _INTEGER.fullmatch(token):
