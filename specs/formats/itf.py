@@ -25,6 +25,8 @@ __all__ = ["ItfState", "ItfTrace", "Unserializable", "read_itf"]
 
 _HINT: Final = "Write traces with `quint run --mbt --out-itf`, Apalache or `upheld spec explore --itf`"
 _INTEGER: Final = re.compile(r"-?[0-9]+")
+_GROUP_DIGITS: Final = 14
+_EXPONENT_MAX: Final = 4000
 
 
 class Unserializable(msgspec.Struct, frozen=True):
@@ -158,7 +160,24 @@ class _Decoder:
                 return None if tag == "None" else _record_type(tag, tuple(fields))(*values)
         if any(name.startswith("#") for name in value):
             raise ValueError(f"{json.dumps(value)[:60]} is not an ITF value")
-        return FrozenMap((name, self._value(each, depth)) for name, each in value.items())
+        record = FrozenMap((name, self._value(each, depth)) for name, each in value.items())
+        return _big_number(record) or record
+
+
+def _big_number(record: FrozenMap) -> int | None:
+    """Return the integer that `record` stands for, or None if it is an ordinary record.
+
+    With its Rust backend, Quint writes an integer of 16 digits or more as the fields of a bignumber.js object: the sign,
+    the decimal exponent, and the digits in groups of 14 without the trailing groups of zeros.
+    """
+    match record:
+        case {"s": 1 | -1 as sign, "e": int(exponent), "c": (int(first), *rest)} if len(record) == 3:
+            last, width = divmod(exponent, _GROUP_DIGITS)
+            is_aligned = 15 <= exponent <= _EXPONENT_MAX and len(str(first)) == width + 1 and len(rest) <= last
+            if is_aligned and all(isinstance(each, int) and 0 <= each < 10**_GROUP_DIGITS for each in rest):
+                digits = str(first) + "".join(str(each).zfill(_GROUP_DIGITS) for each in rest)
+                return int(sign) * int(digits.ljust(exponent + 1, "0"))
+    return None
 
 
 @cache

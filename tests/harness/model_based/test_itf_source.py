@@ -79,6 +79,19 @@ def test_picks_are_arguments_and_equal_states_are_merged(load):
     assert source.variables(1) == {"x": 1}
 
 
+@pytest.mark.parametrize(
+    ("fields", "expected"),
+    [
+        ({"s": 1, "e": 15, "c": [10]}, 10**15),
+        ({"s": -1, "e": 18, "c": [12345, 67]}, -12345_00000000000067),
+        ({"s": 1, "e": 2, "c": [100]}, {"s": 1, "e": 2, "c": (100,)}),
+        ({"s": 1, "e": 15, "c": [1]}, {"s": 1, "e": 15, "c": (1,)}),
+    ],
+)
+def test_large_integers_from_the_rust_backend_of_quint(load, fields, expected):
+    assert load([{"x": fields}]).variables(0) == {"x": expected}
+
+
 def test_older_names_of_quint(load):
     states = [{"x": x, "action_taken": "add", "nondet_picks": {"n": {"tag": "Some", "value": x}}} for x in (0, 1)]
     source = load(states)
