@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...specs.formats.tlc_graph import DUMP_HINT, read_tlc_graph
 from ...specs.formats.values import FrozenMap
@@ -52,7 +55,28 @@ def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIO
         if not label.action:
             raise UsageError(f"{where}: the edge does not name its action. {DUMP_HINT}")
         source.add_transition(edge.source, label, edge.target)
+    source.coverage += _doubts(source, len(states))
     return source
+
+
+def _doubts(source: StoredSource, state_count: int) -> Iterator[CoverageEntry]:
+    """Yield an entry for each sign that the graph lacks arguments or states. A complete graph may have them too."""
+    final_count, ambiguous = 0, set()
+    for transitions in map(source.transitions, range(state_count)):
+        final_count += not transitions
+        outcomes = Counter(each.action for each in transitions if not each.arguments)
+        ambiguous.update(action for action, count in outcomes.items() if count > 1)
+    for action in sorted(ambiguous):
+        yield CoverageEntry(
+            kind="action",
+            name=action,
+            treatment="interpreted",
+            reason="has several outcomes and no arguments in the graph, so any of them is accepted",
+            remedy="if it has arguments, pass --labels or --arguments-variable",
+        )
+    if final_count:
+        reason = "has no successor in the graph; if TLC stopped at an error, the graph is incomplete"
+        yield CoverageEntry(kind="state", name="final", treatment="interpreted", count=final_count, reason=reason)
 
 
 def _refuse_reduction(path: Path) -> None:

@@ -103,6 +103,12 @@ def test_invalid_graph(load, lines, message):
         load(*lines)
 
 
+def test_signs_of_missing_arguments_and_states_are_in_the_coverage(load):
+    edges = '1 -> 2 [label="Add"];', '1 -> 3 [label="Add"];', '1 -> 2 [label="Up"];', '1 -> 2 [label="Up"];'
+    source = load(START, *edges, '2 [label="x = 1"];', '3 [label="x = 2"];')
+    assert [(entry.name, entry.count) for entry in source.coverage] == [("Add", 0), ("final", 2)]
+
+
 def test_a_dump_without_dot_is_refused(tmp_path):
     (tmp_path / "states.dump").write_text("State 1:\nx = 0\n")
     with pytest.raises(MalformedHistory, match=r"line 1: this is not a state graph.*-dump dot,actionlabels"):
