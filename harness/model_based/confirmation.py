@@ -1,0 +1,97 @@
+"""Decides whether a failure reproduces, shrinks it, and turns it into a counterexample.
+
+A failure that does not return when its behavior is played again comes from a nondeterministic driver, or from state
+that survives between behaviors. Such state can also make *every* later behavior fail. To detect that, behaviors that
+have passed are played again as controls.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Final
+
+from .graph import Step
+from .player import Played, Player
+from .shrink import Shrinker, Shrunk
+from .tally import counted
+
+REPLAYS_MAX: Final = 20
+"""The number of times that a behavior is played to see whether it can fail again, or can pass again."""
+
+CONFIRMATIONS: Final = 3
+"""The number of times that the shrunk behavior is played to see whether it always fails."""
+
+CONTROLS_MAX: Final = 3
+
+_ADVICE: Final = "make the driver deterministic, and let it share no state between behaviors"
+
+
+class TimeIsUp(Exception):
+    """The time limit was reached."""
+
+
+@dataclass(frozen=True)
+class Confirmation:
+    """What became of a failure.
+
+    Attributes:
+        played: The failing behavior to show.
+        undecided_reason: Why it is not a counterexample, or "" if it is one.
+        is_shortest: Whether every shorter behavior was played and passed.
+        note: How far it was shrunk.
+    """
+
+    played: Played
+    undecided_reason: str = ""
+    is_shortest: bool = False
+    note: str = ""
+
+
+def confirm(
+    failed: Played, passed: Sequence[Sequence[Step]], player: Player, shrinking: Player, steps_max: int
+) -> Confirmation:
+    """Reproduce and shrink a failure.
+
+    Args:
+        failed: The behavior that failed.
+        passed: The behaviors that passed before it.
+        player: Plays the confirmations, of which there are few.
+        shrinking: Plays the candidates, and raises `TimeIsUp` to end the shrinking.
+        steps_max: The budget of the shrinking.
+    """
+    attempts = next((number for number in range(1, REPLAYS_MAX + 1) if _fails(player, failed.steps)), None)
+    if attempts is None:
+        return Confirmation(failed, f"a behavior failed once, and not in {REPLAYS_MAX} replays; {_ADVICE}")
+    shrinker, is_timed_out = Shrinker(shrinking, failed, steps_max), True
+    with suppress(TimeIsUp):
+        shrinker.shrink()
+        is_timed_out = False
+    shrunk = shrinker.result
+    steps = shrunk.played.steps
+    if attempts > 1 or not all(_fails(player, steps) for _ in range(CONFIRMATIONS)):
+        is_repeatable = any(_fails(player, steps) for _ in range(REPLAYS_MAX))
+        note = "the behavior fails only sometimes, so a replay may pass: the implementation or its driver is nondeterministic"
+        return Confirmation(shrunk.played if is_repeatable else failed, note=note)
+    earlier = [failed.steps[:-1], *passed]
+    same = next(([steps] for each in earlier if each[: len(steps)] == steps), [])
+    for control in (*same, *earlier[:CONTROLS_MAX]):
+        if all(_fails(player, control) for _ in range(REPLAYS_MAX)):
+            return Confirmation(failed, f"a behavior failed, and steps that passed before it now fail too; {_ADVICE}")
+    return Confirmation(shrunk.played, "", shrunk.is_shortest, _describe(failed, shrunk, is_timed_out=is_timed_out))
+
+
+def _fails(player: Player, steps: Sequence[Step]) -> bool:
+    return player.play_steps(steps).failure is not None
+
+
+def _describe(failed: Played, shrunk: Shrunk, *, is_timed_out: bool) -> str:
+    if len(failed.steps) == 1:
+        return ""
+    origin = f"shrunk from {counted(len(failed.steps) - 1, 'step')}; " * (len(shrunk.played.steps) < len(failed.steps))
+    if shrunk.is_shortest:
+        return f"{origin}no shorter behavior fails"
+    limit = "time" if is_timed_out else "step"
+    known = f" (none of up to {counted(shrunk.passing_steps, 'step')} does)" * (shrunk.passing_steps > 0)
+    return f"{origin}shrinking reached its {limit} limit, so a shorter behavior may fail{known}"

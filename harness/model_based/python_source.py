@@ -1,0 +1,83 @@
+"""A protocol specified in Python as a source of behaviors."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Hashable, Mapping, Sequence
+from typing import Any, Final
+
+from ...histories.coverage import CoverageEntry
+from ...specs.protocols.rules import Action, Rules
+from ...specs.protocols.values import fields_of
+from .source import Transition
+
+WHOLE_STATE: Final = "state"
+"""The name of the only variable of a state that is not a record."""
+
+
+class PythonSource:
+    """The transitions of a protocol that stay within its state constraint.
+
+    The arguments of a step are named after the parameters of its action. Those of the start are the variables in which
+    the initial states differ. Symmetry is not used, because an implementation need not be symmetric.
+    """
+
+    def __init__(self, rules: Rules) -> None:
+        self._rules = rules
+        self._parameters = [_parameter_names(action) for action in rules.actions]
+        self._cut_off: set[str] = set()
+
+    @property
+    def actions(self) -> Sequence[str]:
+        """The names of the actions, in definition order."""
+        return [action.name for action in self._rules.actions]
+
+    @property
+    def recorded(self) -> Mapping[str, Sequence[Transition]]:
+        """Empty, because the behaviors are generated."""
+        return {}
+
+    @property
+    def coverage(self) -> Sequence[CoverageEntry]:
+        """An entry for each action of which the state constraint has excluded a step so far."""
+        reason = "its steps that leave the state constraint ('within') were not played"
+        return [
+            CoverageEntry(kind="bound", name=name, treatment="ignored", reason=reason)
+            for name in self.actions
+            if name in self._cut_off
+        ]
+
+    def initial(self) -> Sequence[Transition]:
+        """Return a transition into each initial state."""
+        within = self._rules.within
+        states = [state for state in self._rules.initial_states if within is None or within(state)]
+        records = [self.variables(state) for state in states]
+        names = dict.fromkeys(name for record in records for name in record)
+        differing = [name for name in names if len({(name in each, each.get(name)) for each in records}) > 1]
+        return [
+            Transition("init", {name: record[name] for name in differing if name in record}, state)
+            for state, record in zip(states, records, strict=True)
+        ]
+
+    def transitions(self, state: Hashable, /) -> Sequence[Transition]:
+        """Return the transitions from `state`, including those that leave it unchanged."""
+        rules, found = self._rules, []
+        for index, chosen, successor in rules.successors(state):
+            name, names = rules.actions[index].name, self._parameters[index]
+            if rules.within is None or rules.within(successor):
+                arguments = {names[0]: chosen} if len(names) == 1 else dict(zip(names, chosen, strict=True))
+                found.append(Transition(name, arguments, successor))
+            else:
+                self._cut_off.add(name)
+        return found
+
+    def variables(self, state: Hashable, /) -> Mapping[str, Any]:
+        """Return the fields of a state, or the whole state as the variable `state` if it has none."""
+        if isinstance(state, Mapping) and all(isinstance(key, str) for key in state):
+            return state
+        return fields_of(state) or {WHOLE_STATE: state}
+
+
+def _parameter_names(action: Action) -> tuple[str, ...]:
+    names = tuple(inspect.signature(action.rule).parameters)
+    return names[len(names) - len(action.domains) :]
