@@ -37,6 +37,8 @@ EXAMPLES: Final[Mapping[str, Mapping[str, str]]] = {
         "upheld spec explore paxos --mutant ignores-votes": "get a counterexample",
         "upheld spec show my_protocol.py": "your own protocol",
         "upheld spec trace node.jsonl --map my_map.py": "validate a trace",
+        "upheld spec test bank.py --driver driver.py": "test Python code",
+        "upheld spec test bank.py -- python3 serve.py": "test any program",
     },
     "show": {
         "upheld show latest": "the latest failure",

@@ -38,7 +38,7 @@ SHARED_OPTIONS: Final[Mapping[str, Any]] = {
 """The options that every command accepts."""
 
 SEEDED_COMMANDS: Final = frozenset(
-    {"verify", "run", "exhaust", "stress", "live", "maelstrom", "node", "generate", "trace"}
+    {"verify", "run", "exhaust", "stress", "live", "maelstrom", "node", "generate", "trace", "test"}
 )
 """The commands that use `--seed`. The others accept it but leave it out of their help."""
 

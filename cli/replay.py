@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import sys
+from contextlib import redirect_stdout
 from pathlib import Path
 from typing import Annotated
 
@@ -38,7 +40,7 @@ def replay(
         plan = Store(store).find(str(plan))
     saved = find_plan(plan)
     options = ReplayOptions(store=store, modules=modules or (), warn=output.print_error)
-    with output.progress(f"replaying {saved.path}"):
+    with output.progress(f"replaying {saved.path}"), redirect_stdout(sys.stderr):  # the user's code may print
         result = load_world(saved.world, options.modules).replay(saved.path, options)
     printer = PRINTERS.get(saved.world, print_verdict)
     return printer(output, saved.path, result)

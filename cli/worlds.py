@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 from .live import print_servers_result
 from .maelstrom import print_maelstrom_result
 from .output import Output
+from .spec.test import print_spec_test
 from .status import Status, most_severe, status_of
 from .stress import print_stress_result
 
@@ -75,5 +76,6 @@ PRINTERS: Final[Mapping[str, Callable[[Output, Path, Any], Status]]] = {
     "maelstrom": lambda output, _, result: print_maelstrom_result(output, result),
     "threads": lambda output, path, result: print_stress_result(output, str(path), result),
     "servers": lambda output, _, result: print_servers_result(output, result),
+    "model-based": lambda output, _, result: print_spec_test(output, result, is_replay=True),
 }
 """For each world, the function that prints the result of `World.replay` and returns the exit status."""

@@ -71,12 +71,13 @@ def load_run(folder: Path, history: History | None = None) -> ReportInput:
         MalformedHistory: One of its files is malformed.
     """
     path = folder / "history.jsonl"
+    is_model_based = (folder / "behavior.json").is_file()
     return ReportInput(
         path=str(path),
         history=read_history(path) if history is None else history,
         verdicts=read_verdicts(folder),
-        trace=read_trace(folder / "trace.jsonl"),
-        plan=read_plan(folder / "plan.json"),
+        trace=NO_TRACE if is_model_based else read_trace(folder / "trace.jsonl"),
+        plan=None if is_model_based else read_plan(folder / "plan.json"),
     )
 
 

@@ -14,6 +14,9 @@
     def test_my_raft(conform) -> None:
         conform("raft", MyRaft)
 
+    def test_my_bank_conforms(spec_test) -> None:
+        spec_test("bank.py", BankDriver)
+
 Every pytest run loads this module if upheld is installed, so it imports the rest of upheld lazily.
 """
 
@@ -35,6 +38,7 @@ if TYPE_CHECKING:
     from .campaign import MarkerArguments
     from .conforming import Conform
     from .fixtures import CheckHistory, RecordHistory, Simulate, Stress
+    from .model_based import SpecTest
 
 __all__ = [
     "check_history",
@@ -44,6 +48,7 @@ __all__ = [
     "pytest_runtest_call",
     "pytest_runtest_makereport",
     "simulate",
+    "spec_test",
     "stress",
 ]
 SIMULATED: Final = pytest.StashKey["Simulate"]()
@@ -230,6 +235,14 @@ def conform(request: pytest.FixtureRequest) -> Conform:
     from .conforming import Conform
 
     return Conform(request.module, _folder(request.node), _seed(request.config), _runs(request.config))
+
+
+@pytest.fixture
+def spec_test(request: pytest.FixtureRequest) -> SpecTest:
+    """Test code against a specification: `spec_test(SPEC, Driver)`. See `upheld.testing.model_based.SpecTest`."""
+    from .model_based import SpecTest
+
+    return SpecTest(request.path.parent, _folder(request.node), _seed(request.config), _runs(request.config))
 
 
 def _absolute_node_id(item: pytest.Item) -> str:

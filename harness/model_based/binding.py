@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-import copy
 import inspect
 import keyword
 import re
-from collections.abc import Callable, Collection, Hashable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
-from enum import Enum
 from inspect import Parameter
 from typing import Any
 
 from ...histories.errors import UsageError
 from ..modules import display_path
+from .copies import private_copy
 
 __all__ = ["Binding", "bind", "find_method", "spellings"]
 
@@ -44,8 +43,8 @@ class Binding:
 
     def call(self, function: Callable[..., Any], arguments: Mapping[str, Any], *first: Any) -> Any:
         """Call `function` with copies of its arguments."""
-        positional = [_private_copy(arguments[name]) for name in self.positional]
-        named = {parameter: _private_copy(arguments[name]) for parameter, name in self.named.items()}
+        positional = [private_copy(arguments[name]) for name in self.positional]
+        named = {parameter: private_copy(arguments[name]) for parameter, name in self.named.items()}
         return function(*first, *positional, **named)
 
 
@@ -74,6 +73,10 @@ def bind(
             raise _mismatch(function, f"must be declared as step(self, action, /, **arguments), because {given}")
         parameters = parameters[1:]
     by_spelling = {spelling: name for name in names for spelling in spellings(name)} | {name: name for name in names}
+    if list(names) == [f"arg{number}" for number in range(1, len(names) + 1)]:  # only their order is known
+        ordered = [each.name for each in parameters if each.kind in {each.POSITIONAL_ONLY, each.POSITIONAL_OR_KEYWORD}]
+        if by_spelling.keys().isdisjoint(ordered):
+            by_spelling |= dict(zip(ordered, names, strict=False))
     positional, named = [], {}
     for parameter in parameters:
         if parameter.kind in {Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD}:
@@ -106,16 +109,3 @@ def _mismatch(function: Callable[..., Any], problem: str) -> UsageError:
     is_in_file = code is not None and not code.co_filename.startswith("<")
     location = f"{display_path(code.co_filename)}:{code.co_firstlineno}: " if code and is_in_file else ""
     return UsageError(f"{location}{getattr(function, '__qualname__', 'the driver')} {problem}")
-
-
-def _private_copy(value: Any) -> Any:
-    """Return a value through which the driver cannot change the specification's."""
-    if value is None or isinstance(value, int | str | float | frozenset | Enum):
-        return value
-    if type(value) is tuple:
-        return tuple(map(_private_copy, value))
-    if isinstance(value, Mapping):
-        is_frozen = isinstance(value, Hashable) and not hasattr(value, "__setitem__")
-        return value if is_frozen else {key: _private_copy(each) for key, each in value.items()}
-    is_sentinel = type(value).__eq__ is object.__eq__
-    return value if is_sentinel else copy.deepcopy(value)

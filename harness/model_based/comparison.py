@@ -18,7 +18,7 @@ from typing import Any, Final, NamedTuple
 
 from ...histories.errors import UsageError, no_such
 from ...specs.protocols.values import fields_of
-from .records import NULL, TAG, VALUE, is_variant, look_alikes
+from .value_forms import NULL, TAG, VALUE, is_variant, look_alikes
 
 __all__ = ["Difference", "differences", "display", "members_of"]
 
@@ -74,10 +74,6 @@ def members_of(value: Any) -> Mapping[Any, Any] | None:
 def _compare(expected: Any, reported: Any, path: str) -> Iterator[Difference]:
     if type(expected) is type(reported) and type(expected) in _PLAIN:
         return iter(()) if expected == reported else _unequal(expected, reported, path)
-    if isinstance(reported, Iterator):
-        raise UsageError(f"the driver reports an iterator as {path}; convert it to a list")
-    if hasattr(type(reported), "tolist"):  # NumPy's arrays and scalars
-        reported = reported.tolist()
     if (record := fields_of(expected)) is not None:
         return _compare_record(expected, record, reported, path)
     if isinstance(expected, Mapping):

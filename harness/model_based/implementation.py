@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol
 
@@ -21,7 +21,7 @@ class Interface:
         has_initial_choice: Whether the initial states differ in their arguments.
     """
 
-    arguments: Mapping[str, Sequence[tuple[str, ...]]]
+    arguments: dict[str, tuple[tuple[str, ...], ...]]
     is_exact: bool = False
     has_initial_choice: bool = False
 

@@ -8,19 +8,16 @@ import select
 import shlex
 import tempfile
 from collections.abc import Mapping, Sequence
-from collections.abc import Set as AbstractSet
-from enum import Enum
 from pathlib import Path
 from time import monotonic
 from typing import IO, Any, Final
 
 from ...histories.errors import UsageError
-from ...specs.protocols.values import fields_of
 from ..programs.child import CHUNK, Child, Launch
 from .implementation import StepFailed
-from .records import NULL, TAG
+from .value_forms import NULL, to_json
 
-__all__ = ["ProcessDriver", "to_json"]
+__all__ = ["ProcessDriver"]
 
 STARTUP_FACTOR: Final = 3
 """How many times longer than a step a process may take for its first answer, which may include compiling it."""
@@ -240,28 +237,3 @@ def _mark_nulls(value: Any) -> Any:
     if isinstance(value, list):
         return [_mark_nulls(each) for each in value]
     return NULL if value is None else value
-
-
-def to_json(value: Any) -> Any:
-    """Return a value of a specification as plain JSON. A record that has a class names it in `tag`.
-
-    Raises:
-        UsageError: The value has no form in JSON.
-    """
-    if isinstance(value, Enum):
-        return value.name
-    if value is None or isinstance(value, int | float | str):
-        return value
-    if (record := fields_of(value)) is not None:
-        return {TAG: type(value).__name__} | {name: to_json(each) for name, each in record.items()}
-    if isinstance(value, Mapping):
-        pairs = [[to_json(key), to_json(each)] for key, each in value.items()]
-        is_object = all(isinstance(key, str) for key, _ in pairs) or all(type(key) is int for key, _ in pairs)
-        return {str(key): each for key, each in pairs} if is_object else pairs
-    if isinstance(value, AbstractSet):
-        return sorted(map(to_json, value), key=lambda each: (each, "") if type(each) is int else (0, json.dumps(each)))
-    if isinstance(value, tuple | list | range):
-        return [to_json(each) for each in value]
-    if isinstance(value, bytes):
-        return value.decode("latin-1")
-    raise UsageError(f"the argument {value!r} cannot be sent to a driver as JSON; use numbers, strings or records")

@@ -25,6 +25,7 @@ from ..guards.user_code import format_exception, is_stop, message_of, user_locat
 from ..modules import display_path
 from .binding import Binding, bind, find_method, spellings
 from .comparison import display, members_of
+from .copies import snapshot
 from .implementation import Interface, Refused, StepFailed
 from .time_limit import TimeIsUp, time_limit
 
@@ -121,8 +122,8 @@ class PythonDriver:
         for action, signatures in actions.items():
             for names in signatures:
                 self._binding(action, names)
-        if inspect.ismethod(state := inspect.getattr_static(instance, "state", None)) or inspect.isfunction(state):
-            bind(instance.state, (), "it is called for the whole state, and", takes_all=False)
+        if inspect.isfunction(inspect.getattr_static(instance, "state", None)):
+            bind(instance.state, (), "the call for the state", takes_all=False)
 
     def _binding(self, action: str, names: tuple[str, ...]) -> Binding:
         assert self._methods is not None
@@ -138,21 +139,21 @@ class PythonDriver:
         return self._bindings[action, names]
 
     def _state(self) -> Mapping[str, Any]:
-        def read() -> Any:
-            state = self._instance.state
-            if callable(state):
-                return state()
-            if "state" in getattr(self._instance, "__dict__", ()) and callable(type(self._instance).state):
-                raise UsageError("the driver's attribute `state` hides its method `state`; rename the attribute")
-            return state
-
-        state = self._call(read)
+        state = self._call(self._read_state)
         if (variables := members_of(state)) is None:
             raise UsageError(
                 f"{type(self._instance).__name__}.state returned {display(state)}; "
                 "return a dict from the names of the specification's variables to their values"
             )
-        return variables
+        return self._guard(lambda: _snapshot_of(variables))  # type: ignore[no-any-return]  # a dict
+
+    def _read_state(self) -> Any:
+        state = self._instance.state
+        if callable(state):
+            return state()
+        if callable(getattr(type(self._instance), "state", None)):
+            raise UsageError("the driver's attribute `state` hides its method `state`; rename the attribute")
+        return state
 
     def _call(self, function: Callable[[], Any]) -> Any:
         """Call the user's code, and await its result if necessary."""
@@ -208,6 +209,18 @@ class PythonDriver:
         else:
             kind, text = "raised", format_exception(error)
         return StepFailed(kind, f"{location}: {text}" if location else text)
+
+
+def _snapshot_of(variables: Mapping[str, Any]) -> dict[str, Any]:
+    copies = {}
+    for name, value in variables.items():
+        try:
+            copies[name] = snapshot(value)
+        except RecursionError:
+            raise UsageError(
+                f"the driver reports an object that contains itself as {name}; report plain data"
+            ) from None
+    return copies
 
 
 def _has_parameters(factory: Callable[..., Any]) -> bool:

@@ -13,8 +13,8 @@ import pytest
 
 from upheld import UsageError
 from upheld.harness.model_based.comparison import differences
-from upheld.harness.model_based.process_driver import to_json
-from upheld.harness.model_based.records import NULL
+from upheld.harness.model_based.copies import snapshot
+from upheld.harness.model_based.value_forms import NULL, to_json
 from upheld.specs.protocols import Immutable
 from upheld.specs.protocols.two_phase import Abort, Commit, Prepared
 
@@ -56,7 +56,8 @@ SOME, NONE = {"tag": "Some", "value": 1}, {"tag": "None", "value": ()}
 EQUAL: dict[str, tuple[Any, Any]] = {
     "list for tuple": ((1, 2), [1, 2]),
     "deque for tuple": ((1, 2), deque([1, 2])),
-    "array for tuple": ((1, True), [np.int64(1), np.True_]),
+    "array for tuple": (((1,), True), [np.array([1]), np.True_]),
+    "iterator for tuple": ((1, 2), iter([1, 2])),
     "float for integer": (2, 2.0),
     "list for set": (frozenset({1, 2, 3}), [3, 1, 2]),
     "keys for set": (frozenset({"a"}), {"a": 1}.keys()),
@@ -128,20 +129,19 @@ DIFFERENT: dict[str, tuple[Any, Any, list[str]]] = {
 def test_a_natural_form_of_a_value_is_equal_to_it(case: str) -> None:
     expected, reported = EQUAL[case]
     for form in (reported, expected, json.loads(json.dumps(to_json(expected)))):
-        assert differences({"x": expected, "unreported": 0}, {"x": form}) == []
+        assert differences({"x": expected, "unreported": 0}, {"x": snapshot(form)}) == []
 
 
 @pytest.mark.parametrize("case", DIFFERENT)
 def test_a_difference_is_shown_with_its_path(case: str) -> None:
     expected, reported, lines = DIFFERENT[case]
-    assert list(map(str, differences({"x": expected}, {"x": reported}))) == lines
+    assert list(map(str, differences({"x": expected}, {"x": snapshot(reported)}))) == lines
 
 
 @pytest.mark.parametrize(
     ("expected", "reported", "message"),
     [
         pytest.param({"balance": 1}, {"balanse": 1}, "did you mean balance", id="unknown variable"),
-        pytest.param({"x": (1,)}, {"x": iter([1])}, "convert it to a list", id="iterator"),
         pytest.param({"x": Commit()}, {"x": {}}, "could be Abort or Commit", id="record without its class"),
     ],
 )

@@ -1,0 +1,140 @@
+"""`upheld spec test`: model-based testing."""
+
+from __future__ import annotations
+
+import sys
+from contextlib import redirect_stdout
+from typing import TYPE_CHECKING, Annotated, Final
+
+import click
+
+from ..options import STORE, StoreOption, parse_nanoseconds, parse_seconds
+from ..output import Output, command
+from ..parameters import Argument, Option
+from ..specifications import parse_bounds
+from ..status import Status, status_of
+from .parameters import BoundsOption, MutantOption, protocols
+
+if TYPE_CHECKING:
+    from ...harness.model_based.world import SpecTestResult
+
+_DRIVER_COMMAND: Final = "upheld.driver_command"
+"""The key in click's context of the words after `--`."""
+
+
+def spec_test(
+    output: Output,
+    specifications: Annotated[
+        list[str],
+        Argument(
+            metavar="SPEC...",
+            autocompletion=protocols,
+            help="A protocol's name or file, ITF traces or a directory of them, or a .dot graph from TLC.",
+        ),
+    ],
+    *,
+    driver: Annotated[
+        str | None, Option(metavar="FILE[:NAME]", help="Python driver: a class with a method for each action.")
+    ] = None,
+    bounds: BoundsOption = None,
+    mutant: MutantOption = "",
+    paths: Annotated[
+        str | None, Option(metavar="cover|random", help="Cover every transition (the default), or walk at random.")
+    ] = None,
+    behaviors: Annotated[
+        int | None, Option(min=1, metavar="N", help="Number of random behaviors. Default: 1000.")
+    ] = None,
+    steps: Annotated[int | None, Option(min=1, metavar="N", help="Steps per random behavior. Default: 50.")] = None,
+    states: Annotated[int | None, Option(min=1, metavar="N", help="Most states to cover. Default: 1000000.")] = None,
+    ignore: Annotated[
+        list[str] | None, Option(metavar="NAME,...", help="Variables that the driver need not report.")
+    ] = None,
+    accept: Annotated[
+        list[str] | None, Option(metavar="NAME,...|all", help="Decide although these parts are not checked.")
+    ] = None,
+    action_variable: Annotated[
+        str | None, Option(metavar="NAME", help="Variable of a trace or graph that records the last action.")
+    ] = None,
+    arguments_variable: Annotated[
+        str | None, Option(metavar="NAME", help="Variable of a trace or graph that records the last arguments.")
+    ] = None,
+    labels: Annotated[
+        str | None, Option(metavar="FILE:NAME", help="Function of (action, before, after) that returns the arguments.")
+    ] = None,
+    timeout: Annotated[str | None, Option(metavar="DURATION", help="Time limit for the test, such as 90s.")] = None,
+    step_timeout: Annotated[str, Option(metavar="DURATION", help="Time limit for each step.")] = "10s",
+    details: Annotated[bool, Option("--details", help="List everything that was checked or set aside.")] = False,
+    store: StoreOption = STORE,
+) -> Status:
+    """Test an implementation against a specification.
+
+    Plays behaviors of the specification through a driver, and compares the states after each step. The driver is a
+    Python class, or a COMMAND that speaks JSON lines. A failure is shrunk and saved for `upheld replay`.
+    """
+    from ...harness.model_based.check import check_implementation
+
+    subject = specifications[0]
+    with output.progress(f"loading {subject}") as line, redirect_stdout(sys.stderr):  # a driver may print
+        result = check_implementation(
+            specifications,
+            driver,
+            command=click.get_current_context().meta[_DRIVER_COMMAND],
+            bounds=parse_bounds(bounds or []),
+            mutant=mutant,
+            action_variable=action_variable,
+            arguments_variable=arguments_variable,
+            labels=labels,
+            paths=paths,
+            behaviors=behaviors,
+            steps=steps,
+            seed=output.seed,
+            states=states,
+            timeout_s=parse_seconds(timeout, "--timeout"),
+            step_timeout_s=_parse_step_timeout(step_timeout),
+            ignore=_split(ignore),
+            accept=_split(accept),
+            store=store,
+            on_progress=lambda progress: setattr(line, "text", f"{subject}: {progress}"),
+        )
+    return print_spec_test(output, result, details=details)
+
+
+def _parse_step_timeout(text: str) -> float:
+    if text.endswith("ms"):
+        return (parse_nanoseconds(text, "--step-timeout") or 0) / 1e9
+    return parse_seconds(text, "--step-timeout") or 0
+
+
+def _split(lists: list[str] | None) -> list[str]:
+    return [name.strip() for names in lists or () for name in names.split(",") if name.strip()]
+
+
+def print_spec_test(
+    output: Output, result: SpecTestResult, *, details: bool = False, is_replay: bool = False
+) -> Status:
+    """Print the result of a test or a replay, and return the exit status."""
+    from ...checkers.verdict import verdict_name
+    from ...reports.model_based import render_spec_test
+
+    output.show(lambda: render_spec_test(result, details=details, is_replay=is_replay))
+    if output.json:
+        output.emit_json(result.to_json())
+    return status_of(verdict_name(result.verdict))
+
+
+class _WithDriverCommand(click.Command):
+    """A command that keeps the words after `--` apart from its other arguments."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        end = args.index("--") if "--" in args else len(args)
+        ctx.meta[_DRIVER_COMMAND] = args[end + 1 :]
+        return super().parse_args(ctx, args[:end])
+
+    def collect_usage_pieces(self, ctx: click.Context) -> list[str]:
+        return [*super().collect_usage_pieces(ctx), "[-- COMMAND...]"]
+
+
+def build_command() -> click.Command:
+    """Return `upheld spec test`."""
+    plain = command("test", spec_test)
+    return _WithDriverCommand("test", callback=plain.callback, params=plain.params, help=plain.help)

@@ -1,0 +1,185 @@
+"""The entry point of model-based testing, for the command, the pytest fixture and programs."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from ...checkers.verdict import Refuted, Verdict
+from ...histories.errors import UpheldError, UsageError
+from ..guards.user_code import as_usage_error, find_user_line
+from .drivers import STEP_TIMEOUT_S, Driver
+from .implementation import Implementation
+from .labels import LabelOptions
+from .references import load_driver, load_member, name_of
+from .run import Options, Progress, Result, run_behaviors
+from .specifications import SourceKind, kind_of, load_files, load_python
+from .world import ModelBasedWorld, SpecTestResult
+
+__all__ = ["check_implementation"]
+
+
+def check_implementation(
+    specification: Any,
+    driver: Callable[..., Any] | str | Path | None = None,
+    *,
+    command: Sequence[str | Path] | str = (),
+    bounds: Mapping[str, int] | None = None,
+    mutant: str = "",
+    action_variable: str | None = None,
+    arguments_variable: str | None = None,
+    labels: Callable[..., Any] | str | None = None,
+    paths: str | None = None,
+    behaviors: int | None = None,
+    steps: int | None = None,
+    seed: int | None = None,
+    states: int | None = None,
+    timeout_s: float | None = None,
+    step_timeout_s: float = STEP_TIMEOUT_S,
+    ignore: Collection[str] | str = (),
+    accept: Collection[str] | str = (),
+    folder: Path | str = ".",
+    store: Path | str | None = None,
+    on_progress: Callable[[Progress], None] | None = None,
+) -> SpecTestResult:
+    """Play the behaviors of a specification against an implementation, and compare their states after each step.
+
+    Args:
+        specification: A `Specification`, a protocol class or object, or the name of a built-in protocol or Python file.
+            Or the path of a TLC graph, of an ITF trace or of a directory of traces, or a list of traces.
+        driver: The class of a Python driver, a function that creates one, or `file.py[:Name]`.
+        command: The command of a driver that speaks JSON lines, instead of `driver`.
+        bounds: The bounds of a Python specification that differ from its defaults.
+        mutant: The mutant of a Python specification to apply.
+        action_variable: For traces and graphs, the variable that records the last action.
+        arguments_variable: For traces and graphs, the variable that records its arguments.
+        labels: For traces and graphs, a function of (action, before, after) that returns the arguments, or its name.
+        paths: `cover` (the default) for paths that cover every transition, or `random`.
+        behaviors: The number of random behaviors.
+        steps: The greatest number of steps in a random behavior.
+        seed: The seed of the random behaviors.
+        states: The greatest number of states that `cover` enumerates.
+        timeout_s: The time limit of the test.
+        step_timeout_s: The time limit of each step.
+        ignore: The variables that the driver need not report.
+        accept: The names of other unchecked coverage entries to accept.
+        folder: The directory to which file names are relative, and in which the command runs.
+        store: The directory in which to save a failure. If None, nothing is saved.
+        on_progress: Is called several times a second.
+
+    Raises:
+        UsageError: There is a mistake in the specification or the driver, or an argument has no effect.
+        MalformedHistory: A trace or a graph cannot be read.
+    """
+    folder = Path(folder).absolute()
+    words = tuple(shlex.split(command) if isinstance(command, str) else map(str, command))
+    if (driver is None) is (not words):
+        raise UsageError(
+            "pass a Python driver or a command, not both"
+            if words
+            else "pass a driver: a Python class as in `--driver driver.py`, or a command as in `-- ./driver`"
+        )
+    given = list(specification) if isinstance(specification, list | tuple) else [specification]
+    kind = kind_of(given, folder)
+    generation = {"paths": paths, "behaviors": behaviors, "steps": steps, "seed": seed, "states_max": states}
+    chosen: dict[str, Any] = {name: value for name, value in generation.items() if value is not None}
+    options = Options(**chosen, timeout_s=timeout_s, ignore=_names(ignore), accept=_names(accept))
+    _refuse_unused(
+        kind,
+        options.paths,
+        {
+            **generation,
+            "bounds": bounds or None,
+            "mutant": mutant or None,
+            "action_variable": action_variable,
+            "arguments_variable": arguments_variable,
+            "labels": labels,
+        },
+    )
+    try:
+        if kind == "a Python specification":
+            loaded = load_python(given[0], folder, mutant, bounds or {})
+        else:
+            function = load_member(labels, folder, "labels") if isinstance(labels, str) else labels
+            label_options = LabelOptions(
+                action_variable=action_variable, arguments_variable=arguments_variable, function=function
+            )
+            loaded = load_files(kind, given, folder, label_options)
+        factory, name = (
+            load_driver(str(driver), folder) if isinstance(driver, str | Path) else (driver, name_of(driver))
+        )
+        target = Driver(
+            factory=factory,
+            source=name,
+            command=words,
+            folder=folder,
+            interface=loaded.interface,
+            step_timeout_s=step_timeout_s,
+        )
+        result = _play(target, lambda connection: run_behaviors(loaded.source, connection, options, on_progress))
+    except Exception as error:
+        if isinstance(error, UpheldError) or not find_user_line(error):
+            raise
+        raise as_usage_error(error, "the specification") from error
+    outcome = SpecTestResult(
+        specification=loaded.title, driver=target, verdict=result.verdict, counterexample=result.counterexample
+    )
+    return outcome if store is None or result.counterexample is None else _save(outcome, Path(store), loaded.name)
+
+
+def _names(given: Collection[str] | str) -> tuple[str, ...]:
+    return (given,) if isinstance(given, str) else tuple(given)
+
+
+def _refuse_unused(kind: SourceKind, paths: str, given: Mapping[str, Any]) -> None:
+    """Raise `UsageError` if one of the `given` options that is not None would have no effect."""
+    is_python, is_random = kind == "a Python specification", paths == "random"
+    rules = (
+        (("bounds", "mutant"), not is_python, f"on {kind}; it is for a Python specification"),
+        (("action_variable", "arguments_variable", "labels"), is_python, f"on {kind}, whose actions have names"),
+        (
+            ("paths", "behaviors", "steps", "seed", "states_max"),
+            kind == "ITF traces",
+            f"on {kind}, which are played as they are",
+        ),
+        (("behaviors", "steps", "seed"), not is_random, "on paths that cover every transition; add --paths random"),
+        (("states_max",), is_random, "on random paths"),
+    )
+    for names, is_unused, reason in rules:
+        for name in names:
+            if is_unused and given[name] is not None:
+                raise UsageError(f"--{name.removesuffix('_max').replace('_', '-')} has no effect {reason}")
+
+
+def _play(driver: Driver, run: Callable[[Implementation], Result]) -> Result:
+    """Run the test. A mismatch of a process is played once more in a new process, for its standard error."""
+    results: list[Result] = []
+
+    def play(connection: Implementation) -> Verdict:
+        results.append(run(connection))
+        return results[0].verdict
+
+    verdict, counterexample = driver.run(play), results[0].counterexample
+    if driver.command and counterexample and isinstance(verdict, Refuted) and verdict.anomaly.kind == "mismatch":
+        again = ModelBasedWorld(driver).run(counterexample)
+        if isinstance(again, Refuted):
+            verdict = replace(verdict, anomaly=again.anomaly)
+        else:
+            note = "the behavior did not fail in a new process; does the driver keep state after a `start` request?"
+            verdict = replace(verdict, notes=(*verdict.notes, note))
+    return Result(verdict, counterexample)
+
+
+def _save(result: SpecTestResult, store: Path, name: str) -> SpecTestResult:
+    """Return the result with the folder of its saved run, or with a note that says why there is none."""
+    reason = "the driver has no name at the top level of a module"
+    if result.driver.command or result.driver.source:
+        try:
+            return replace(result, folder=ModelBasedWorld.save(result, store, name))
+        except (UpheldError, OSError) as error:
+            reason = str(error)
+    notes = (*result.verdict.notes, f"the failure was not saved for a replay: {reason}")
+    return replace(result, verdict=replace(result.verdict, notes=notes))

@@ -1,0 +1,128 @@
+"""Turns what the user names as the specification into a source of behaviors."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Literal, TypeAlias
+
+from ...histories.errors import UsageError
+from ...specs.protocols import Specification, rules_of
+from ...specs.protocols.registry import PROTOCOL_MODULES, specification
+from ..modules import display_path, is_module
+from .implementation import Interface
+from .itf_source import load_itf
+from .labels import LabelOptions
+from .python_source import PythonSource
+from .references import load_member
+from .source import Source
+from .tlc_source import load_tlc_graph
+
+__all__ = ["Loaded", "SourceKind", "kind_of", "load_files", "load_python"]
+
+SourceKind: TypeAlias = Literal["a Python specification", "ITF traces", "a TLC graph"]
+
+
+@dataclass(frozen=True)
+class Loaded:
+    """A specification that is ready to be played. `name` is short, and `title` also has the bounds or files."""
+
+    name: str
+    title: str
+    source: Source
+    interface: Interface
+
+
+def kind_of(given: Sequence[Any], folder: Path) -> SourceKind:
+    """Return the kind of specification that `given` names.
+
+    Raises:
+        UsageError: It names nothing, an unknown kind of file, or several things that are not all ITF traces.
+    """
+    kinds = [_kind_of_one(each, folder) for each in given]
+    if not kinds:
+        raise UsageError("no specification was given; pass a Python specification, ITF traces or a TLC graph")
+    if len(kinds) > 1 and set(kinds) != {"ITF traces"}:
+        raise UsageError(
+            f"pass one specification, or only ITF traces, got {', '.join(map(str, given))}; "
+            "a Python driver goes after --driver, and a command after --"
+        )
+    return kinds[0]
+
+
+def _kind_of_one(given: Any, folder: Path) -> SourceKind:
+    if not isinstance(given, str | Path) or given in PROTOCOL_MODULES:
+        return "a Python specification"
+    path = folder / given
+    if path.suffix == ".tla":
+        raise UsageError(f"{given}: pass its state graph, from `tlc -dump dot,actionlabels graph.dot {given}`")
+    if path.suffix == ".qnt":
+        raise UsageError(f"{given}: pass its traces, from `quint run --mbt --out-itf 'trace{{seq}}.itf.json' {given}`")
+    if path.is_dir() or not {".json", ".itf"}.isdisjoint(path.suffixes):
+        return "ITF traces"
+    if not {".dot", ".gv"}.isdisjoint(path.suffixes):
+        return "a TLC graph"
+    if path.is_file() and path.suffix != ".py":
+        raise UsageError(f"{given}: unknown kind of specification; its name must end in .py, .itf.json or .dot")
+    return "a Python specification"
+
+
+def load_python(given: Any, folder: Path, mutant: str, bounds: Mapping[str, int]) -> Loaded:
+    """Load a built-in specification, the `SPEC` of a file or module, a `Specification`, or a protocol class or object."""
+    if isinstance(given, str | Path):
+        name = str(given)
+        if "/" in name and ":" not in name and not name.endswith(".py"):
+            raise UsageError(f"{name}: no such file or directory")
+        is_built_in = name in PROTOCOL_MODULES or not is_module(name.partition(":")[0])
+        given = specification(name) if is_built_in else load_member(name, folder, "SPEC")
+    if isinstance(given, type):
+        given = Specification(name=given.__name__, protocol=given)
+    if isinstance(given, Specification):
+        name, all_bounds = given.name, {**given.bounds, **bounds}
+        title = " ".join([name, *filter(None, [mutant]), *(f"{key}={bound}" for key, bound in all_bounds.items())])
+        rules = rules_of(given.build(mutant, all_bounds))
+    elif mutant or bounds:
+        raise UsageError("bounds and mutants have no effect on a protocol object; pass its class or its Specification")
+    else:
+        name = title = type(given).__name__
+        rules = rules_of(given)
+    source = PythonSource(rules)
+    arguments = {}
+    for action in rules.actions:
+        names = tuple(inspect.signature(action.rule).parameters)
+        arguments[action.name] = (names[len(names) - len(action.domains) :],)
+    return Loaded(
+        name, title, source, Interface(arguments=arguments, is_exact=True, has_initial_choice=_has_choice(source))
+    )
+
+
+def load_files(kind: SourceKind, given: Sequence[str | Path], folder: Path, labels: LabelOptions) -> Loaded:
+    """Load ITF traces or a TLC graph."""
+    paths = [Path(display_path(folder / each)) for each in given]
+    source = load_itf(paths, labels) if kind == "ITF traces" else load_tlc_graph(paths[0], labels)
+    title = str(paths[0]) + f" and {len(paths) - 1:,} more" * (len(paths) > 1)
+    interface = Interface(arguments=_argument_names(source), has_initial_choice=_has_choice(source))
+    return Loaded(paths[0].resolve().name.partition(".")[0] or "traces", title, source, interface)
+
+
+def _has_choice(source: Source) -> bool:
+    """Return whether the driver must be told which initial state to start in."""
+    first, *others = source.initial()
+    variables = source.variables(first.target)
+    return any(each.arguments != first.arguments and source.variables(each.target) != variables for each in others)
+
+
+def _argument_names(source: Source) -> dict[str, tuple[tuple[str, ...], ...]]:
+    """Return the lists of argument names with which each action occurs in a finite source."""
+    found: dict[str, dict[tuple[str, ...], None]] = {action: {} for action in source.actions}
+    pending: list[Hashable] = [each.target for each in source.initial()]
+    seen = set(pending)
+    while pending:
+        for action, arguments, target in source.transitions(pending.pop()):
+            found[action][tuple(arguments)] = None
+            if target not in seen:
+                seen.add(target)
+                pending.append(target)
+    return {action: tuple(names) for action, names in found.items()}
