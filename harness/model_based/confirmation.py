@@ -28,7 +28,7 @@ CONTROLS_MAX: Final = 3
 _ADVICE: Final = "make the driver deterministic, and let it share no state between behaviors"
 
 
-class TimeIsUp(Exception):
+class DeadlinePassed(Exception):
     """The time limit was reached."""
 
 
@@ -58,14 +58,14 @@ def confirm(
         failed: The behavior that failed.
         passed: The behaviors that passed before it.
         player: Plays the confirmations, of which there are few.
-        shrinking: Plays the candidates, and raises `TimeIsUp` to end the shrinking.
+        shrinking: Plays the candidates, and raises `DeadlinePassed` to end the shrinking.
         steps_max: The budget of the shrinking.
     """
     attempts = next((number for number in range(1, REPLAYS_MAX + 1) if _fails(player, failed.steps)), None)
     if attempts is None:
         return Confirmation(failed, f"a behavior failed once, and not in {REPLAYS_MAX} replays; {_ADVICE}")
     shrinker, is_timed_out = Shrinker(shrinking, failed, steps_max), True
-    with suppress(TimeIsUp):
+    with suppress(DeadlinePassed):
         shrinker.shrink()
         is_timed_out = False
     shrunk = shrinker.result

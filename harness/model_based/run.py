@@ -6,14 +6,16 @@ import math
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass
-from typing import Any, Literal, NamedTuple
+from typing import Any, Final, Literal, NamedTuple
+
+from msgspec.structs import replace
 
 from ...checkers.coverage import add_entries
 from ...checkers.verdict import Verdict, conclude
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError, no_such
 from .behaviors import random_behaviors, recorded_behavior
-from .confirmation import TimeIsUp, confirm
+from .confirmation import DeadlinePassed, confirm
 from .counterexample import CHECKER, Counterexample, ExpectedStep, counterexample_of, explain, replay
 from .cover import Cover
 from .graph import ROOT, EnumeratedGraph, Graph, Step, TooManyStates
@@ -24,7 +26,7 @@ from .tally import Tally, counted
 
 __all__ = ["Counterexample", "ExpectedStep", "Options", "Progress", "Result", "replay", "run_behaviors"]
 
-PROGRESS_INTERVAL_S = 0.1
+PROGRESS_INTERVAL_S: Final = 0.1
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -139,7 +141,7 @@ class _Test:
         try:
             if failed := self._play_all():
                 return self._refute(failed)
-        except TimeIsUp:
+        except DeadlinePassed:
             limit = (
                 f"the time limit of {self._options.timeout_s:g} s was reached while {self._progress};"
                 " raise --timeout, or use smaller bounds or fewer behaviors"
@@ -152,11 +154,11 @@ class _Test:
             )
         no_step = "" if self._tally.steps else "no step was played, because no action is enabled in an initial state"
         entries = list(self._entries(is_complete=not limit))
-        never_enabled = [each for each in entries if each.treatment == "ignored" and each.kind != "bound"]
+        skipped = [each for each in entries if each.treatment == "ignored" and each.kind in {"action", "transition"}]
         verdict = conclude(
             undecided_reason=limit,
             vacuous=no_step or self._tally.variables.vacuous_reason(),
-            notes=tuple(map(str, never_enabled)),
+            notes=tuple(map(str, skipped)),
             **self._about(),
         )
         return Result(add_entries(verdict, entries, accept=self._options.accept))
@@ -165,15 +167,16 @@ class _Test:
         if self._options.ignore:
             states = (state for targets in self._graph.moves(ROOT).values() for state in targets)
             known = dict.fromkeys(name for state in states for name in self._graph.variables(state))
+            known.update((entry.name, None) for entry in self._source.coverage if entry.kind == "variable")
             for name in sorted(self._options.ignore):
                 if name not in known:
                     raise no_such("variable", name, known, of="the specification")
 
     def _tick(self) -> None:
-        """Report the progress if it is due, and raise `TimeIsUp` after the deadline."""
+        """Report the progress if it is due, and raise `DeadlinePassed` after the deadline."""
         now = time.monotonic()
         if now >= self._deadline:
-            raise TimeIsUp
+            raise DeadlinePassed
         if self._on_progress is not None and now >= self._next_report:
             self._next_report = now + PROGRESS_INTERVAL_S
             self._on_progress(self._progress)
@@ -191,7 +194,7 @@ class _Test:
             played = Played()
             try:
                 player.play(choose, played)
-            except (TimeIsUp, TooManyStates):
+            except (DeadlinePassed, TooManyStates):
                 self._tally.add(played)
                 raise
             self._tally.add(played)
@@ -265,7 +268,9 @@ class _Test:
     def _entries(self, *, is_complete: bool) -> Iterator[CoverageEntry]:
         tally, size = self._tally, self._size()
         yield from tally.variables.entries(self._options.ignore)
-        yield from getattr(self._source, "coverage", ())
+        for entry in self._source.coverage:
+            is_ignored = entry.kind == "variable" and entry.treatment == "unchecked" and entry.name in self._options.ignore
+            yield replace(entry, treatment="accepted", remedy="") if is_ignored else entry
         if tally.behaviors:
             yield from tally.entries()
         if not is_complete or size is None:

@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Any, NamedTuple, Protocol
 
+from ...histories.coverage import CoverageEntry
+
 
 class Transition(NamedTuple):
     """A step of a specification.
@@ -37,6 +39,11 @@ class Source(Protocol):
     @property
     def recorded(self) -> Mapping[str, Sequence[Transition]]:
         """The given behaviors by name, each beginning with one of `initial()`. Empty if behaviors are to be generated."""
+        ...
+
+    @property
+    def coverage(self) -> Sequence[CoverageEntry]:
+        """What the source has interpreted or set aside so far."""
         ...
 
     def initial(self) -> Sequence[Transition]:
