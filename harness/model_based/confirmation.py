@@ -7,6 +7,7 @@ have passed are played again as controls.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -23,7 +24,8 @@ REPLAYS_MAX: Final = 20
 CONFIRMATIONS: Final = 3
 """The number of times that the shrunk behavior is played to see whether it always fails."""
 
-CONTROLS_MAX: Final = 3
+CONTROLS_MAX: Final = 8
+"""The number of behaviors that have passed and are played again, besides one that begins with the shrunk behavior."""
 
 _ADVICE: Final = "make the driver deterministic, and let it share no state between behaviors"
 
@@ -75,15 +77,15 @@ def confirm(
         note = "the behavior fails only sometimes, so a replay may pass: the implementation or its driver is nondeterministic"
         return Confirmation(shrunk.played if is_repeatable else failed, note=note)
     earlier = [failed.steps[:-1], *passed]
-    same = next(([steps] for each in earlier if each[: len(steps)] == steps), [])
-    for control in (*same, *earlier[:CONTROLS_MAX]):
-        if all(_fails(player, control) for _ in range(REPLAYS_MAX)):
+    same = [steps] if any(each[: len(steps)] == steps for each in earlier) else []
+    for control in (*same, *earlier[:: math.ceil(len(earlier) / CONTROLS_MAX)]):
+        if player.play_steps(control).failure and all(_fails(player, control) for _ in range(REPLAYS_MAX)):
             return Confirmation(failed, f"a behavior failed, and steps that passed before it now fail too; {_ADVICE}")
     return Confirmation(shrunk.played, "", shrunk.is_shortest, _describe(failed, shrunk, is_timed_out=is_timed_out))
 
 
 def _fails(player: Player, steps: Sequence[Step]) -> bool:
-    return player.play_steps(steps).failure is not None
+    return player.play_afresh(steps).failure is not None
 
 
 def _describe(failed: Played, shrunk: Shrunk, *, is_timed_out: bool) -> str:

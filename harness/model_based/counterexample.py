@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from textwrap import wrap
 from typing import Any, Final
@@ -60,14 +60,14 @@ class Counterexample:
 
     Attributes:
         steps: The start, and then each step.
-        ignore: The variables that need not be reported.
+        ignore: The variables that the implementation did not always report, and need not report in a replay.
     """
 
     steps: tuple[ExpectedStep, ...]
     ignore: tuple[str, ...] = ()
 
 
-def counterexample_of(played: Played, player: Player, ignore: Sequence[str] = ()) -> Counterexample:
+def counterexample_of(played: Played, player: Player) -> Counterexample:
     """Return the steps of a failed behavior, with the states that were acceptable after each."""
     steps = []
     for index, step in enumerate(played.steps):
@@ -76,7 +76,12 @@ def counterexample_of(played: Played, player: Player, ignore: Sequence[str] = ()
         expected = tuple(map(player.graph.variables, targets))
         branches = tuple(number for number, target in enumerate(targets) if target not in followed)
         steps.append(ExpectedStep(step.action, step.arguments, expected, branches))
-    return Counterexample(tuple(steps), tuple(ignore))
+    reports: list[Collection[str]] = [*played.reported]
+    if played.failure is not None and played.failure.kind == "mismatch":
+        reports.append(played.failure.reported)
+    names = dict.fromkeys(name for step in steps for variables in step.expected for name in variables)
+    ignore = tuple(name for name in names if not reports or not all(name in each for each in reports))
+    return Counterexample(tuple(steps), ignore)
 
 
 def replay(counterexample: Counterexample, implementation: Implementation) -> Verdict:

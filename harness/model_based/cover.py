@@ -16,7 +16,6 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Generator, Iterator
 from dataclasses import dataclass, field
-from itertools import count
 from typing import Any, Final, TypeAlias
 
 from .graph import ROOT, Graph, States, Step, TooManyStates
@@ -103,8 +102,8 @@ class Cover:
             trail = (trail, step)
             if self._has_branched and vertex.unplayed:
                 vertex.trail = trail
-                if not vertex.is_queued and trail is not None:
-                    vertex.is_queued = True
+                if not vertex.is_queued:  # it was given up, so this chance is used at once
+                    vertex.is_queued, route = True, []
                     self._queue.append(vertex)
 
     def _route(self, vertex: _Vertex) -> list[Step]:
@@ -121,7 +120,7 @@ class Cover:
         limit = SEARCHED_VERTICES_PER_STEP * (depth + 1)
         trails: dict[_Vertex, _Trail] = {start: None}
         frontier = [(start, 1)]
-        for expanded, (vertex, distance) in zip(count(), frontier):
+        for expanded, (vertex, distance) in enumerate(frontier):
             if expanded == limit:
                 return []
             for step, target in vertex.edges.items():

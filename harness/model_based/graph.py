@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
@@ -10,7 +10,7 @@ from typing import Any, Final, TypeAlias
 from ...specs.protocols.values import fields_of
 from .source import Source
 
-CACHED_STATES_MAX: Final = 1 << 14
+CACHED_STATES_MAX: Final = 1 << 12
 """The number of states whose transitions a graph keeps if it is not enumerated."""
 
 
@@ -122,10 +122,6 @@ class EnumeratedGraph(Graph):
 
     def variables(self, state: Any) -> Mapping[str, Any]:
         return self.source.variables(self._states[state])
-
-    def all_moves(self) -> Iterator[Moves]:
-        """Yield the moves of every state."""
-        return map(self.moves, range(len(self._states)))
 
 
 def unique(states: Iterable[Hashable]) -> States:

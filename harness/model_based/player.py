@@ -102,6 +102,11 @@ class Player:
         remaining = iter(steps)
         return self.play(lambda _: next(remaining, None))
 
+    def play_afresh(self, steps: Iterable[Step]) -> Played:
+        """Play the given steps after closing the implementation, so that a driver's process is a new one."""
+        self._implementation.close()
+        return self.play_steps(steps)
+
     def targets(self, states: States, step: Step) -> States:
         """Return the states to which `step` may lead from any of `states`."""
         if len(states) == 1:

@@ -152,7 +152,7 @@ class _Test:
                 f"{what} more than {self._options.states_max:,} {'sets of ' * bool(self._graph.size)}states to cover;"
                 " pass --paths random, use smaller bounds, or raise --states"
             )
-        no_step = "" if self._tally.steps else "no step was played, because no action is enabled in an initial state"
+        no_step = "" if self._tally.steps else "no step was played; check that an action is enabled in an initial state"
         entries = list(self._entries(is_complete=not limit))
         skipped = [each for each in entries if each.treatment == "ignored" and each.kind in {"action", "transition"}]
         verdict = conclude(
@@ -227,13 +227,17 @@ class _Test:
         shrinking = Player(self._graph, self._implementation, self._tick)
         confirmed = confirm(failed, self._passed, player, shrinking, options.shrink_steps)
         assert confirmed.played.failure is not None
-        counterexample = counterexample_of(confirmed.played, player, sorted(options.ignore))
+        counterexample = counterexample_of(confirmed.played, player)
         anomaly = explain(counterexample.steps, confirmed.played.failure)
         about = self._about()
         notes = [confirmed.note] if confirmed.note else []
         if self._paths == "recorded":
             notes.insert(0, f"found in {list(self._source.recorded)[len(self._passed)]}")
-        entries = [each for each in self._entries(is_complete=False) if each.kind == "variable" or each.treatment != "unchecked"]
+        entries = [
+            each
+            for each in self._entries(is_complete=False)
+            if each.kind == "variable" or each.treatment != "unchecked"
+        ]
         if confirmed.undecided_reason:
             reason = "\n".join((confirmed.undecided_reason, *anomaly.explanation))
             return Result(add_entries(conclude(undecided_reason=reason, notes=tuple(notes), **about), entries))
@@ -269,10 +273,12 @@ class _Test:
         tally, size = self._tally, self._size()
         yield from tally.variables.entries(self._options.ignore)
         for entry in self._source.coverage:
-            is_ignored = entry.kind == "variable" and entry.treatment == "unchecked" and entry.name in self._options.ignore
+            is_ignored = (
+                entry.kind == "variable" and entry.treatment == "unchecked" and entry.name in self._options.ignore
+            )
             yield replace(entry, treatment="accepted", remedy="") if is_ignored else entry
         if tally.behaviors:
-            yield from tally.entries()
+            yield from tally.entries(is_covered=is_complete and self._paths == "cover")
         if not is_complete or size is None:
             return
         if self._paths == "cover" and tally.unplayed_steps:

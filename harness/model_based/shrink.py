@@ -201,11 +201,17 @@ class Shrinker:
         """Yield the behavior with earlier arguments in one step, in all equal steps, or swapped in the later ones."""
         steps, candidates = self._best.steps, self._best.candidates
         for index, step in enumerate(steps):
-            same_action = [each for each in self._player.graph.common_steps(candidates[index]) if each.action == step.action]
+            same_action = [
+                each for each in self._player.graph.common_steps(candidates[index]) if each.action == step.action
+            ]
             earlier = same_action[: same_action.index(step)] if step in same_action else []
             for other in earlier[:SIMPLER_STEPS_MAX]:
                 rest = steps[index + 1 :]
-                for later in (self._swapped(rest, step, other), [other if each is step else each for each in rest], rest):
+                for later in (
+                    self._swapped(rest, step, other),
+                    [other if each is step else each for each in rest],
+                    rest,
+                ):
                     run = self._enabled_part([*steps[:index], other, *later])
                     yield run
 
@@ -220,7 +226,9 @@ class Shrinker:
             return value
 
         step_of = self._player.graph.step_with
-        return [step_of(step.action, {name: swap(name, each) for name, each in step.arguments.items()}) for step in steps]
+        return [
+            step_of(step.action, {name: swap(name, each) for name, each in step.arguments.items()}) for step in steps
+        ]
 
     def _search(
         self, summary: Summary, *, ending: Callable[[Step], bool] = lambda _: True, only: Collection[Step] | None = None

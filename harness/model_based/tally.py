@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterator
+from dataclasses import dataclass, field
 from typing import Any
 
 from ...histories.coverage import CoverageEntry
-from .graph import ROOT, EnumeratedGraph, Graph, States, Step
+from .graph import ROOT, Graph, States, Step
 from .player import Played
 
 
@@ -52,33 +53,41 @@ class VariableTally:
                 yield CoverageEntry(kind="variable", name=name, treatment="unchecked", reason=reason, remedy=remedy)
 
 
+@dataclass(slots=True)
+class _Reached:
+    """A state that the implementation may have been in.
+
+    Attributes:
+        variables: The names of its variables.
+        enabled: The number of its steps.
+        taken: Its transitions that were taken, as pairs of a step and a target.
+    """
+
+    variables: tuple[str, ...]
+    enabled: int
+    taken: set[tuple[Step, Hashable]] = field(default_factory=set)
+    is_certain: bool = False
+
+
 class Tally:
     """What the behaviors so far have covered. A state or transition counts only if it was certainly reached or taken.
 
     Attributes:
         behaviors: The number of behaviors played.
         steps: The number of steps played, without the starts.
+        transitions: The number of distinct transitions taken.
         variables: The variables that were compared.
     """
 
     def __init__(self, graph: Graph) -> None:
-        self.behaviors = self.steps = 0
+        self.behaviors = self.steps = self.transitions = 0
         self.variables = VariableTally()
         self._graph = graph
         self._actions: Counter[str] = Counter()
-        self._names: dict[Hashable, tuple[str, ...]] = {}
-        self._played: dict[Hashable, set[Step]] = {}  # by each state that may have been reached
-        self._states: set[Hashable] = set()
-        self._transitions = 0
-        self._taken: dict[Hashable, set[Any]] = {}  # a step with one target stands for its transition
+        self._reached: dict[Hashable, _Reached] = {}
+        self._played: defaultdict[Hashable, set[Step]] = defaultdict(set)  # by each state that was a candidate
         self._enabled: set[str] = set()
-        self._enabled_steps = 0
         self._inconclusive = 0
-
-    @property
-    def transitions(self) -> int:
-        """The number of distinct transitions taken."""
-        return self._transitions
 
     def add(self, played: Played) -> None:
         """Count a behavior."""
@@ -88,30 +97,26 @@ class Tally:
         self.steps += max(len(played.steps) - 1, 0)
         self._inconclusive += played.is_inconclusive
         self._actions.update(step.action for step in played.steps[1:])
-        candidates, moves = self._in_hindsight(played), self._graph.moves
-        for step, before, after, reported in zip(played.steps, candidates, candidates[1:], played.reported, strict=False):
-            for state in after:
-                if state not in self._played:
-                    self._add_state(state)
-            self.variables.add(self._names[after[0]], reported)
-            if len(after) == 1:
-                self._states.add(after[0])
-            if before[0] is ROOT:
-                continue
-            for state in before:
+        for step, states in zip(played.steps[1:], played.candidates[1:], strict=False):
+            for state in states:
                 self._played[state].add(step)
-            if len(before) == len(after) == 1:
-                taken = self._taken[before[0]]
-                transition = step if len(moves(before[0])[step]) == 1 else (step, after[0])
-                self._transitions += transition not in taken
-                taken.add(transition)
+        candidates, previous = self._in_hindsight(played), None
+        for step, after, reported in zip(played.steps, candidates[1:], played.reported, strict=False):
+            first, *others = map(self._reach, after)
+            self.variables.add(first.variables, reported)
+            first.is_certain |= not others
+            if previous and not others and (step, after[0]) not in previous.taken:
+                previous.taken.add((step, after[0]))
+                self.transitions += 1
+            previous = None if others else first
 
-    def _add_state(self, state: Hashable) -> None:
-        moves = self._graph.moves(state)
-        self._played[state], self._taken[state] = set(), set()
-        self._names[state] = tuple(self._graph.variables(state))
-        self._enabled.update(step.action for step in moves)
-        self._enabled_steps += len(moves)
+    def _reach(self, state: Hashable) -> _Reached:
+        reached = self._reached.get(state)
+        if reached is None:
+            moves = self._graph.moves(state)
+            reached = self._reached[state] = _Reached(tuple(self._graph.variables(state)), len(moves))
+            self._enabled.update(step.action for step in moves)
+        return reached
 
     def _in_hindsight(self, played: Played) -> list[States]:
         """Return the candidates of a behavior, without those that its later reports have ruled out."""
@@ -130,9 +135,9 @@ class Tally:
         return {
             "behaviors": self.behaviors,
             "steps": self.steps,
-            "states": len(self._states),
+            "states": sum(each.is_certain for each in self._reached.values()),
             "states_total": states,
-            "transitions": self._transitions,
+            "transitions": self.transitions,
             "transitions_total": transitions,
             "played": {action: self._actions[action] for action in self._graph.source.actions},
         }
@@ -140,18 +145,21 @@ class Tally:
     @property
     def unplayed_steps(self) -> int:
         """The number of steps that were enabled in a state that may have been reached, and were not played there."""
-        return self._enabled_steps - sum(map(len, self._played.values()))
+        return sum(max(each.enabled - len(self._played[state]), 0) for state, each in self._reached.items())
 
-    def entries(self) -> Iterator[CoverageEntry]:
-        """Yield an entry for each action, and one for the steps whose failure was inconclusive."""
-        is_closed = not self.unplayed_steps and (self._graph.size is not None or self._has_every_start())
-        possible = self._possible_actions()
+    def entries(self, *, is_covered: bool) -> Iterator[CoverageEntry]:
+        """Yield an entry for each action, and one for the steps whose failure was inconclusive.
+
+        Args:
+            is_covered: Whether a cover was played to its end, so that more behaviors would enable no other action.
+        """
+        is_closed = is_covered or (not self.unplayed_steps and self._has_every_start())
         for name in self._graph.source.actions:
             if self._actions[name]:
                 yield CoverageEntry(kind="action", name=name, treatment="checked", count=self._actions[name])
             elif name not in self._enabled and is_closed and not self._graph.source.recorded:
-                where = "in a state that the implementation reached" if name in possible else "within the bounds"
-                yield CoverageEntry(kind="action", name=name, treatment="ignored", reason=f"never enabled {where}")
+                reason = "never played, because it is not enabled in any state that was reached"
+                yield CoverageEntry(kind="action", name=name, treatment="ignored", reason=reason)
             else:
                 reason, remedy = "never played", "play more or longer behaviors"
                 yield CoverageEntry(kind="action", name=name, treatment="unchecked", reason=reason, remedy=remedy)
@@ -166,10 +174,4 @@ class Tally:
             )
 
     def _has_every_start(self) -> bool:
-        return all(any(each in self._played for each in targets) for targets in self._graph.moves(ROOT).values())
-
-    def _possible_actions(self) -> set[str]:
-        """Return the actions that are enabled in some known state, if any action is missing from the reached ones."""
-        if isinstance(self._graph, EnumeratedGraph) and not self._enabled.issuperset(self._graph.source.actions):
-            return {step.action for moves in self._graph.all_moves() for step in moves}
-        return self._enabled
+        return all(any(each in self._reached for each in targets) for targets in self._graph.moves(ROOT).values())
