@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections import deque
 
-from upheld.testing import Refused
+from upheld.model_based import Refused
 
 
 class JobQueue:
