@@ -61,7 +61,8 @@ def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIO
 
 def _doubts(source: StoredSource, state_count: int) -> Iterator[CoverageEntry]:
     """Yield an entry for each sign that the graph lacks arguments or states. A complete graph may have them too."""
-    final_count, ambiguous = 0, set()
+    final_count = 0
+    ambiguous: set[str] = set()
     for transitions in map(source.transitions, range(state_count)):
         final_count += not transitions
         outcomes = Counter(each.action for each in transitions if not each.arguments)
