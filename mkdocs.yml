@@ -61,6 +61,7 @@ nav:
       - servers.md
       - exhaust.md
       - protocols.md
+      - model-based-testing.md
       - logs.md
       - tla-and-quint.md
       - generate.md

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import sys
-from contextlib import redirect_stdout
 from pathlib import Path
 from typing import Annotated
 
@@ -17,7 +15,7 @@ from .worlds import PRINTERS, print_verdict
 def replay(
     output: Output,
     plan: Annotated[
-        Path, Argument(metavar="PLAN | RUN", help="A run's name, directory or plan file (plan.json, stress.json).")
+        Path, Argument(metavar="PLAN | RUN", help="A run's name, directory or plan file (such as plan.json).")
     ],
     modules: Annotated[
         list[str] | None,
@@ -40,7 +38,7 @@ def replay(
         plan = Store(store).find(str(plan))
     saved = find_plan(plan)
     options = ReplayOptions(store=store, modules=modules or (), warn=output.print_error)
-    with output.progress(f"replaying {saved.path}"), redirect_stdout(sys.stderr):  # the user's code may print
+    with output.progress(f"replaying {saved.path}"):
         result = load_world(saved.world, options.modules).replay(saved.path, options)
     printer = PRINTERS.get(saved.world, print_verdict)
     return printer(output, saved.path, result)

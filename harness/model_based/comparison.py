@@ -18,13 +18,11 @@ from typing import Any, Final, NamedTuple
 
 from ...histories.errors import UsageError, no_such
 from ...specs.protocols.values import fields_of
-from .value_forms import NULL, TAG, VALUE, is_variant, look_alikes
+from .value_forms import BUILT_IN, NULL, TAG, VALUE, display, is_collection, is_variant, look_alikes, members_of
 
-__all__ = ["Difference", "differences", "display", "members_of"]
+__all__ = ["Difference", "differences"]
 
-DISPLAY_LENGTH_MAX: Final = 300
 _PLAIN: Final = frozenset({int, str, bool, type(None)})
-_TEXT: Final = (str, bytes, bytearray)
 
 
 class Difference(NamedTuple):
@@ -57,24 +55,10 @@ def differences(expected: Mapping[str, Any], reported: Mapping[str, Any]) -> lis
     return found
 
 
-def members_of(value: Any) -> Mapping[Any, Any] | None:
-    """Return the entries of a mapping, the fields of a record or the public attributes of an object, or else None."""
-    if isinstance(value, Mapping):
-        return value
-    if value is NULL or isinstance(value, type | Enum):
-        return None
-    if (record := fields_of(value)) is not None:
-        return record
-    if isinstance(value, Collection | Iterator) or callable(value):
-        return None
-    names = [*getattr(value, "__dict__", ()), *getattr(value, "__slots__", ())]
-    return {name: getattr(value, name) for name in names if not name.startswith("_") and hasattr(value, name)} or None
-
-
 def _compare(expected: Any, reported: Any, path: str) -> Iterator[Difference]:
     if type(expected) is type(reported) and type(expected) in _PLAIN:
         return iter(()) if expected == reported else _unequal(expected, reported, path)
-    if (record := fields_of(expected)) is not None:
+    if type(expected) not in BUILT_IN and (record := fields_of(expected)) is not None:
         return _compare_record(expected, record, reported, path)
     if isinstance(expected, Mapping):
         return (_compare_variant if is_variant(expected) else _compare_map)(expected, reported, path)
@@ -112,7 +96,7 @@ def _is_name_of(member: Enum, text: Any) -> bool:
     """Return whether `text` names `member`. Case and underscores only matter if they tell two members apart."""
     if not isinstance(text, str) or member.name is None:
         return False
-    if text in type(member).__members__:
+    if text == member.name or text in type(member).__members__:
         return type(member)[text] is member
     return text.replace("_", "").casefold() == member.name.replace("_", "").casefold()
 
@@ -168,7 +152,7 @@ def _compare_map(expected: Mapping[Any, Any], reported: Any, path: str) -> Itera
     if (members := {} if reported is NULL else members_of(reported)) is not None:
         return _compare_entries(expected, list(members.items()), path)
     readings: list[list[tuple[Any, Any]]] = []
-    if _is_collection(reported):
+    if is_collection(reported):
         if all(isinstance(each, tuple | list) and len(each) == 2 for each in reported):
             readings.append([(key, value) for key, value in reported])
         if isinstance(reported, Sequence) and (first := _first_index(expected)) is not None:
@@ -225,7 +209,7 @@ def _compare_sequence(expected: Sequence[Any], reported: Any, path: str) -> Iter
         by_index = {_parse_key(key): value for key, value in reported.items() if str(key).isdecimal()}
         if len(by_index) == len(reported) and (not reported or _first_index(by_index) is not None):
             items = [by_index[index] for index in sorted(by_index)]
-    is_ordered = _is_collection(items) and not isinstance(items, AbstractSet)
+    is_ordered = is_collection(items) and not isinstance(items, AbstractSet)
     if not is_ordered or len(items) != len(expected):
         yield from _unequal(expected, reported, path)
         return
@@ -234,10 +218,13 @@ def _compare_sequence(expected: Sequence[Any], reported: Any, path: str) -> Iter
 
 
 def _compare_set(expected: AbstractSet[Any], reported: Any, path: str) -> Iterator[Difference]:
-    if reported is not NULL and not _is_collection(reported):
+    if reported is not NULL and not is_collection(reported):
         yield from _unequal(expected, reported, path)
         return
     wanted, given = list(expected), [] if reported is NULL else list(reported)
+    kinds = {*map(type, wanted), *map(type, given)}
+    if kinds <= {int, str} and len(wanted) == len(given) and expected == set(given):
+        return
     partners, extra = _pair(wanted, given, lambda one, other: _matches(one, other, path))
     problems = [
         f"{display(each)} is missing" for each, partner in zip(wanted, partners, strict=True) if partner is None
@@ -246,10 +233,6 @@ def _compare_set(expected: AbstractSet[Any], reported: Any, path: str) -> Iterat
         is_duplicate = any(_matches(element, each, path) for element in wanted)
         problems.append(f"{display(each)} {'occurs more than once' if is_duplicate else 'is not expected'}")
     yield from (Difference(path, problem) for problem in sorted(problems))
-
-
-def _is_collection(value: Any) -> bool:
-    return isinstance(value, Collection) and not isinstance(value, (Mapping, *_TEXT))
 
 
 def _pair(
@@ -275,36 +258,12 @@ def _pair(
 
 def _summary(value: Any, depth: int = 4) -> int:
     """Return a hash that is the same for most forms of a value. It leaves out keys, tags and order."""
-    if isinstance(value, str | Number):
+    if isinstance(value, (str, int, Number)):
         return hash(str(value))
     if not depth:
         return 0
     if (members := members_of(value)) is not None:
         return sum(_summary(each, depth - 1) for key, each in members.items() if key != TAG)
-    return sum(_summary(each, depth - 1) for each in value) if _is_collection(value) else 0
+    return sum(_summary(each, depth - 1) for each in value) if is_collection(value) else 0
 
 
-def display(value: Any) -> str:
-    """Format a value for a message. Strings are quoted, so that `"1"` and `1` look different."""
-    text = _format(value, 12)
-    return text if len(text) <= DISPLAY_LENGTH_MAX else f"{text[:DISPLAY_LENGTH_MAX]}..."
-
-
-def _format(value: Any, depth: int) -> str:
-    if isinstance(value, Enum):
-        return f"{type(value).__name__}.{value.name}"
-    if isinstance(value, str):
-        return json.dumps(value, ensure_ascii=False)
-    if not depth:
-        return "..."
-    if isinstance(value, Mapping):
-        entries = (f"{_format(key, depth - 1)}: {_format(each, depth - 1)}" for key, each in value.items())
-        return f"{{{', '.join(entries)}}}"
-    if (members := members_of(value)) is not None:
-        return (
-            f"{type(value).__name__}({', '.join(f'{key}={_format(each, depth - 1)}' for key, each in members.items())})"
-        )
-    if not _is_collection(value):
-        return repr(value)
-    items = [_format(each, depth - 1) for each in value]
-    return f"{{{', '.join(sorted(items))}}}" if isinstance(value, AbstractSet) else f"[{', '.join(items)}]"

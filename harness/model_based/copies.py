@@ -10,7 +10,7 @@ from functools import lru_cache
 from types import SimpleNamespace
 from typing import Any, Final
 
-from .comparison import members_of
+from .value_forms import members_of
 
 __all__ = ["private_copy", "snapshot"]
 
@@ -40,6 +40,8 @@ def snapshot(value: Any) -> Any:
     """Return a copy of a reported value. Of an object it keeps the name of the class and the public attributes."""
     if isinstance(value, _SCALARS):
         return value
+    if type(value) is list:
+        return list(map(snapshot, value))
     if isinstance(value, Mapping):
         return {key: snapshot(each) for key, each in value.items()}
     if hasattr(type(value), "tolist"):  # NumPy's arrays and scalars

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import fcntl
 import json
 import os
 import select
@@ -134,7 +135,9 @@ class ProcessDriver:
         return ["The driver's standard error:", *lines] if lines else []
 
     def _launch(self) -> None:
-        self._log = self._log or tempfile.TemporaryFile("a+b", buffering=0)  # noqa: SIM115  # until `close`
+        if self._log is None:
+            self._log = tempfile.TemporaryFile(buffering=0)  # noqa: SIM115  # until `close`
+            fcntl.fcntl(self._log, fcntl.F_SETFL, os.O_APPEND)  # so that it can be emptied while the process writes
         self._process = _Process()
         try:
             self._process.start(Launch(command=self._command, folder=self._folder, log=self._log, seed=0), {})

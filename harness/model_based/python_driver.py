@@ -17,17 +17,17 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Awaitable, Callable, Collection, Mapping
 from typing import Any
 
 from ...histories.errors import UsageError
 from ..guards.user_code import format_exception, is_stop, message_of, user_location
 from ..modules import display_path
 from .binding import Binding, bind, find_method, spellings
-from .comparison import display, members_of
+from .value_forms import display, members_of
 from .copies import snapshot
 from .implementation import Interface, Refused, StepFailed
-from .time_limit import TimeIsUp, time_limit
+from .time_limit import Interrupted, call_within
 
 __all__ = ["PythonDriver"]
 
@@ -80,10 +80,12 @@ class PythonDriver:
     def close(self) -> None:
         """Call the `close` of the current driver, unless that is the method of an action, and end its event loop."""
         instance, self._instance = self._instance, None
-        names = [name for name in ("teardown", "close") if name not in (self._methods or {}).values()]
+        actions = self._interface.arguments
+        methods = self._methods or {action: find_method(instance, action, actions) for action in actions}
+        names = [name for name in ("teardown", "close") if name not in methods.values()]
         cleanup = next((getattr(instance, name) for name in names if callable(getattr(instance, name, None))), None)
         try:
-            if cleanup is not None and self._methods is not None:
+            if cleanup is not None:
                 self._clean_up(lambda: self._call(cleanup))
         finally:
             loop, self._loop = self._loop, None
@@ -139,13 +141,23 @@ class PythonDriver:
         return self._bindings[action, names]
 
     def _state(self) -> Mapping[str, Any]:
-        state = self._call(self._read_state)
+        def read() -> Any:
+            state = self._read_state()
+            return self._await_state(state) if inspect.isawaitable(state) else self._variables(state)
+
+        variables: Mapping[str, Any] = self._call(read)
+        return variables
+
+    async def _await_state(self, state: Awaitable[Any]) -> dict[str, Any]:
+        return self._variables(await state)
+
+    def _variables(self, state: Any) -> dict[str, Any]:
         if (variables := members_of(state)) is None:
             raise UsageError(
                 f"{type(self._instance).__name__}.state returned {display(state)}; "
                 "return a dict from the names of the specification's variables to their values"
             )
-        return self._guard(lambda: _snapshot_of(variables))  # type: ignore[no-any-return]  # a dict
+        return _snapshot_of(variables)
 
     def _read_state(self) -> Any:
         state = self._instance.state
@@ -175,7 +187,7 @@ class PythonDriver:
             coroutine = call()
             try:
                 result, error = self._loop.get_loop().run_until_complete(coroutine)
-            except TimeIsUp as interruption:
+            except Interrupted as interruption:
                 interruption.args = (_waiting_at(coroutine),)
                 raise
             if error is not None:
@@ -191,8 +203,7 @@ class PythonDriver:
     def _guard(self, function: Callable[[], Any]) -> Any:
         """Call `function` within the time limit, and convert its exceptions to `StepFailed`."""
         try:
-            with time_limit(self._timeout_s):
-                return function()
+            return call_within(self._timeout_s, function)
         except BaseException as error:
             if is_stop(error) or (isinstance(error, UsageError) and not user_location(error)):
                 raise
@@ -201,7 +212,7 @@ class PythonDriver:
 
     def _failure(self, error: BaseException) -> StepFailed:
         location = user_location(error)
-        if isinstance(error, TimeIsUp):
+        if isinstance(error, Interrupted):
             kind, text = "timed-out", f"still running after {self._timeout_s:g} s (--step-timeout)"
             location = message_of(error) or location
         elif isinstance(error, Refused):
@@ -250,6 +261,6 @@ def _waiting_at(coroutine: Any) -> str:
     """Return the location of the innermost `await` in the user's code that `coroutine` waits for, or ""."""
     location = ""
     while frame := getattr(coroutine := getattr(coroutine, "cr_await", None), "cr_frame", None):
-        if not frame.f_globals.get("__name__", "").startswith("asyncio."):
+        if not frame.f_globals.get("__name__", "").startswith(("asyncio.", __name__)):
             location = f"{display_path(frame.f_code.co_filename)}:{frame.f_lineno}"
     return location

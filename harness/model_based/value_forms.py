@@ -1,10 +1,10 @@
-"""The forms that values take between a specification and a driver: plain JSON, records and variants."""
+"""The forms that values take between a specification and a driver: records, variants, plain JSON and text."""
 
 from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from dataclasses import fields, is_dataclass
 from enum import Enum
@@ -14,10 +14,14 @@ from typing import Any, Final
 from ...histories.errors import UsageError
 from ...specs.protocols.values import fields_of
 
-__all__ = ["NULL", "TAG", "VALUE", "is_variant", "look_alikes", "to_json"]
+__all__ = ["BUILT_IN", "display", "is_collection", "members_of", "NULL", "TAG", "VALUE", "is_variant", "look_alikes", "to_json"]
 
 TAG: Final = "tag"
 VALUE: Final = "value"
+DISPLAY_LENGTH_MAX: Final = 300
+
+BUILT_IN: Final = frozenset({int, str, bool, type(None), tuple, list, set, frozenset})
+"""The common types that are not records. Testing for them first is faster."""
 
 
 class _Null:
@@ -83,3 +87,50 @@ def to_json(value: Any, other: Callable[[Any], Any] = _refuse) -> Any:
 
 def _sort_key(value: Any) -> tuple[int, str]:
     return (value, "") if type(value) is int else (0, json.dumps(value))
+
+
+def members_of(value: Any) -> Mapping[Any, Any] | None:
+    """Return the entries of a mapping, the fields of a record or the public attributes of an object, or else None."""
+    if type(value) in BUILT_IN:
+        return None
+    if isinstance(value, Mapping):
+        return value
+    if value is NULL or isinstance(value, type | Enum):
+        return None
+    if (record := fields_of(value)) is not None:
+        return record
+    if isinstance(value, Collection | Iterator) or callable(value):
+        return None
+    names = [*getattr(value, "__dict__", ()), *getattr(value, "__slots__", ())]
+    return {name: getattr(value, name) for name in names if not name.startswith("_") and hasattr(value, name)} or None
+
+
+def is_collection(value: Any) -> bool:
+    """Return whether `value` can stand for a sequence or a set."""
+    return isinstance(value, Collection) and not isinstance(value, Mapping | str | bytes | bytearray)
+
+
+def display(value: Any) -> str:
+    """Format a value for a message. Strings are quoted, so that `"1"` and `1` look different."""
+    text = _format(value, 12)
+    return text if len(text) <= DISPLAY_LENGTH_MAX else f"{text[:DISPLAY_LENGTH_MAX]}..."
+
+
+def _format(value: Any, depth: int) -> str:
+    if isinstance(value, Enum):
+        return f"{type(value).__name__}.{value.name}"
+    if isinstance(value, str):
+        return json.dumps(value, ensure_ascii=False)
+    if not depth:
+        return "..."
+    if isinstance(value, Mapping):
+        entries = (f"{_format(key, depth - 1)}: {_format(each, depth - 1)}" for key, each in value.items())
+        return f"{{{', '.join(entries)}}}"
+    if (members := members_of(value)) is not None:
+        return (
+            f"{type(value).__name__}({', '.join(f'{key}={_format(each, depth - 1)}' for key, each in members.items())})"
+        )
+    if not is_collection(value):
+        return repr(value)
+    items = [_format(each, depth - 1) for each in value]
+    return f"{{{', '.join(sorted(items))}}}" if isinstance(value, AbstractSet) else f"[{', '.join(items)}]"

@@ -10,7 +10,9 @@ import json
 import os
 import re
 import shlex
+import sys
 from collections.abc import Iterator
+from contextlib import redirect_stdout
 from dataclasses import dataclass
 from functools import cache, partial
 from hashlib import blake2b
@@ -147,8 +149,9 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
             raise UsageError(f"{path} names no driver; pass one, as in `upheld replay RUN driver.py:Driver`")
         command = () if source else plan.command
         options.announce(imports=[locate_source(source, folder)], command=shlex.join(command))
-        counterexample = _decode_steps(plan, path, options)
-        factory, source = load_driver(source, Path()) if source else (None, "")
+        with redirect_stdout(sys.stderr):  # the user's code may print
+            counterexample = _decode_steps(plan, path, options)
+            factory, source = load_driver(source, Path()) if source else (None, "")
         driver = Driver(
             factory=factory,
             source=source,
@@ -157,7 +160,8 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
             interface=plan.interface,
             step_timeout_s=plan.step_timeout_s,
         )
-        verdict = cls(driver).run(counterexample)
+        with redirect_stdout(sys.stderr):
+            verdict = cls(driver).run(counterexample)
         return SpecTestResult(
             specification=plan.specification,
             driver=driver,

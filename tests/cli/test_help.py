@@ -54,6 +54,7 @@ def mine(upheld: Callable[..., Any]) -> None:
         ("my_protocol.py", "protocols.md", "lock.py"),
         ("my_map.py", "logs.md", "elections.py"),
         ("node.jsonl", "logs.md", "nodes.jsonl"),
+        *((name, "model-based-testing.md", name) for name in ("bank.py", "driver.py", "serve.py")),
     ):
         text = (PROMISES.parents[1] / "docs" / page).read_text()
         Path(name).write_text(text.partition(f'title="{title}"\n')[2].partition("```")[0])
