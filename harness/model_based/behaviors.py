@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from random import Random
 
+from ..randomness import stream
 from .graph import Graph, States, Step
 from .player import Chooser
 from .source import Transition
@@ -28,7 +29,8 @@ def recorded_behavior(graph: Graph, transitions: Sequence[Transition]) -> Choose
 def random_behaviors(graph: Graph, *, count: int, steps_max: int, seed: int) -> Iterator[Chooser]:
     """Yield choosers for `count` random behaviors, each of which depends only on the seed and on its number."""
     for number in range(count):
-        yield _random_behavior(graph, steps_max, Random(f"{seed}/{number}"), is_weighted=number % 2 == 1)
+        rng = stream(seed, "behavior", str(number))
+        yield _random_behavior(graph, steps_max, rng, is_weighted=number % 2 == 1)
 
 
 def _random_behavior(graph: Graph, steps_max: int, rng: Random, *, is_weighted: bool) -> Chooser:
@@ -50,10 +52,10 @@ def _random_behavior(graph: Graph, steps_max: int, rng: Random, *, is_weighted: 
             by_action.setdefault(step.action, []).append(step)
         for action in by_action:
             if action not in weights:
-                weights[action] = 4.0 ** rng.randrange(4) if is_weighted else 1.0
+                weights[action] = 4.0 ** rng.getrandbits(2) if is_weighted else 1.0
         if not by_action:
             return None
         (steps,) = rng.choices(list(by_action.values()), [weights[action] for action in by_action])
-        return rng.choice(steps)
+        return steps[int(rng.random() * len(steps))]
 
     return choose

@@ -73,14 +73,16 @@ def confirm(
     shrunk = shrinker.result
     steps = shrunk.played.steps
     if attempts > 1 or not all(_fails(player, steps) for _ in range(CONFIRMATIONS)):
-        is_repeatable = any(_fails(player, steps) for _ in range(REPLAYS_MAX))
-        note = "the behavior fails only sometimes, so a replay may pass: the implementation or its driver is nondeterministic"
-        return Confirmation(shrunk.played if is_repeatable else failed, note=note)
+        if not any(_fails(player, steps) for _ in range(REPLAYS_MAX)):
+            return Confirmation(failed, note=f"not shrunk, because a shorter failure did not reproduce; {_ADVICE}")
+        note = "the behavior fails only sometimes, so a replay may pass, and a shorter behavior may fail"
+        return Confirmation(shrunk.played, note=note)
     earlier = [failed.steps[:-1], *passed]
     same = [steps] if any(each[: len(steps)] == steps for each in earlier) else []
     for control in (*same, *earlier[:: math.ceil(len(earlier) / CONTROLS_MAX)]):
         if player.play_steps(control).failure and all(_fails(player, control) for _ in range(REPLAYS_MAX)):
             return Confirmation(failed, f"a behavior failed, and steps that passed before it now fail too; {_ADVICE}")
+    player.play_steps(steps)  # so that the driver's latest output belongs to the counterexample
     return Confirmation(shrunk.played, "", shrunk.is_shortest, _describe(failed, shrunk, is_timed_out=is_timed_out))
 
 
