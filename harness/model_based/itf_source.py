@@ -122,8 +122,8 @@ def _set_aside(unserializable: set[str], auxiliary: set[str]) -> Iterable[Covera
     for name in sorted(auxiliary):
         yield CoverageEntry(kind="variable", name=name, treatment="ignored", reason="added by Apalache")
     for name in sorted(unserializable):
-        reason, remedy = "a trace has an unserializable value for it", f"do not report it, and pass --accept {name}"
-        yield CoverageEntry(kind="variable", name=name, treatment="unchecked", reason=reason, remedy=remedy)
+        reason = "a trace has an unserializable value for it, so the driver must not report it"
+        yield CoverageEntry(kind="variable", name=name, treatment="unchecked", reason=reason)
 
 
 def _distinguish(starts: list[_Step], source: StoredSource) -> list[_Step]:

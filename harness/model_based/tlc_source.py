@@ -45,7 +45,7 @@ def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIO
     names = short_names({edge.action for edge in graph.edges})
     labels = {
         call: Label(names[call[0]], by_position(call[1]))
-        for call in {(edge.action, edge.arguments) for edge in graph.edges}
+        for call in dict.fromkeys((edge.action, edge.arguments) for edge in graph.edges)
     }
     for edge in graph.edges:
         label, where = labels[edge.action, edge.arguments], f"{graph.path}, line {edge.line}"
