@@ -62,7 +62,9 @@ nav:
       - exhaust.md
       - protocols.md
       - liveness.md
+      - model-based-testing.md
       - logs.md
+      - tla-and-quint.md
       - generate.md
       - faults.md
       - campaigns.md
