@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
@@ -75,7 +76,7 @@ def check_implementation(
         MalformedHistory: A trace or a graph cannot be read.
     """
     folder = Path(folder).absolute()
-    words = tuple(shlex.split(command) if isinstance(command, str) else map(str, command))
+    words = _words(command, folder)
     if (driver is None) is (not words):
         raise UsageError(
             "pass a Python driver or a command, not both"
@@ -128,6 +129,17 @@ def check_implementation(
         specification=loaded.title, driver=target, verdict=result.verdict, counterexample=result.counterexample
     )
     return outcome if store is None or result.counterexample is None else _save(outcome, Path(store), loaded.name)
+
+
+def _words(command: Sequence[str | Path] | str, folder: Path) -> tuple[str, ...]:
+    """Return the words of a command, which may be quoted as a whole."""
+    words = tuple(map(str, [command] if isinstance(command, str | Path) else command))
+    if len(words) != 1 or os.path.isfile(folder / words[0]):  # noqa: PTH113  # accepts names of any length
+        return words
+    try:
+        return tuple(shlex.split(words[0]))
+    except ValueError as error:
+        raise UsageError(f"the command {words[0]!r} cannot be split into words: {error}") from error
 
 
 def _names(given: Collection[str] | str) -> tuple[str, ...]:

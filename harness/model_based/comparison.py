@@ -62,8 +62,10 @@ def _compare(expected: Any, reported: Any, path: str) -> Iterator[Difference]:
         return _compare_record(expected, record, reported, path)
     if isinstance(expected, Mapping):
         return (_compare_variant if is_variant(expected) else _compare_map)(expected, reported, path)
-    if isinstance(expected, AbstractSet | tuple | list):
-        return (_compare_set if isinstance(expected, AbstractSet) else _compare_sequence)(expected, reported, path)
+    if isinstance(expected, tuple | list):
+        return _compare_sequence(expected, reported, path)
+    if isinstance(expected, AbstractSet):
+        return _compare_set(expected, reported, path)
     return iter(()) if _is_same_scalar(expected, reported) else _unequal(expected, reported, path)
 
 
@@ -159,7 +161,8 @@ def _compare_map(expected: Mapping[Any, Any], reported: Any, path: str) -> Itera
             readings.append(list(enumerate(reported, first)))
     if not readings:
         return _unequal(expected, reported, path)
-    return iter(min((list(_compare_entries(expected, each, path)) for each in readings), key=len))
+    closest = min((list(_compare_entries(expected, each, path)) for each in readings), key=len)
+    return iter(closest)
 
 
 def _first_index(keys: Collection[Any]) -> int | None:
@@ -265,5 +268,3 @@ def _summary(value: Any, depth: int = 4) -> int:
     if (members := members_of(value)) is not None:
         return sum(_summary(each, depth - 1) for key, each in members.items() if key != TAG)
     return sum(_summary(each, depth - 1) for each in value) if is_collection(value) else 0
-
-

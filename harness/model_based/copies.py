@@ -32,7 +32,7 @@ def private_copy(value: Any) -> Any:
         return tuple(map(private_copy, value))
     if isinstance(value, Mapping):
         return _HashableDict((key, private_copy(each)) for key, each in value.items())
-    is_sentinel = type(value).__eq__ is object.__eq__
+    is_sentinel = not any("__eq__" in vars(base) for base in type(value).__mro__[:-1])
     return value if is_sentinel else copy.deepcopy(value)
 
 

@@ -24,10 +24,10 @@ from ...histories.errors import UsageError
 from ..guards.user_code import format_exception, is_stop, message_of, user_location
 from ..modules import display_path
 from .binding import Binding, bind, find_method, spellings
-from .value_forms import display, members_of
 from .copies import snapshot
 from .implementation import Interface, Refused, StepFailed
 from .time_limit import Interrupted, call_within
+from .value_forms import display, members_of
 
 __all__ = ["PythonDriver"]
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import importlib.util
 import sys
 from collections.abc import Callable
-from functools import reduce
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -80,7 +79,10 @@ def load_driver(source: str, folder: Path) -> tuple[Callable[..., Any], str]:
 def name_of(value: Any) -> str:
     """Return the `file.py:Name` or `module:Name` by which another process finds a class or function, or ""."""
     module, name = sys.modules.get(getattr(value, "__module__", "")), getattr(value, "__qualname__", "")
-    if module is None or reduce(lambda owner, part: getattr(owner, part, None), name.split("."), module) is not value:
+    found: Any = module
+    for part in name.split("."):
+        found = getattr(found, part, None)
+    if module is None or found is not value:
         return ""
     if module.__package__ and module.__name__ != "__main__":
         return f"{module.__name__}:{name}"

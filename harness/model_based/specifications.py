@@ -89,7 +89,7 @@ def load_python(given: Any, folder: Path, mutant: str, bounds: Mapping[str, int]
         name = title = type(given).__name__
         rules = rules_of(given)
     source = PythonSource(rules)
-    arguments = {}
+    arguments: dict[str, tuple[tuple[str, ...], ...]] = {}
     for action in rules.actions:
         names = tuple(inspect.signature(action.rule).parameters)
         arguments[action.name] = (names[len(names) - len(action.domains) :],)

@@ -14,7 +14,18 @@ from typing import Any, Final
 from ...histories.errors import UsageError
 from ...specs.protocols.values import fields_of
 
-__all__ = ["BUILT_IN", "display", "is_collection", "members_of", "NULL", "TAG", "VALUE", "is_variant", "look_alikes", "to_json"]
+__all__ = [
+    "BUILT_IN",
+    "NULL",
+    "TAG",
+    "VALUE",
+    "display",
+    "is_collection",
+    "is_variant",
+    "look_alikes",
+    "members_of",
+    "to_json",
+]
 
 TAG: Final = "tag"
 VALUE: Final = "value"

@@ -209,7 +209,7 @@ def test_a_wrong_command_line_says_what_to_do(arguments: str, message: str, uphe
     ("specification", "options"),
     [
         pytest.param("mailbox_spec.py", {"driver": "mailbox_driver.py", "paths": "random"}, id="python"),
-        pytest.param("traces", {"command": COMMAND}, id="itf"),
+        pytest.param("traces", {"command": shlex.join(COMMAND)}, id="itf"),
         pytest.param("graph.dot", {"driver": "mailbox_driver.py:Box", "labels": "sizes.py:labels"}, id="tlc"),
     ],
 )

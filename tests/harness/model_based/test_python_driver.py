@@ -225,7 +225,7 @@ def test_methods_and_parameters_are_found_by_their_python_names(action: str, nam
 
 def test_a_driver_may_change_its_arguments_without_changing_the_specification() -> None:
     def send(_: Any, message: Any) -> None:
-        assert message in {message}
+        assert len({message}) == 1
         message["body"].clear()
 
     message = FrozenMap({"body": FrozenMap({"term": 1})})
