@@ -45,7 +45,7 @@ def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIO
     names = short_names({edge.action for edge in graph.edges})
     labels = {
         call: Label(names[call[0]], by_position(call[1]))
-        for call in {(edge.action, edge.arguments) for edge in graph.edges}
+        for call in dict.fromkeys((edge.action, edge.arguments) for edge in graph.edges)
     }
     for edge in graph.edges:
         label, where = labels[edge.action, edge.arguments], f"{graph.path}, line {edge.line}"
@@ -61,7 +61,8 @@ def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIO
 
 def _doubts(source: StoredSource, state_count: int) -> Iterator[CoverageEntry]:
     """Yield an entry for each sign that the graph lacks arguments or states. A complete graph may have them too."""
-    final_count, ambiguous = 0, set()
+    final_count = 0
+    ambiguous: set[str] = set()
     for transitions in map(source.transitions, range(state_count)):
         final_count += not transitions
         outcomes = Counter(each.action for each in transitions if not each.arguments)
