@@ -226,3 +226,30 @@ def test_the_fixture_fails_with_a_command_that_replays(
     Path("capacity").write_text("9")
     assert upheld(*replay).status == 0
     spec_test(specification, **options)
+
+
+@pytest.mark.parametrize(
+    "value",
+    ["2**70", "float('inf')", "b'\\xff'", "frozenset({(1, 'é'), ()})", "Letter(1, Color.RED)", "(None, True, 1.5)"],
+)
+def test_a_replay_passes_the_same_arguments(value: str, upheld: Upheld) -> None:
+    Path("mailbox_values.py").write_text(f"""
+from mailbox_spec import *
+
+class Any(Mailbox):
+    letters = [{value}]
+
+    def post(self, state, letter):
+        return State(1)
+
+class Driver:
+    def post(self, letter):
+        assert letter != Any.letters[0] or type(letter) is not type(Any.letters[0])
+
+    def state(self):
+        return {{"total": 0}}
+""")
+    assert upheld("spec", "test", "mailbox_values.py:Any", "--driver", "mailbox_values.py").status == 1
+    forget_modules()
+    assert json.loads(upheld("replay", "latest", "--json").out)["anomaly"]["kind"] == "raised"
+    assert upheld("show", "latest").status == 0
