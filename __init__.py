@@ -20,6 +20,8 @@ if TYPE_CHECKING:
     from .checkers.following import Follower
     from .checkers.invariants.final_sums import FinalSums
     from .checkers.linearizability import Linearizable
+    from .checkers.traces.mapping import TraceMapping
+    from .checkers.traces.refines import Refines
     from .checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, on_history, on_trace
     from .claims.claim import Claim, Derived, Examination, Trials
     from .claims.exhaustive.scope import Scope
@@ -84,6 +86,7 @@ __all__ = [
     "Outbox",
     "Outcome",
     "Plan",
+    "Refines",
     "Refuted",
     "Register",
     "Reply",
@@ -97,6 +100,7 @@ __all__ = [
     "Stressed",
     "System",
     "Trace",
+    "TraceMapping",
     "Trials",
     "Undecided",
     "Upheld",
@@ -126,6 +130,8 @@ _MODULES = {
     "checkers.assess": ("Consistent", "check_linearizability"),
     "checkers.invariants.final_sums": ("FinalSums",),
     "checkers.linearizability": ("Linearizable",),
+    "checkers.traces.mapping": ("TraceMapping",),
+    "checkers.traces.refines": ("Refines",),
     "checkers.verdict": ("Anomaly", "Refuted", "Undecided", "Upheld", "Verdict", "on_history", "on_trace"),
     "claims.claim": ("Claim", "Derived", "Examination", "Trials"),
     "harness.plan": ("Fault", "Plan"),

@@ -356,7 +356,9 @@ def _describe_anomaly(anomaly: Anomaly) -> dict[str, Any]:
         "kind": anomaly.kind,
         "operations": [operation.invocation for operation in anomaly.operations],
         "story": list(anomaly.explanation),
-        "facts": [[note.time, note.node, note.kind, thaw(note.facts)] for note in anomaly.facts],
+        "facts": [
+            thaw([note.time, note.node, note.kind, note.facts, *filter(None, [note.fields])]) for note in anomaly.facts
+        ],
         "graph": _describe_graph(anomaly),
         "order": [operation.invocation for operation in anomaly.order],
     }

@@ -1,4 +1,4 @@
-"""The coverage of a claim that is tested by runs: how each run counted, the faults that missed, and exceptions in nodes."""
+"""The coverage of a claim that is tested by runs: how each run counted, missed faults and actions, and exceptions."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from ..harness.campaigns.campaign import Campaign, RunCount
 from ..harness.modules import display_path
 from ..harness.simulator.node_errors import NodeError
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
+from .action_coverage import action_entries
 from .claim import Claim, Trials
 from .registry import Registry
 
@@ -54,7 +55,9 @@ class RunAccount:
             *self._unresolved_entries(),
         ]
         errors = [(error, count.runs, count.seed) for error, count in self.campaign.errors.values()]
-        return Coverage((*(each for each in entries if each.count), *self._fault_entries(), *error_entries(errors)))
+        actions = () if tally.failures else action_entries(self.claim, tally.steps)
+        runs = (each for each in entries if each.count)
+        return Coverage((*runs, *self._fault_entries(), *actions, *error_entries(errors)))
 
     def blocking_reason(self) -> str:
         """Return why the undecided and killed runs keep the claim from being upheld, or "" if they do not."""

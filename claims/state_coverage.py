@@ -6,13 +6,15 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-from ..checkers.traces.logs import notes
 from ..checkers.traces.mapping import TraceMapping
+from ..checkers.traces.note_events import notes
 from ..checkers.traces.reached import Arrival, StatesReached, find_arrivals, states_reached
-from ..checkers.traces.refines import Refines
+from ..checkers.traces.refines import mappings_of, reading
 from ..harness.campaigns.campaign import Campaign
+from ..harness.campaigns.checking import MAPPING_ADVICE
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import RunGroup
+from ..harness.guards.user_code import blaming
 from ..histories.errors import UsageError
 from ..histories.evidence import Evidence
 from .claim import Claim, Trials
@@ -55,7 +57,7 @@ def refinement_claim(registry: Registry, system: str, variant: str) -> Claim | N
 
 
 def _mapping_of(claim: Claim) -> TraceMapping | None:
-    return claim.by.checker.mapping if isinstance(claim.by, Trials) and isinstance(claim.by.checker, Refines) else None
+    return next(iter(mappings_of(claim.by.checker)), None) if isinstance(claim.by, Trials) else None
 
 
 def _states(origin: str, name: str, evidence: Evidence) -> list[Arrival]:
@@ -65,5 +67,7 @@ def _states(origin: str, name: str, evidence: Evidence) -> list[Arrival]:
     """
     mapping = _mapping_of(claim_at(origin, name))
     assert mapping is not None, f"{name} had a trace mapping when it was first loaded"
-    arrivals = find_arrivals(mapping, notes(evidence.trace))
+    subject = f"the trace mapping of {name} (seed {evidence.history.header.seed})"
+    with blaming(subject, MAPPING_ADVICE), reading(notes(evidence.trace)) as events:
+        arrivals = find_arrivals(mapping, events)
     return [each._replace(place=each.place - 1 if each.place else None) for each in arrivals]

@@ -13,6 +13,7 @@ import msgspec
 
 from ..checkers.verdict import Anomaly, Refuted, Verdict, describe
 from ..harness.campaigns.campaign import Campaign
+from ..harness.campaigns.handler_errors import find_fatal_error
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.results_file import open_results_file
 from ..harness.campaigns.run_group import Property, RunGroup
@@ -283,7 +284,7 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
         store: Where to save the run, or None to save nothing.
 
     Raises:
-        UsageError: The file is not a plan, or its system is not registered.
+        UsageError: The file is not a plan, its system is not registered, or a handler raised a programming error.
     """
     plan = read_plan(path)
     if plan.system not in registry.systems:
@@ -296,6 +297,9 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
     claims = [registry.claim(name) for name in plan.claims] or applicable
     groups = run_groups(claims, registry, Options(variant=plan.variant, mutants=plan.mutants))
     run = groups[0].run(plan, trace="full") if groups else run_plan(plan, system, trace="full")
+    checkers = (each.by.checker for each in (*claims, *applicable) if isinstance(each.by, Trials))
+    if error := find_fatal_error(run, registry.origin_of(system.name), checkers):
+        raise UsageError(error.explain(f"in the replay of {display_path(path)}"))
     verdicts = {prop.claim: _recheck(group, prop, run) for group in groups for prop in group.properties}
     coverage = Coverage(tuple(error_entries((error, 1, plan.seed) for error in run.errors)))
     rows = [

@@ -30,6 +30,16 @@ class UsageError(UpheldError):
     """An argument or option is invalid. The message says how to fix it."""
 
 
+def set_occasion(error: BaseException, occasion: str) -> None:
+    """Record what the user's code was doing when it raised `error`, as a phrase such as `while handling timer 'x'`."""
+    vars(error)["upheld_occasion"] = occasion
+
+
+def occasion_of(error: BaseException) -> str:
+    """Return the phrase that `set_occasion` recorded, or ""."""
+    return str(vars(error).get("upheld_occasion", ""))
+
+
 def no_such(kind: str, name: str, known: Iterable[str], *, of: str = "") -> UsageError:
     """Return the error for an unknown name. It suggests similar names, or else lists the known ones.
 

@@ -3,17 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import chain, repeat
 from typing import Final, overload
 
 import msgspec
 
-from .values import Value, to_json
+from .values import Map, Value, to_json
 
 LIFECYCLE: Final = ("start", "crash", "restart")
 """The note kinds recorded for every node in every run. `start` and `restart` begin an incarnation; `crash` ends it."""
 
 TRANSPORT: Final = ("send", "deliver", "drop", "timer")
 """The note kinds that only a full trace has. `FACTS` lists their fields."""
+
+SIMULATOR_KINDS: Final = frozenset({*LIFECYCLE, *TRANSPORT})
+"""The note kinds that the simulator records. A node may use the same names; see `Note.is_own`."""
+
+NO_FIELDS: Final = Map()
 
 FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     # the simulator
@@ -169,28 +175,44 @@ class Note(msgspec.Struct, frozen=True):
     Attributes:
         time: The virtual time in nanoseconds.
         node: The node's name.
-        kind: A key of `FACTS`.
-        facts: The values, in the order of their names in `FACTS[kind]`.
+        kind: A key of `FACTS`, or any name that the node chose.
+        facts: The positional values. For a key of `FACTS`, they are in the order of their names there.
+        fields: The values that the node passed by keyword.
+        is_own: Whether a node recorded it under one of the `SIMULATOR_KINDS`. False for all other kinds.
     """
 
     time: int
     node: str
     kind: str
     facts: tuple[Value, ...] = ()
+    fields: Map = NO_FIELDS
+    is_own: bool = False
+
+    @property
+    def is_transport(self) -> bool:
+        """Whether the simulator recorded it for a message or a timer, as it does only in a full trace."""
+        return self.kind in TRANSPORT and not self.is_own
+
+    @property
+    def fact_names(self) -> tuple[str, ...]:
+        """The names that `FACTS` gives to the positional values, if any."""
+        return () if self.is_own else FACTS.get(self.kind, ())
 
     def fact(self, name: str) -> Value:
-        """Return the fact called `name`.
+        """Return the field or the fact called `name`.
 
         Raises:
             ValueError: This kind of note has no such fact.
         """
-        return self.facts[FACTS[self.kind].index(name)]
+        if self.fields is not NO_FIELDS and name in self.fields:
+            return self.fields[name]
+        return self.facts[FACTS.get(self.kind, ()).index(name)]
 
     def __str__(self) -> str:
-        names = FACTS.get(self.kind, ())
-        shown = (fact if isinstance(fact, str) else to_json(fact) for fact in self.facts)
+        named = zip(chain(self.fact_names, repeat("")), self.facts, strict=False)
         text = ", ".join(
-            f"{name} {fact}" for name, fact in zip(names, shown, strict=False) if (name, fact) != ("slot", "null")
+            f"{name}{name and ' '}{value if isinstance(value, str) else to_json(value)}"
+            for name, value in (*(each for each in named if each != ("slot", None)), *self.fields.items())
         )
         return f"{self.node} {self.kind}" + (f" ({text})" if text else "")
 

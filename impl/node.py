@@ -150,8 +150,12 @@ class Outbox(Protocol):
         """Make all earlier writes durable. Later effects of this handler and later inputs wait until it finishes."""
         ...
 
-    def note(self, kind: str, /, *facts: Value) -> None:
-        """Record an event in the trace. `histories.trace.FACTS` lists the kinds of note and their facts."""
+    def note(self, kind: str, /, *facts: Value, **fields: Value) -> None:
+        """Record an event in the trace, as in `note("wrote", key=key, value=value)`. The values are copied at once.
+
+        The kind and the field names are yours to choose. `histories.trace.FACTS` lists the kinds that the built-in
+        checkers read, and their positional facts.
+        """
         ...
 
 
@@ -263,10 +267,20 @@ class Client(Protocol):
 
 
 class Effect(msgspec.Struct, frozen=True):
-    """One call recorded by a `RecordingOutbox`: the method's name and its arguments."""
+    """One call recorded by a `RecordingOutbox`: the method's name, its arguments, and a note's fields as pairs."""
 
     name: str
     arguments: tuple[Any, ...] = ()
+    fields: tuple[tuple[str, Any], ...] = ()
+
+
+def _copied(value: Any) -> Any:
+    """Return a copy of a JSON value that shares no mutable part with it."""
+    if isinstance(value, tuple | list):
+        return (list if isinstance(value, list) else tuple)(map(_copied, value))
+    if isinstance(value, Mapping):
+        return {key: _copied(item) for key, item in value.items()}
+    return value
 
 
 class RecordingOutbox:
@@ -299,9 +313,9 @@ class RecordingOutbox:
         """Record `Effect("sync")`."""
         self.effects.append(Effect("sync"))
 
-    def note(self, kind: str, /, *facts: Value) -> None:
-        """Record `Effect("note", (kind, *facts))`."""
-        self.effects.append(Effect("note", (kind, *facts)))
+    def note(self, kind: str, /, *facts: Value, **fields: Value) -> None:
+        """Record `Effect("note", (kind, *facts), tuple(fields.items()))`, with copies of the values."""
+        self.effects.append(Effect("note", _copied((kind, *facts)), _copied(tuple(fields.items()))))
 
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:
         """Record `Effect("complete", (outcome, result))`."""

@@ -15,6 +15,7 @@ from ..histories.files import read_history, read_trace
 from ..histories.formats.json.jsonl import encode_event
 from ..histories.history import History
 from ..histories.trace import Note, Trace
+from ..histories.values import Map
 
 NO_TRACE: Final = Trace()
 
@@ -47,7 +48,11 @@ class ReportInput:
     def facts(self) -> list[Note]:
         """The trace notes that the anomalies refer to."""
         by_anomaly = [verdict["anomaly"].get("facts", []) for verdict in self.verdicts if verdict["anomaly"]]
-        return [Note(time, node, kind, tuple(facts)) for notes in by_anomaly for time, node, kind, facts in notes]
+        return [
+            Note(time, node, kind, tuple(facts), Map(*fields))
+            for notes in by_anomaly
+            for time, node, kind, facts, *fields in notes
+        ]
 
     def to_json(self) -> dict[str, Any]:
         """Return the events and verdicts as JSON values."""

@@ -14,21 +14,33 @@ LINES_MAX: Final = 3
 
 
 def first_screen_lines(rows: Sequence[ClaimResult], *, names_systems: bool = False) -> list[str]:
-    """Return what the verdicts do not say: accepted runs, faults that never fired, and exceptions in nodes."""
+    """Return what the verdicts do not say: accepted runs, faults and actions that never occurred, and exceptions."""
     upheld = [row for row in rows if row.verdict == "upheld"]
     missed = {each.name for row in upheld for each in _entries(row, "fault") if each.treatment == "accepted"}
     return [
         *_abbreviate([f"accepted for {row.id}: {text}" for row in upheld if (text := _accepted_runs(row))], "claim"),
         *([f"not tested: these faults never had an effect: {', '.join(sorted(missed))}"] if missed else []),
+        *_abbreviate(untaken_action_lines(upheld), "claim"),
         *_abbreviate(list(_exception_lines(rows, names_systems=names_systems)), "exception"),
     ]
 
 
+def untaken_action_lines(rows: Iterable[ClaimResult]) -> list[str]:
+    """Return a line for each claim whose specification has actions that no run took."""
+    untaken = ((row, [each.name for each in _entries(row, "action") if each.treatment != "checked"]) for row in rows)
+    return [
+        f"not tested by {row.id}: no run took the {'action' if len(names) == 1 else 'actions'} {', '.join(names)}"
+        for row, names in untaken
+        if names
+    ]
+
+
 def detail_lines(row: ClaimResult) -> list[str]:
-    """Return the runs that were accepted for a claim, and the exceptions in its runs."""
+    """Return the runs that were accepted for a claim, the actions that no run took, and the exceptions in its runs."""
     accepted = [each for each in _entries(row, "run") if each.treatment == "accepted"]
     return [
         *(f"accepted {counted(each.count, f'{each.name} run')}; {each.reason}" for each in accepted),
+        *untaken_action_lines([row]),
         *_exception_lines([row], names_systems=False),
     ]
 

@@ -14,6 +14,7 @@ from ..claims.results import ClaimResult
 from ..claims.verification import ReplayResult
 from ..harness.exhaustive.schedule import Move, ScheduledPlan
 from .findings import group_by_reason
+from .run_coverage import untaken_action_lines
 from .stored import format_assignments
 from .summaries import explanation_lines, format_names, short_replay
 from .text import Headed, command_line, counted, indented, subject, verdict_word
@@ -100,5 +101,7 @@ def _limits(result: ExhaustResult) -> Iterator[RenderableType]:
         yield indented([f"no failure found in schedules of up to {counted(max(result.depth - 1, 0), 'step')}"])
     elif result.reached:
         yield indented([f"not explored: schedules with more {', '.join(result.reached)}"])
+    if lines := untaken_action_lines(result.claims):
+        yield indented(lines)
     if result.left_out:
         yield indented([f"not checked here: {format_names(result.left_out, 3)}"], "dim")

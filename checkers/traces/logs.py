@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
 
 from ...histories.errors import MalformedHistory
 from ...histories.formats.json.jsonl import decode_object
 from ...histories.io.sources import DEFAULT_LIMITS, Limits, open_source
-from ...histories.trace import FACTS, Trace
 from .mapping import Event
+from .note_events import notes, saved_event
+
+__all__ = ["events_in", "notes"]
 
 
 def events_in(path: str, limits: Limits = DEFAULT_LIMITS) -> Iterator[Event]:
@@ -24,23 +25,8 @@ def events_in(path: str, limits: Limits = DEFAULT_LIMITS) -> Iterator[Event]:
             if not line.strip():
                 continue
             try:
-                record = decode_object(line)
+                event = saved_event(decode_object(line))
             except MalformedHistory as problem:
                 raise problem.located(path=source.path, line=source.number) from problem
-            yield _with_named_facts(record)
-
-
-def notes(trace: Trace) -> Iterator[Event]:
-    """Yield a trace as events: a header with the nodes, then each note with its facts as named fields."""
-    yield {"nodes": list(trace.nodes)}
-    for note in trace:
-        yield {"time": note.time, "node": note.node, "kind": note.kind, **_facts(note.kind, note.facts)}
-
-
-def _with_named_facts(record: dict[str, Any]) -> Event:
-    """Add the facts of a trace note as named fields. Other events are unchanged."""
-    return {**record, **_facts(record.get("kind"), record.get("facts"))}
-
-
-def _facts(kind: Any, facts: Any) -> dict[str, Any]:
-    return dict(zip(FACTS.get(kind, ()), facts, strict=False)) if isinstance(facts, list | tuple) else {}
+            if event is not None:
+                yield event

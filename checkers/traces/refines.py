@@ -2,22 +2,35 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from typing import Final
 
+from ...histories.errors import UsageError, occasion_of, set_occasion
 from ...histories.evidence import Evidence
-from ..verdict import Verdict
-from .logs import notes
-from .mapping import TraceMapping, get_run_of, open_log
+from ...histories.trace import Note, Trace
+from ...histories.values import thaw
+from ..verdict import AllOf, Refuted, RunChecker, Verdict
+from .mapping import Event, TraceMapping, get_run_of, open_log
+from .note_events import HEADER, note_event, notes
 from .runs import check_each_run
-from .validate import validate
-from .verdicts import trace_verdict
+from .validate import Validator, validate
+from .verdicts import CHECKER, format_event, trace_verdict
 
 __all__ = ["Refines"]
+
+HEADER_ADVICE: Final = (
+    f"the trace mapping has no step for the first event, whose kind is {HEADER!r}; "
+    "in `steps`, yield [] for every event that is not a step of the protocol"
+)
 
 
 @dataclass(frozen=True)
 class Refines:
     """A checker that upholds a run if its trace is a behavior of the protocol.
+
+    A run that takes no step of the protocol is vacuous.
 
     Attributes:
         mapping: The trace mapping from the nodes' notes to the protocol's steps.
@@ -25,9 +38,69 @@ class Refines:
 
     mapping: TraceMapping
 
+    def __post_init__(self) -> None:
+        if isinstance(self.mapping, type):
+            raise UsageError(
+                f"Refines needs an instance of the trace mapping: write Refines({self.mapping.__name__}())"
+            )
+
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Validate the trace. If the mapping has `run_of`, validate each of its runs separately."""
-        events = notes(evidence.trace)
-        if get_run_of(self.mapping) is not None:
-            return check_each_run(self.mapping, {"trace": events})
-        return trace_verdict(validate(*open_log(self.mapping, events)))
+        with reading(notes(evidence.trace)) as events:
+            if get_run_of(self.mapping) is not None:
+                return check_each_run(self.mapping, {"trace": events})
+            validator = validate(*open_log(self.mapping, events))
+            require_header_step(validator)
+            verdict = trace_verdict(validator)
+        if not isinstance(verdict, Refuted):
+            return verdict
+        return replace(verdict, anomaly=replace(verdict.anomaly, facts=_rejected_notes(validator, evidence.trace)))
+
+
+@contextmanager
+def reading(events: Iterable[Event]) -> Iterator[Iterator[Event]]:
+    """Provide events to a trace mapping, and record in any exception the event that the mapping is reading."""
+    current: Event | None = None
+
+    def tracked() -> Iterator[Event]:
+        nonlocal current
+        for current in events:  # noqa: UP028  # the assignment is the purpose
+            yield current
+        current = None
+
+    try:
+        yield tracked()
+    except BaseException as error:
+        if not occasion_of(error):
+            set_occasion(error, f"at the event {format_event(thaw(current))}" if current else "during trace validation")
+        raise
+
+
+def require_header_step(validator: Validator) -> None:
+    """Raise `UsageError` if validation stopped because the mapping ignores the header, which no node can cause."""
+    stop = validator.stop_reason
+    if stop is None or validator.events or stop.event.get("kind") != HEADER:
+        return
+    if not any(True for state in validator.states for _ in validator.mapping.steps(stop.event, state)):
+        raise UsageError(HEADER_ADVICE)
+
+
+def _rejected_notes(validator: Validator, trace: Trace) -> tuple[Note, ...]:
+    """Return the note at which validation stopped, unless the mapping has rewritten it, for timelines to show."""
+    event = validator.stop_reason.event if validator.stop_reason else {}
+    simultaneous = (note for note in trace if note.time == event.get("time"))
+    return next(((note,) for note in simultaneous if note_event(note) == event), ())
+
+
+def mappings_of(checker: RunChecker) -> list[TraceMapping]:
+    """Return the trace mappings of the `Refines` checkers that `checker` consists of."""
+    if isinstance(checker, AllOf):
+        return [mapping for each in checker.checkers for mapping in mappings_of(each)]
+    return [checker.mapping] if isinstance(checker, Refines) else []
+
+
+def steps_taken(verdict: Verdict) -> dict[str, int]:
+    """Return how often each action was taken, if `verdict` is that of a `Refines` checker or contains one."""
+    evidence = verdict.evidence if verdict.checker == CHECKER else verdict.evidence.get(CHECKER)
+    steps = evidence.get("steps") if isinstance(evidence, Mapping) else None
+    return dict(sorted(steps.items())) if isinstance(steps, Mapping) else {}

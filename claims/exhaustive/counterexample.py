@@ -12,16 +12,18 @@ from msgspec.structs import replace
 
 from ...checkers.runs.notes import quote
 from ...checkers.verdict import Refuted, Undecided, Verdict, describe
+from ...harness.campaigns.handler_errors import find_fatal_error
 from ...harness.campaigns.source import code_digest
 from ...harness.campaigns.store import Store
 from ...harness.exhaustive.observer import describe_checker_error
 from ...harness.exhaustive.replay import run_schedule
 from ...harness.exhaustive.schedule import Move, ScheduledPlan, read_scheduled
+from ...harness.modules import display_path
 from ...harness.plan import Expectation
 from ...harness.simulator.run import Run
 from ...harness.system import System
 from ...harness.world import ReplayOptions, World
-from ...histories.errors import NondeterministicRun
+from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.evidence import Evidence
 from ..claim import Claim
 from ..outcomes import result_of_replay
@@ -78,6 +80,8 @@ class ExhaustiveWorld(World[ScheduledPlan, ScheduleRun, CheckedSchedule]):
         plan, registry = read_scheduled(path), open_plan_registry(path, options)
         system = registry.system(plan.system)
         run, skipped = cls(system).run(plan)
+        if error := find_fatal_error(run, registry.origin_of(system.name)):
+            raise UsageError(error.explain(f"in the replay of {display_path(path)}"))
         claims = chosen_claims(plan.claims, claims_about(system.name, plan.variant, registry), system.name)
         verdicts = {each.id: check_schedule(each, run.evidence) for each in claims}
         source = plan.expect.source
@@ -98,7 +102,7 @@ def check_schedule(claim: Claim, evidence: Evidence) -> Verdict:
     try:
         verdict = checker(evidence)
     except Exception as error:  # noqa: BLE001  # the checker may require a timed run
-        return Undecided(describe_checker_error(error))
+        return Undecided(describe_checker_error(error, claim.id))
     if not isinstance(verdict, Refuted):
         return verdict
     quoted = {quote(note): f"  in step {note.time}: {note}" for note in evidence.trace}

@@ -3,17 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any, Final
 
 import msgspec
 
+from ...checkers.traces.refines import mappings_of
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, most_severe_name
+from ...harness.campaigns.handler_errors import expects_errors
 from ...harness.campaigns.store import Store
+from ...harness.exhaustive.lockstep import LockStep
 from ...harness.exhaustive.replay import evidence_of
 from ...harness.exhaustive.schedule import Move
 from ...harness.exhaustive.search import ScheduleSearch, SearchOptions, search
 from ...harness.plan import plain
+from ...histories.coverage import Coverage
 from ...histories.evidence import Evidence
+from ..action_coverage import action_entries
+from ..claim import Claim
 from ..outcomes import result_of_verdict
 from ..results import ClaimResult
 from .counterexample import check_schedule, save_counterexample
@@ -93,10 +100,11 @@ def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> Exh
     """Search until all states are visited or a claim is refuted. A counterexample is rerun and saved in the store.
 
     Raises:
-        UsageError: The system misuses the node interface.
+        UsageError: The system misuses the node interface, or a handler or trace mapping raises a programming error.
         NondeterministicRun: The system behaves in two ways in the same state.
     """
     plan, defaults = problem.plan, problem.system.variant(problem.plan.variant).settings
+    options = replace(options, stops_at_errors=not expects_errors(plan, problem.origin))
     explored = search(
         plan, problem.system, problem.bounds, {each.id: trials_of(each).checker for each in problem.claims}, options
     )
@@ -121,14 +129,21 @@ def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> Exh
         is_complete=not (explored.is_refuted or explored.cut_short),
         cut_short=explored.cut_short,
         reached=[name for name in problem.all_bounds if name in explored.space.reached],
-        claims=[
-            refuted.get(each.id) or result_of_verdict(each, plan.system, plan.variant, verdicts[each.id])
-            for each in problem.claims
-        ],
+        claims=[refuted.get(each.id) or _result(each, verdicts[each.id], problem, explored) for each in problem.claims],
         left_out=problem.left_out,
         schedule=schedule,
         notes=list(_notes(explored)),
     )
+
+
+def _result(claim: Claim, verdict: Verdict, problem: SearchProblem, explored: ScheduleSearch) -> ClaimResult:
+    """Return the result of a claim that no state refutes. After a complete search it lists the actions taken."""
+    result = result_of_verdict(claim, problem.plan.system, problem.plan.variant, verdict)
+    followed = [each for name, each in explored.space.observers if name == claim.id and isinstance(each, LockStep)]
+    if not followed or explored.is_refuted or explored.cut_short:
+        return result
+    steps = dict.fromkeys(sorted(action for each in followed for action in each.actions), 0)
+    return msgspec.structs.replace(result, coverage=Coverage(tuple(action_entries(claim, steps))))
 
 
 def _verdicts(problem: SearchProblem, explored: ScheduleSearch) -> dict[str, Verdict]:
@@ -143,6 +158,7 @@ def _verdicts(problem: SearchProblem, explored: ScheduleSearch) -> dict[str, Ver
     verdicts: dict[str, Verdict] = {
         name: Undecided(reason) for name, reason in explored.space.undecided_reasons.items()
     }
+    vacuous_reasons: dict[str, str] = {}
     for evidence in _sample_schedules(problem, explored):
         remaining = [claim for claim in problem.claims if claim.id not in verdicts]
         if not remaining:
@@ -156,10 +172,13 @@ def _verdicts(problem: SearchProblem, explored: ScheduleSearch) -> dict[str, Ver
                         verdicts[claim.id] = Undecided(
                             "its checker refutes a complete schedule that it accepted step by step"
                         )
-    vacuous = Undecided(
-        "no state refutes it, but no schedule was found that puts it at risk; raise --bounds", is_vacuous=True
-    )
-    return {name: verdicts.get(name, vacuous) for name in problem.plan.claims}
+                    case Undecided(reason) if mappings_of(trials_of(claim).checker):
+                        vacuous_reasons.setdefault(claim.id, f" ({reason})")
+    vacuous = "no state refutes it, but no schedule was found that puts it at risk{}; raise --bounds"
+    return {
+        name: verdicts.get(name, Undecided(vacuous.format(vacuous_reasons.get(name, "")), is_vacuous=True))
+        for name in problem.plan.claims
+    }
 
 
 def _sample_schedules(problem: SearchProblem, explored: ScheduleSearch) -> Iterator[Evidence]:

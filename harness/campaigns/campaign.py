@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final, Literal
 
+from ...histories.errors import UsageError
 from ..simulator.node_errors import NodeError
 from .executors import Job, SeedResult
 from .failures import ShrunkFailure
@@ -66,6 +67,7 @@ class ClaimTally:
         series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs, in
             order.
         took_ns: The longest time from the heal until the claim held, for each conclusive run that measured it.
+        steps: How often the runs took each action of the specification, if the checker is `Refines`.
     """
 
     runs: int = 0
@@ -80,6 +82,7 @@ class ClaimTally:
     reasons: Counter[str] = field(default_factory=Counter)
     series: list[tuple[str, int]] = field(default_factory=list)
     took_ns: list[int] = field(default_factory=list)
+    steps: Counter[str] = field(default_factory=Counter)
 
     def add(self, seed: int, summary: VerdictSummary, result: RunResult) -> None:
         """Count one run. A refutation counts even if the run completed too few operations."""
@@ -91,6 +94,7 @@ class ClaimTally:
         if len(self.series) < SERIES_MAX:
             self.series.append(("undecided" if outcome == KILLED else outcome, result.operations))
         self.rechecked += summary.is_rechecked
+        self.steps.update(summary.steps)
         if count := {"vacuous": self.vacuous, "undecided": self.undecided, KILLED: self.killed}.get(outcome):
             count.add(seed, reason)
             self.reasons[reason] += 1
@@ -215,6 +219,9 @@ class Campaign:
         Yields:
             The claim and anomaly kind of each claim's first failure, or of the first failure of each kind if the
                 campaign runs all seeds.
+
+        Raises:
+            UsageError: A handler of the user's raised a programming error.
         """
         self._buffered[seed_result.seed] = seed_result
         while not self.is_over and (next_result := self._buffered.pop(self.seeds[self.taken], None)) is not None:
@@ -230,6 +237,8 @@ class Campaign:
         return {seed: variation for seed, variation in self.group.varied.items() if seed in failed}
 
     def _count(self, seed: int, result: RunResult, lost: str) -> Iterator[tuple[str, str]]:
+        if result.fatal_error:
+            raise UsageError(result.fatal_error)
         self.first_digest = result.digest if self.taken == 1 else self.first_digest
         self.fired.update(result.fired)
         if result.course:

@@ -13,15 +13,19 @@ import numpy as np
 from ...checkers.runs.notes import milliseconds
 from ...checkers.step_limits import check_with_recheck
 from ...checkers.verdict import Anomaly, Refuted, RunChecker, Undecided, Verdict
-from ...histories.errors import UpheldError, UsageError
+from ...histories.errors import UpheldError, UsageError, occasion_of
 from ...histories.evidence import Evidence
-from ...histories.trace import FACTS, LIFECYCLE, TRANSPORT, Note
+from ...histories.trace import FACTS, LIFECYCLE, SIMULATOR_KINDS, Note
 from ...histories.values import to_json
 from ..guards.user_code import add_context, as_usage_error, find_user_line, format_exception, is_stop
 
 CHECKER_ADVICE: Final = (
     "it is called with the evidence of a run, so wrap a checker of histories in on_history(...) and one of traces in "
     "on_trace(...); also check that the results and notes have the form that it expects"
+)
+MAPPING_ADVICE: Final = (
+    "a trace mapping is an object with `protocol`, `steps(event, state)`, which yields step(ACTION, ...) or [], and "
+    "`expected_fields(event, state)`, which returns a dictionary"
 )
 ANTECEDENT_ADVICE: Final = "it is called with the evidence of a run; check that the notes have the form that it expects"
 
@@ -99,7 +103,9 @@ def _reading(evidence: Evidence, subject: str, advice: str) -> Iterator[None]:
     except BaseException as error:
         if is_stop(error):
             raise
-        if note := _find_malformed_note(error, evidence):
+        if occasion_of(error):  # it was raised for a trace mapping, which may read any note
+            advice = MAPPING_ADVICE
+        elif note := _find_malformed_note(error, evidence):
             raise UsageError(f"{subject} cannot read a note: {_describe_note(note, error)}") from error
         if not isinstance(error, UpheldError):
             raise as_usage_error(error, subject, advice) from error
@@ -130,12 +136,13 @@ def _is_miscounted(note: Note) -> bool:
 
 def _describe_note(note: Note, error: BaseException) -> str:
     names = FACTS[note.kind]
-    actual = ", ".join(map(to_json, (note.kind, *note.facts)))
+    fields = (f"{name}={to_json(value)}" for name, value in note.fields.items())
+    actual = ", ".join((*map(to_json, (note.kind, *note.facts)), *fields))
     opening = f"at {milliseconds(note.time)}, {note.node} called note({actual:.200})"
-    if note.kind in {*LIFECYCLE, *TRANSPORT}:
+    if note.kind in SIMULATOR_KINDS:
         return f"{opening}, but the simulator reserves the kind {note.kind!r}; choose another name"
     expected = f"expected note({', '.join((to_json(note.kind), *names))})"
     if _is_miscounted(note):
-        return f"{opening}; {expected}, with {len(names)} fact{'' if len(names) == 1 else 's'}"
+        return f"{opening}; {expected}, with {len(names)} {'positional ' * bool(note.fields)}fact{'' if len(names) == 1 else 's'}"
     problem = getattr(error, "problem", "").rpartition("' ")[2] or format_exception(error)
     return f"{opening}; {expected}, but {problem}"

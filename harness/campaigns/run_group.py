@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from ...checkers.step_limits import RECHECKED
 from ...checkers.traces.reached import Arrival
+from ...checkers.traces.refines import steps_taken
 from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict, is_vacuous, verdict_name
 from ...histories.evidence import Evidence
 from ..experiment import EXPERIMENT, experiment_plan
@@ -30,6 +31,7 @@ from ..swarm import generate_plan, kinds_within
 from ..system import System
 from .checking import apply_checker, count_at_risk
 from .coverage import RunCoverage, measure_coverage
+from .handler_errors import find_fatal_error
 from .store import Store
 from .variation import Variation
 
@@ -80,6 +82,7 @@ class VerdictSummary(msgspec.Struct, frozen=True, omit_defaults=True):
         took_ns: The longest time from the heal until the claim held, or None if the checker does not measure it.
         is_vacuous: Whether it is undecided because the run could not have refuted the claim.
         is_rechecked: Whether a step or event limit was reached and raised.
+        steps: How often the run took each action of the specification, if the checker is `Refines`.
     """
 
     word: str = msgspec.field(name="verdict")
@@ -89,6 +92,7 @@ class VerdictSummary(msgspec.Struct, frozen=True, omit_defaults=True):
     took_ns: int | None = None
     is_vacuous: bool = False
     is_rechecked: bool = False
+    steps: dict[str, int] = {}
 
 
 class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -103,6 +107,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         findings: The exceptions raised in handlers.
         course: The specification coverage, or None if it is not measured.
         errors: The first exception from each line of code.
+        fatal_error: The message for a programming error in a handler, or "". The claims are then not checked.
     """
 
     digest: str = ""
@@ -113,6 +118,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     findings: tuple[str, ...] = ()
     course: RunCoverage | None = None
     errors: tuple[NodeError, ...] = ()
+    fatal_error: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -237,6 +243,9 @@ class RunGroup:
         selected = set(claims).intersection(plan.claims or claims)
         first = self._run_once(plan)
         run = self._complete(first)
+        if error := find_fatal_error(run, self.origin, (each.checker for each in self.properties)):
+            message = error.explain(f"in the run of {self.system.name} {self.variant} with seed {seed}")
+            return RunResult(digest=first.digest, errors=run.errors, fatal_error=message)
         properties = [each for each in self.properties if each.claim in selected]
         return RunResult(
             digest=first.digest,
@@ -260,6 +269,7 @@ class RunGroup:
             took_ns=verdict.evidence.get("took_ns"),
             is_vacuous=is_vacuous(verdict),
             is_rechecked=is_repeated or RECHECKED in verdict.evidence,
+            steps=steps_taken(verdict),
         )
 
     def _describe_shortfall(self, run: Run) -> str:

@@ -9,16 +9,17 @@ from typing import Any, Final, TypeAlias
 
 from msgspec.structs import replace
 
-from ...histories.errors import UpheldError, UsageError
+from ...histories.errors import UpheldError, UsageError, set_occasion
 from ...histories.event import Event
-from ...histories.trace import Note
-from ...histories.values import freeze
+from ...histories.trace import SIMULATOR_KINDS, Note
 from ...impl.node import SECOND, Context, Effect, Message, RecordingOutbox
-from ..guards.user_code import is_stop
+from ..guards.user_code import add_context, is_stop
 from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..simulator.kernel import locate_error
 from ..simulator.messages import require_immutable
+from ..simulator.node_errors import NodeError, describe_error, describe_input
+from ..simulator.notes import freeze_note
 from ..system import Variant
 from .schedule import Envelope, Move
 from .snapshot import snapshot
@@ -39,12 +40,21 @@ class Reaction:
         observations: The notes and events, in order.
         syncs: The number of disk syncs in the handler.
         findings: The exceptions raised by the node or client under test.
+        errors: The same exceptions as records.
     """
 
     sent: list[Envelope] = field(default_factory=list)
     observations: list[Observation] = field(default_factory=list)
     syncs: int = 0
     findings: list[str] = field(default_factory=list)
+    errors: list[NodeError] = field(default_factory=list)
+
+
+class _Outbox(RecordingOutbox):
+    """An outbox that checks and freezes a note at once, so that a mistake is located at the user's line."""
+
+    def note(self, kind: str, /, *facts: Any, **fields: Any) -> None:
+        self.effects.append(Effect("note", (kind, *freeze_note(kind, facts, fields))))
 
 
 @dataclass
@@ -76,7 +86,8 @@ class Actor(ABC):
         self._instance: Any = None
         self._incarnations = 0
         self._timers: dict[str, int] = {}
-        self._out, self._reaction = RecordingOutbox(), Reaction()
+        self._out, self._reaction = _Outbox(), Reaction()
+        self._factory: Any = None
 
     def fresh_copy(self) -> Actor:
         """Return a new copy of this actor that has not been started."""
@@ -114,7 +125,7 @@ class Actor(ABC):
 
     def _create_code(self, factory: Any, **context_fields: Any) -> None:
         self._incarnations += 1
-        self._instance, self._timers, self._out = None, {}, RecordingOutbox()
+        self._instance, self._timers, self._out, self._factory = None, {}, _Outbox(), factory
         self.clock = TimerClock((self._incarnations - 1) * INCARNATION_OFFSET_NS)
         rng = SeededRng(stream(self._plan.seed, "dice", f"{self.name}/{self._incarnations}"))
         context = Context(
@@ -123,7 +134,7 @@ class Actor(ABC):
         try:
             self._instance = factory(context)
         except BaseException as error:  # noqa: BLE001  # any exception in a factory is a finding
-            self._note("crash", self._record_finding(error))
+            self._note("crash", self._record_finding(error, "on_start"))
 
     def _handle(self, move: Move | None, handler: str, *arguments: Any) -> None:
         """Call a handler and apply its effects, up to the crash if there is one."""
@@ -133,7 +144,7 @@ class Actor(ABC):
         try:
             getattr(self._instance, handler)(*arguments, out)
         except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
-            reason, crash_at_sync = self._record_finding(error), 1
+            reason, crash_at_sync = self._record_finding(error, handler, *arguments), 1
         effects, out.effects = out.effects, []
         syncs = [index for index, effect in enumerate(effects) if effect.name == "sync"]
         for effect in effects[: syncs[crash_at_sync - 1]] if 0 < crash_at_sync <= len(syncs) else effects:
@@ -155,17 +166,21 @@ class Actor(ABC):
                 self._timers[name] = delay_ns
             case "cancel_timer", (name,):
                 self._timers.pop(name, None)
-            case "note", (kind, *facts):
-                self._note(kind, *facts)
+            case "note", (kind, facts, fields):
+                self._reaction.observations.append(Note(0, self.address, kind, facts, fields, kind in SIMULATOR_KINDS))
             case _:
                 self._apply_own_effect(effect, move)
 
-    def _note(self, kind: str, *facts: Any) -> None:
-        self._reaction.observations.append(Note(0, self.address, kind, tuple(map(freeze, facts))))
+    def _note(self, kind: str, *facts: str) -> None:
+        self._reaction.observations.append(Note(0, self.address, kind, facts))
 
-    def _record_finding(self, error: BaseException) -> str:
+    def _record_finding(self, error: BaseException, handler: str, *arguments: Any) -> str:
+        if isinstance(error, UpheldError):
+            add_context(error, self.address)
         if isinstance(error, UpheldError) or is_stop(error):
             raise error
+        set_occasion(error, describe_input(handler, *arguments))
+        self._reaction.errors.append(describe_error(self.address, error, self._factory))
         self._reaction.findings.append(f"{type(error).__name__}: {error} ({locate_error(error)})")
         return f"{type(error).__name__} at {locate_error(error)}"
 

@@ -8,16 +8,18 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Hashable, Iterator
+from contextlib import suppress
 from dataclasses import replace
 from functools import cache
 from itertools import takewhile
 from traceback import walk_stack
 from typing import Any, Final, TypeAlias
 
-from ...checkers.traces.logs import notes
 from ...checkers.traces.mapping import Event, TraceMapping, for_first_event, get_for_events, get_read, get_run_of
-from ...checkers.traces.validate import new_validator
-from ...histories.trace import Note, Trace
+from ...checkers.traces.note_events import header_event, note_event
+from ...checkers.traces.refines import reading, require_header_step
+from ...checkers.traces.validate import new_validator, witness
+from ...histories.trace import Note
 from .actor import Observation
 from .numbering import Numbering
 from .observer import Halt
@@ -36,10 +38,15 @@ def is_incremental(mapping: TraceMapping) -> bool:
 
 
 class LockStep:
-    """The incremental form of `Refines`. Each protocol run in a trace is validated separately."""
+    """The incremental form of `Refines`. Each protocol run in a trace is validated separately.
+
+    Attributes:
+        actions: The names of the protocol's actions that some schedule took.
+    """
 
     def __init__(self, mapping: TraceMapping, nodes: tuple[str, ...]) -> None:
-        self._mapping, self._header = mapping, next(notes(Trace(nodes=nodes)))
+        self._mapping, self._header = mapping, header_event(nodes)
+        self.actions: set[str] = set()
         self._run_of = get_run_of(mapping)
         self._validators: dict[Hashable, _RunValidator] = {}
         self._states: Numbering[dict[Any, tuple[_RunValidator, Position]]] = Numbering()
@@ -48,9 +55,11 @@ class LockStep:
 
     def is_relevant(self, observations: Observation, /) -> bool:
         """Return whether the observation is a note that belongs to a protocol run."""
-        return isinstance(observations, Note) and (
-            self._run_of is None or self._run_of(_to_event(observations)) is not None
-        )
+        return isinstance(observations, Note) and (self._run_of is None or self._run_of_note(observations) is not None)
+
+    def _run_of_note(self, note: Note) -> Any:
+        with reading([note_event(note)]) as events:
+            return self._run_of and self._run_of(next(events))
 
     def advance(self, state: int, observations: tuple[Observation, ...], /) -> int | Halt:
         runs = dict(self._states[state])
@@ -65,17 +74,16 @@ class LockStep:
     def _group_by_run(self, observations: tuple[Note, ...]) -> dict[Any, tuple[Note, ...]]:
         parts: dict[Any, tuple[Note, ...]] = {}
         for note in observations:
-            run = self._run_of and self._run_of(_to_event(note))
+            run = self._run_of_note(note)
             parts[run] = (*parts.get(run, ()), note)
         return parts
 
     def _validator_for(self, first: Note) -> _RunValidator:
         if first not in self._validators:
-            self._validators[first] = (
-                _RunValidator(for_first_event(self._mapping, _to_event(first)), ())
-                if self._run_of
-                else _RunValidator(for_first_event(self._mapping, self._header), (self._header,))
-            )
+            header = () if self._run_of else (self._header,)
+            with reading(header or [note_event(first)]) as events:
+                mapping = for_first_event(self._mapping, next(events))
+                self._validators[first] = _RunValidator(mapping, header, self.actions)
         return self._validators[first]
 
 
@@ -85,15 +93,16 @@ class _RunValidator:
     Args:
         mapping: The trace mapping, specialized for this run.
         header: The events that precede the first note.
+        actions: The set to which the names of the actions taken are added.
     """
 
-    def __init__(self, mapping: TraceMapping, header: tuple[Event, ...]) -> None:
-        self._mapping, self._validator = mapping, new_validator(mapping)
+    def __init__(self, mapping: TraceMapping, header: tuple[Event, ...], actions: set[str]) -> None:
+        self._mapping, self._validator, self._actions = mapping, new_validator(mapping), actions
         self._events: Numbering[Event] = Numbering()
         self._reader_states: Numbering[tuple[tuple[Event, ...], int]] = Numbering()
         self._reader_states.number(None, (header, 0))
         self._frontiers: Numbering[tuple[Any, ...]] = Numbering()
-        self._intern_frontier((self._validator.rules.initial,))
+        self._intern_frontier(self._validator.rules.initial_states)
         self._read, self._follow = cache(self._advance_reader), cache(self._follow_one)
 
     def advance(self, position: Position, observations: tuple[Note, ...]) -> Position | Halt:
@@ -115,12 +124,14 @@ class _RunValidator:
 
     def _follow_one(self, frontier: int, event: int) -> int | Halt:
         validator = replace(self._validator, states=dict.fromkeys(self._frontiers[frontier]))
-        validator.follow(self._events[event])
-        return (
-            Halt(validator.stop_reason.undecided_reason)
-            if validator.stop_reason
-            else self._intern_frontier(tuple(validator.states))
-        )
+        with reading([self._events[event]]) as events:
+            validator.follow(next(events))
+            require_header_step(validator)
+        if validator.stop_reason:
+            return Halt(validator.stop_reason.undecided_reason)
+        trails = validator.states.values()
+        self._actions.update(step.action for trail in trails for steps in witness(trail) for step in steps)
+        return self._intern_frontier(tuple(validator.states))
 
     def _intern_frontier(self, states: tuple[Any, ...]) -> int:
         return self._frontiers.number(frozenset(states), states)
@@ -128,7 +139,7 @@ class _RunValidator:
     def _advance_reader(self, reader_state: int, observations: tuple[Note, ...]) -> tuple[int, Numbers, Numbers]:
         """Return the reader's state after these notes, the events that it emits, and those that it buffers."""
         past, emitted_count = self._reader_states[reader_state]
-        past = (*past, *map(_to_event, observations))
+        past = (*past, *map(note_event, observations))
         reader_snapshot, emitted, buffered = _read_until_blocked(self._mapping, past)
         new_numbers, buffered_numbers = (
             tuple(self._events.number(snapshot(each), each) for each in events)
@@ -168,20 +179,17 @@ def _read_until_blocked(
         ):  # if nothing was emitted, the reader may be collecting notes in a way that its variables do not show
             reader_snapshot = snapshot(variables, without=(stream,))
 
+    with reading(past) as all_notes:
+        complete = list(read(all_notes))
     stream = source()
-    for event in read(stream):
-        events.append(event)  # noqa: PERF402  # `source` reads the length during the loop
-    return reader_snapshot, events[:emitted], list(read(iter(past)))[emitted:]
+    with suppress(Exception):  # the real notes raise none, so the filler did; then the reader's state is not merged
+        for event in read(stream):
+            events.append(event)  # noqa: PERF402  # `source` reads the length during the loop
+    return reader_snapshot, events[:emitted], complete[emitted:]
 
 
-def _to_event(note: Note) -> Event:
-    """Convert a note to the event that a trace mapping receives."""
-    _, event = notes(Trace([note]))
-    return event
-
-
-IDLE: Final = _to_event(Note(0, "n1", "timer", ("",)))
-"""A filler note that can appear anywhere in a full trace.
+IDLE: Final = note_event(Note(0, "n1", "idle"))
+"""A filler event that follows the last note. Whatever the reader emits after it is discarded.
 
 It replaces the last real note in the reader's loop variables, so that equivalent reader states have equal snapshots.
 """

@@ -7,6 +7,9 @@ from __future__ import annotations
 
 from typing import NamedTuple, Protocol
 
+from ...histories.errors import occasion_of
+from ..campaigns.checking import MAPPING_ADVICE
+from ..guards.user_code import blaming
 from ..simulator.kernel import locate_error
 from .actor import Observation
 
@@ -29,8 +32,17 @@ class Observer(Protocol):
         ...
 
 
-def describe_checker_error(error: Exception) -> str:
-    """Return the reason for an undecided verdict after a checker raised `error`."""
+def describe_checker_error(error: Exception, claim: str) -> str:
+    """Return the reason for an undecided verdict after the checker of `claim` raised `error`.
+
+    A checker may require a timed run, so its exception need not be a mistake. That of a trace mapping is one.
+
+    Raises:
+        UpheldError: It was raised for a trace mapping.
+    """
+    if occasion_of(error):
+        with blaming(f"the checker of {claim}", MAPPING_ADVICE):
+            raise error
     return f"its checker raised {type(error).__name__}: {error} ({locate_error(error)})"
 
 

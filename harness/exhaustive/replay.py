@@ -66,6 +66,7 @@ def merge_reactions(reactions: Iterable[Reaction]) -> Reaction:
         merged.sent += each.sent
         merged.observations += each.observations
         merged.findings += each.findings
+        merged.errors += each.errors
     return merged
 
 
@@ -94,6 +95,7 @@ def run_schedule(plan: ScheduledPlan, system: System) -> tuple[Run, tuple[int, .
         fired={},
         busy={},
         findings=tuple(merged.findings),
+        errors=tuple(merged.errors),
         messages=len(merged.sent),
     )
     return run, skipped

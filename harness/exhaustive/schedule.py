@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final, Literal
 
@@ -104,3 +104,9 @@ def read_scheduled(path: Path) -> ScheduledPlan:
         if move.at.partition(".")[0] not in names:
             raise UsageError(f"{path}: step {number} names unknown actor {move.at!r}; use one of {', '.join(names)}")
     return plan
+
+
+def describe_schedule(moves: Sequence[Move]) -> str:
+    """Return a phrase that lists the steps of a schedule, one on each line, for an error message."""
+    steps = "".join(f"\n{number:>4}  {move}" for number, move in enumerate(moves, 1))
+    return f"in this schedule:{steps}" if moves else "before the first step"

@@ -29,7 +29,7 @@ from ..system import System
 from .covering import ANY_ACTOR, Covering, ExactSet, Resources
 from .observer import RestartSearch
 from .observers import observers_of
-from .schedule import ScheduleBounds
+from .schedule import ScheduleBounds, describe_schedule
 from .space import CONSUMABLE_BOUNDS, REFUTED, StateSpace, Transition
 
 INTERRUPTED: Final = "it was interrupted"
@@ -46,12 +46,14 @@ class SearchOptions:
         reduces: Whether to apply partial-order reduction and covering.
         states_max, seconds_max: The limits at which the search stops.
         progress: Called periodically with the number of states and the current depth.
+        stops_at_errors: Whether a programming error in a handler ends the search with a `UsageError`.
     """
 
     reduces: bool = True
     states_max: int = 2_000_000
     seconds_max: float | None = None
     progress: Callable[[int, int], None] | None = None
+    stops_at_errors: bool = False
 
 
 class ScheduleSearch:
@@ -92,6 +94,7 @@ class ScheduleSearch:
     def run(self, bounds: ScheduleBounds, deadline: float) -> None:
         """Search until all states are visited, a claim is refuted, or a limit is reached."""
         self._begin(bounds)
+        self._check_errors(0)
         options, state = self._options, 0
         while self._queue and not self.is_refuted:
             if self.states > options.states_max:
@@ -105,7 +108,15 @@ class ScheduleSearch:
                 if options.progress:
                     options.progress(self.states, self.depth)
             self._expand(state, *self._queue.popleft())
+            self._check_errors(state)
             state += 1
+
+    def _check_errors(self, state: int) -> None:
+        """Report a programming error in a step from `state`, with the schedule that leads to it."""
+        if self.space.programming_error and self._options.stops_at_errors:
+            error, last = self.space.programming_error
+            moves = [*(transition.move for transition in self.path(state)), last] if last else []
+            raise UsageError(error.explain(describe_schedule(moves)))
 
     def _begin(self, bounds: ScheduleBounds) -> None:
         space = self.space

@@ -15,7 +15,9 @@ from msgspec.structs import replace
 from ...checkers.runs.notes import number
 from ...histories.trace import Note
 from ...impl.node import Message
+from ..guards.user_code import blaming
 from ..plan import Plan
+from ..simulator.node_errors import NodeError, first_programming_error
 from ..system import Variant
 from .actor import Observation, Reaction
 from .actors import actors_of
@@ -113,6 +115,8 @@ class StateSpace:
         undecided_reasons: The reason why an observer gave up, by claim.
         reached: The bounds that have blocked a step.
         findings: The exceptions in handlers.
+        programming_error: The first mistake in a handler and the step that raised it (None for the start), or None.
+        observers: Each observer with the id of its claim.
     """
 
     def __init__(
@@ -124,10 +128,12 @@ class StateSpace:
         self.undecided_reasons: dict[str, str] = {}
         self.reached: set[str] = set()
         self.findings = set(self.started.findings)
+        error = first_programming_error(self.started.errors)
+        self.programming_error: tuple[NodeError, Move | None] | None = (error, None) if error else None
         self._terms = bounds.terms
-        self._observers = [(claim, each) for claim, claim_observers in observers.items() for each in claim_observers]
+        self.observers = [(claim, each) for claim, claim_observers in observers.items() for each in claim_observers]
         self.observer_states: Numbering[tuple[int | None, ...]] = Numbering()
-        self.observer_states.number((0,) * len(self._observers), (0,) * len(self._observers))
+        self.observer_states.number((0,) * len(self.observers), (0,) * len(self.observers))
         self._parts: Numbering[tuple[Observation, ...]] = Numbering()
         self._observation_ids: Numbering[tuple[int, ...]] = Numbering()
         self.intern_observations(())
@@ -174,6 +180,8 @@ class StateSpace:
             self.reached.add("terms")
         elif (next_remaining := self._consume_bounds(remaining, move, len(transition.sent))) is not None:
             self.findings.update(transition.reaction.findings)
+            if self.programming_error is None and (error := first_programming_error(transition.reaction.errors)):
+                self.programming_error = error, move
             yield transition._replace(remaining=next_remaining)
         for sync in range(0 if move.crash_in_sync else transition.reaction.syncs):
             yield from self._transitions_with_crashes(
@@ -208,7 +216,10 @@ class StateSpace:
 
     def intern_observations(self, seen: Sequence[Observation]) -> int:
         """Return the number that identifies each observer's relevant part of the observations."""
-        relevant = (tuple(filter(observer.is_relevant, seen)) for _, observer in self._observers)
+        relevant = []
+        for claim, observer in self.observers:
+            with blaming(f"the checker of {claim}"):
+                relevant.append(tuple(filter(observer.is_relevant, seen)))
         parts = tuple(self._parts.number(snapshot(part), part) for part in relevant)
         return self._observation_ids.number(parts, parts)
 
@@ -220,13 +231,13 @@ class StateSpace:
         return REFUTED if REFUTED in states else self.observer_states.number(tuple(states), tuple(states))
 
     def _advance_observer(self, index: int, state: int, part: int) -> int | None:
-        claim, observer = self._observers[index]
+        claim, observer = self.observers[index]
         try:
             successor = observer.advance(state, self._parts[part])
         except (RestartSearch, MemoryError):
             raise
         except Exception as error:  # noqa: BLE001  # the checker may require a timed run
-            successor = Halt(describe_checker_error(error))
+            successor = Halt(describe_checker_error(error, claim))
         if not isinstance(successor, Halt):
             return successor
         if not successor.undecided_reason:

@@ -9,11 +9,12 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
 from traceback import walk_tb
 from types import FrameType
 from typing import Final
 
-from ...histories.errors import NondeterministicRun, UpheldError, UsageError
+from ...histories.errors import NondeterministicRun, UpheldError, UsageError, occasion_of
 from ..modules import display_path
 
 OWN_PACKAGES: Final = frozenset(
@@ -35,6 +36,23 @@ def is_stop(error: BaseException) -> bool:
     return isinstance(error, KeyboardInterrupt | MemoryError | RunKilled) or any(
         base.__module__ == "_pytest.outcomes" for base in type(error).__mro__
     )
+
+
+def is_programming_error(error: BaseException, factory: object) -> bool:
+    """Return whether an exception in the node or client that `factory` created is a mistake in the user's code.
+
+    That is true of Python's own exceptions, such as `TypeError`. An exception class of the user's, `SystemExit` and a
+    panic are ways to crash on purpose.
+    """
+    package = _package_of(type(error))
+    is_pythons = isinstance(error, Exception) and (package in sys.stdlib_module_names or package == "msgspec")
+    return is_pythons and (find_user_line(error) is not None or _package_of(factory) not in OWN_PACKAGES)
+
+
+def _package_of(definition: object) -> str:
+    while isinstance(definition, partial):
+        definition = definition.func
+    return str(getattr(definition, "__module__", "")).partition(".")[0]
 
 
 def format_exception(error: BaseException) -> str:
@@ -82,7 +100,7 @@ def add_context(error: UpheldError, subject: str) -> None:
 def as_usage_error(error: BaseException, subject: str = "your code", advice: str = "") -> UsageError:
     """Return the error to report because `subject` raised `error`. `advice` is added if no line of the user's did."""
     location = user_location(error)
-    text = f"{subject} raised {format_exception(error)}"
+    text = ", ".join(filter(None, (f"{subject} raised {format_exception(error)}", occasion_of(error))))
     usage_error = UsageError(f"{location}: {text}" if location else "; ".join(filter(None, (text, advice))))
     vars(usage_error)["is_located"] = True
     return usage_error

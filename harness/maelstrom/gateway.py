@@ -56,7 +56,7 @@ class LocalEndpoint:
     def sync(self) -> None:
         self._disk.sync()
 
-    def note(self, kind: str, /, *facts: Value) -> None:
+    def note(self, kind: str, /, *facts: Value, **fields: Value) -> None:
         """Do nothing: a standalone process has no trace."""
 
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:

@@ -87,7 +87,7 @@ class ClientIncarnation(Incarnation, Endpoint):
         try:
             self.code.on_invoke(invocation, out)
         except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self.handle_exception(error)
+            self.handle_exception(error, "on_invoke", invocation)
 
     def receive(self, sender: NodeId, message: Message) -> None:
         """Handle a message. Any operation that it completes is attributed to its sender."""

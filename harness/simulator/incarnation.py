@@ -8,17 +8,20 @@ the incarnation has ended, or if a node is waiting for its disk, for the end of 
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from heapq import heappush
 from typing import Any, Final
 
-from ...histories.errors import UpheldError, UsageError
-from ...histories.values import Value, freeze
+from ...histories.errors import UpheldError, UsageError, set_occasion
+from ...histories.trace import SIMULATOR_KINDS
+from ...histories.values import Value
 from ...impl.node import Message, NodeId
 from ..guards.user_code import add_context, is_stop
 from .clock import MILLION, NodeClock
-from .disk import SCALARS
 from .messages import CHECKED, require_immutable
 from .network import Network
+from .node_errors import describe_input
+from .notes import freeze_note
 from .routes import DELAY_BITS, Endpoint, Route
 
 NEVER: Final = -1
@@ -115,18 +118,13 @@ class Incarnation:
         elif name in self._timers:
             self._timers[name].due = NEVER
 
-    def note(self, kind: str, /, *facts: Value) -> None:
-        """Add a note to the trace."""
+    def note(self, kind: str, /, *facts: Value, **fields: Value) -> None:
+        """Add a note to the trace. A deferred note keeps the values that it has now."""
+        facts, frozen = freeze_note(kind, facts, fields)
         if self.busy:
-            self._postpone(self.note, kind, *facts)
-            return
-        if not isinstance(kind, str):
-            raise UsageError(f"a note starts with its kind, as in note('leads', term); got {kind!r:.60}")
-        for fact in facts:
-            if fact.__class__ not in SCALARS and not (fact.__class__ is tuple and SCALARS.issuperset(map(type, fact))):
-                facts = tuple(one if one.__class__ in SCALARS else freeze(one) for one in facts)
-                break
-        self.kernel.note(self.address, kind, facts)
+            self._postpone(partial(self.note, **frozen) if fields else self.note, kind, *facts)
+        else:
+            self.kernel.note(self.address, kind, facts, frozen, is_own=kind in SIMULATOR_KINDS)
 
     # --- inputs
 
@@ -138,7 +136,7 @@ class Incarnation:
         try:
             self.code.on_start(self)
         except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self.handle_exception(error)
+            self.handle_exception(error, "on_start")
 
     def receive(self, sender: NodeId, message: Message) -> None:
         if self.busy:
@@ -147,7 +145,7 @@ class Incarnation:
         try:
             self.code.on_message(sender, message, self)
         except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self.handle_exception(error)
+            self.handle_exception(error, "on_message", sender, message)
 
     def _on_queue_entry(self, timer: Timer, entry: int) -> None:
         """Handle a timer's queue entry. The timer expires unless it has been canceled or set again."""
@@ -177,7 +175,7 @@ class Incarnation:
         try:
             self.code.on_timer(name, self)
         except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
-            self.handle_exception(error)
+            self.handle_exception(error, "on_timer", name)
 
     # --- internals
 
@@ -191,7 +189,7 @@ class Incarnation:
     def _postpone(self, step: Callable[..., None], *arguments: Any) -> None:
         """Defer an effect while `busy` is set. The base class drops it."""
 
-    def handle_exception(self, error: BaseException) -> None:
+    def handle_exception(self, error: BaseException, handler: str = "", *arguments: Any) -> None:
         """Handle an exception from a handler. Misuse of upheld and `is_stop` end the run; others end the incarnation."""
         if isinstance(error, UpheldError):
             if self.kernel.variant.host is None:
@@ -200,4 +198,5 @@ class Incarnation:
         if is_stop(error):
             raise error
         if self.alive:
+            set_occasion(error, describe_input(handler, *arguments))
             self.failed(error)

@@ -16,8 +16,8 @@ from pathlib import Path
 from typing import Any, Final, TypeAlias
 
 from ...histories.history import HistoryBuilder
-from ...histories.trace import Note
-from ...histories.values import Value
+from ...histories.trace import NO_FIELDS, Note
+from ...histories.values import Map, Value
 from ...impl.node import Clock, Context
 from ..plan import Plan
 from ..randomness import SeededRng, stream
@@ -109,9 +109,11 @@ class Kernel:
 
     # --- recording
 
-    def note(self, node: str, kind: str, facts: tuple[Value, ...]) -> None:
+    def note(
+        self, node: str, kind: str, facts: tuple[Value, ...], fields: Map = NO_FIELDS, *, is_own: bool = False
+    ) -> None:
         """Add a note to the trace, and stop the run if `watch` asks for it."""
-        note = Note(self.now, node, kind, facts)
+        note = Note(self.now, node, kind, facts, fields, is_own)
         self.notes.append(note)
         if self._watch is not None and self._watch(note):
             self.stopped = True

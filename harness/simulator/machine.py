@@ -97,7 +97,7 @@ class Machine(Endpoint):
         try:
             self.incarnation.code = kernel.variant.nodes(context)
         except BaseException as error:  # noqa: BLE001  # any exception in a factory is a finding
-            self.incarnation.handle_exception(error)
+            self.incarnation.handle_exception(error, "on_start")
             return
         self._apply_slowdown()
         kernel.at(kernel.now, self.incarnation.start, None, None)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 from traceback import walk_tb
@@ -11,10 +11,16 @@ from typing import Any, Final
 
 import msgspec
 
-from ..guards.user_code import find_user_line, message_of
+from ...histories.errors import occasion_of
+from ..guards.user_code import find_user_line, is_programming_error, message_of
 
 MESSAGE_MAX: Final = 300
 """The number of characters kept of an exception's message."""
+
+INPUT_MAX: Final = 200
+"""The number of characters kept of the description of a handler's input."""
+
+CRASH_ADVICE: Final = "Fix the code, or raise an exception of your own class if the node should crash there"
 
 HANDLERS_HINT: Final = (
     "a node needs on_start(out), on_message(sender, message, out) and on_timer(name, out), "
@@ -35,24 +41,59 @@ HINTS: Final[Mapping[str, str]] = {
 """Advice for an exception that passed through none of the user's code, by the function of upheld that raised it."""
 
 
-class NodeError(msgspec.Struct, frozen=True):
+class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
     """An exception in the code of a node, client or service.
 
     Attributes:
         node: Its address.
         type, message: The class name and the message of the exception.
         location: The user's line, as `file.py:17`. The folder is omitted because it differs between machines.
+        occasion: What it was handling, as a phrase such as `while handling the timer 'election'`, or "".
+        is_programming_error: Whether it is a mistake in the user's code, as opposed to a deliberate crash.
     """
 
     node: str
     type: str
     message: str
     location: str
+    occasion: str = ""
+    is_programming_error: bool = False
 
     @property
     def site(self) -> str:
         """The type and location, which identify the exception across runs."""
         return f"{self.type} at {self.location}"
+
+    def explain(self, where: str) -> str:
+        """Return the error message for a programming error. `where` identifies the run, as in `seed 3`."""
+        raised = f"{self.location}: {self.node} raised {self.type}{self.message and ': '}{self.message}"
+        return "\n".join(filter(None, (raised, ", ".join(filter(None, (self.occasion, where))), CRASH_ADVICE)))
+
+
+def first_programming_error(errors: Iterable[NodeError]) -> NodeError | None:
+    """Return the first of `errors` that is a mistake in the user's code, or None."""
+    return next((error for error in errors if error.is_programming_error), None)
+
+
+def describe_input(handler: str, *arguments: Any) -> str:
+    """Return the phrase for what a handler was called with, or "" if `handler` is empty."""
+    match handler, arguments:
+        case "on_start", _:
+            return "while starting"
+        case "on_message", (sender, message):
+            return f"while handling {_printable(message)} from {sender}"
+        case "on_timer", (name,):
+            return f"while handling the timer {_printable(name)}"
+        case "on_invoke", (invocation,):
+            return f"while handling {_printable(invocation)}"
+    return ""
+
+
+def _printable(value: Any) -> str:
+    try:
+        return f"{value!r:.{INPUT_MAX}}".encode(errors="backslashreplace").decode()
+    except Exception:  # noqa: BLE001  # it is the user's class
+        return type(value).__name__
 
 
 def describe_error(address: str, error: BaseException, factory: Any) -> NodeError:
@@ -64,7 +105,8 @@ def describe_error(address: str, error: BaseException, factory: Any) -> NodeErro
         line = frame.f_code.co_filename, number
         if hint := HINTS.get(frame.f_code.co_qualname):
             message, line = f"{message}; {hint}", _definition_of(factory) or line
-    return NodeError(address, type(error).__name__, message, f"{Path(line[0]).name}:{line[1]}")
+    location, is_mistake = f"{Path(line[0]).name}:{line[1]}", is_programming_error(error, factory)
+    return NodeError(address, type(error).__name__, message, location, occasion_of(error), is_mistake)
 
 
 def _definition_of(factory: Any) -> tuple[str, int] | None:

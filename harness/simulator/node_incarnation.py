@@ -190,9 +190,9 @@ def count_events(incarnation: NodeIncarnation, event: str, on_event: Callable[[]
         else:
             original(*arguments)
 
-    def counted_after(*arguments: Any) -> None:
+    def counted_after(*arguments: Any, **fields: Any) -> None:
         is_counted = not incarnation.busy and (not kind or arguments[0] == kind)
-        original(*arguments)
+        original(*arguments, **fields)
         if is_counted:
             on_event()
 

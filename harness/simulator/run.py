@@ -18,7 +18,7 @@ import numpy as np
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ...histories.history import Header, HistoryBuilder
-from ...histories.trace import TRANSPORT, Note, Trace
+from ...histories.trace import NO_FIELDS, TRANSPORT, Note, Trace
 from ...histories.values import Map, freeze, thaw
 from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
@@ -245,8 +245,19 @@ def digest_of(order: array[int], evidence: Evidence) -> str:
     columns = msgspec.structs.asdict(evidence.history.columns)
     del columns["clients"]
     digest.update(_canonical({name: _plain(column) for name, column in columns.items()}))
-    digest.update(_canonical([msgspec.structs.astuple(note) for note in evidence.trace if note.kind not in TRANSPORT]))
+    digest.update(_canonical(_digested_notes(evidence.trace)))
     return digest.hexdigest()
+
+
+def _digested_notes(trace: Trace) -> list[tuple[Any, ...]]:
+    """Return the content of the notes. Fields appear only if there are any, which preserves the digests of saved runs."""
+    return [
+        (note.time, note.node, note.kind, note.facts)
+        if note.fields is NO_FIELDS
+        else (note.time, note.node, note.kind, note.facts, note.fields)
+        for note in trace
+        if note.kind not in TRANSPORT or note.fields is not NO_FIELDS
+    ]
 
 
 def _plain(column: Any) -> Any:

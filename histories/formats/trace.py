@@ -1,4 +1,7 @@
-"""Traces as JSON Lines: a header line with `"upheld_trace": 1` and the node names, then one note per line."""
+"""Traces as JSON Lines: a header line with `"upheld_trace": 1` and the node names, then one note per line.
+
+A note has `time`, `node`, `kind` and `facts`. It has `fields` and `own` only if they are not empty or false.
+"""
 
 from __future__ import annotations
 
@@ -7,8 +10,8 @@ from typing import Any, Final
 
 from ..errors import MalformedHistory
 from ..io.sources import Source
-from ..trace import Note, Trace
-from ..values import freeze, to_json
+from ..trace import NO_FIELDS, Note, Trace
+from ..values import DEPTH_MAX, Map, freeze, to_json
 from .json.jsonl import decode_object
 
 VERSION: Final = 1
@@ -23,7 +26,11 @@ def write(trace: Trace) -> Iterator[bytes]:
 
 def encode_note(note: Note) -> bytes:
     """Encode `note` as a line with its newline."""
-    fields = {"time": note.time, "node": note.node, "kind": note.kind, "facts": note.facts}
+    fields: dict[str, Any] = {"time": note.time, "node": note.node, "kind": note.kind, "facts": note.facts}
+    if note.fields:
+        fields["fields"] = note.fields
+    if note.is_own:
+        fields["own"] = True
     return to_json(fields).encode() + b"\n"
 
 
@@ -41,7 +48,7 @@ def read(source: Source) -> Trace:
             if nodes is None:
                 nodes = _nodes(fields)
             else:
-                notes.append(_note(fields, source.limits.depth_max))
+                notes.append(decode_note(fields, source.limits.depth_max))
         except MalformedHistory as problem:
             raise problem.located(line=source.number) from problem
     if nodes is None:
@@ -58,9 +65,17 @@ def _nodes(fields: dict[str, Any]) -> tuple[str, ...]:
     return tuple(nodes)
 
 
-def _note(fields: dict[str, Any], depth_max: int) -> Note:
+def decode_note(fields: dict[str, Any], depth_max: int = DEPTH_MAX) -> Note:
+    """Return the note in the JSON object of a line.
+
+    Raises:
+        MalformedHistory: It is not a note.
+    """
     for name, kind in (("time", int), ("node", str), ("kind", str), ("facts", list)):
         if type(fields.get(name)) is not kind:
             raise MalformedHistory(f"missing, or not of type {kind.__name__}", field=name)
     facts = tuple(freeze(fact, depth_max=depth_max) for fact in fields["facts"])
-    return Note(fields["time"], fields["node"], fields["kind"], facts)
+    named = freeze(fields["fields"], depth_max=depth_max + 1) if "fields" in fields else NO_FIELDS
+    if not isinstance(named, Map):
+        raise MalformedHistory("not an object", field="fields")
+    return Note(fields["time"], fields["node"], fields["kind"], facts, named, fields.get("own") is True)

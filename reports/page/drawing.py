@@ -13,7 +13,7 @@ import numpy.typing as npt
 
 from ...histories.columnar.columns import ABSENT, CODES, Table
 from ...histories.event import Kind
-from ...histories.trace import TRANSPORT, Note
+from ...histories.trace import Note
 from ...histories.values import Value, thaw, to_json
 from ..columns import RETRIES
 from ..faults import faults_in
@@ -106,7 +106,7 @@ class _Drawing:
         sent: dict[Value, list[int]] = {}
         copies: list[list[int]] = []
         for step, note in self.steps.notes:
-            match note.kind, note.facts:
+            match note.kind if note.is_transport else "", note.facts:
                 case "send", (number, to, name, body):
                     ends = self.lanes.of(note.node), self.lanes.of(str(to))
                     sent[number] = [*ends, step, ABSENT, self.texts.code(name), self.texts.code(_body(body)), ABSENT]
@@ -130,7 +130,7 @@ class _Drawing:
                 int(_identity(note) in facts),
             ]
             for step, note in self.steps.notes
-            if note.kind not in TRANSPORT
+            if not note.is_transport
         ]
 
     def _faults(self) -> list[list[Any]]:
@@ -168,4 +168,4 @@ def _body(body: Value) -> str:
 
 def _identity(note: Note) -> tuple[int, str, str, str]:
     """Return a key that identifies a note, whether its facts are tuples or lists read from JSON."""
-    return note.time, note.node, note.kind, to_json(note.facts)
+    return note.time, note.node, note.kind, to_json((note.facts, note.fields))

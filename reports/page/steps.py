@@ -36,7 +36,7 @@ class PageSteps:
     """
 
     def __init__(self, history: History, trace: Trace) -> None:
-        notes = [note for note in trace if note.kind != "timer"]
+        notes = [note for note in trace if note.kind != "timer" or note.is_own]
         rows = _rows_in_order(history)
         before = _notes_before(history, notes, set(trace.nodes)) if notes else []
         self.of_row = np.empty(len(rows), dtype=np.int64)
