@@ -45,6 +45,7 @@ nav:
   - Tutorials:
       - first-failure.md
       - tutorial.md
+      - refinement-tutorial.md
   - How-to guides:
       - files.md
       - interpretation.md

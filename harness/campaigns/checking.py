@@ -13,11 +13,11 @@ import numpy as np
 from ...checkers.runs.notes import milliseconds
 from ...checkers.step_limits import check_with_recheck
 from ...checkers.verdict import Anomaly, Refuted, RunChecker, Undecided, Verdict
-from ...histories.errors import UpheldError, UsageError, occasion_of
+from ...histories.errors import NondeterministicRun, UpheldError, UsageError, occasion_of
 from ...histories.evidence import Evidence
 from ...histories.trace import FACTS, LIFECYCLE, SIMULATOR_KINDS, Note
 from ...histories.values import to_json
-from ..guards.user_code import add_context, as_usage_error, find_user_line, format_exception, is_stop
+from ..guards.user_code import add_context, as_usage_error, find_user_line, format_exception, is_stop, user_location
 
 CHECKER_ADVICE: Final = (
     "it is called with the evidence of a run, so wrap a checker of histories in on_history(...) and one of traces in "
@@ -104,13 +104,23 @@ def _reading(evidence: Evidence, subject: str, advice: str) -> Iterator[None]:
         if is_stop(error):
             raise
         if occasion_of(error):  # it was raised for a trace mapping, which may read any note
-            advice = MAPPING_ADVICE
-        elif note := _find_malformed_note(error, evidence):
+            raise blame_mapping(error, subject) from error
+        if note := _find_malformed_note(error, evidence):
             raise UsageError(f"{subject} cannot read a note: {_describe_note(note, error)}") from error
         if not isinstance(error, UpheldError):
             raise as_usage_error(error, subject, advice) from error
         add_context(error, subject)
         raise
+
+
+def blame_mapping(error: BaseException, subject: str) -> UpheldError:
+    """Return the error to report because `error` was raised while `subject` applied a trace mapping."""
+    if isinstance(error, NondeterministicRun):
+        return error
+    if not isinstance(error, UpheldError):
+        return as_usage_error(error, subject, MAPPING_ADVICE)
+    location = "" if vars(error).get("is_located") else user_location(error)
+    return UsageError(": ".join(filter(None, (location, subject, str(error)))))
 
 
 def _find_malformed_note(error: BaseException, evidence: Evidence) -> Note | None:

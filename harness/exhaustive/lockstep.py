@@ -18,7 +18,7 @@ from typing import Any, Final, TypeAlias
 from ...checkers.traces.mapping import Event, TraceMapping, for_first_event, get_for_events, get_read, get_run_of
 from ...checkers.traces.note_events import header_event, note_event
 from ...checkers.traces.refines import reading, require_header_step
-from ...checkers.traces.validate import new_validator, witness
+from ...checkers.traces.validate import new_validator
 from ...histories.trace import Note
 from .actor import Observation
 from .numbering import Numbering
@@ -129,8 +129,8 @@ class _RunValidator:
             require_header_step(validator)
         if validator.stop_reason:
             return Halt(validator.stop_reason.undecided_reason)
-        trails = validator.states.values()
-        self._actions.update(step.action for trail in trails for steps in witness(trail) for step in steps)
+        trails = (trail for trail in validator.states.values() if isinstance(trail, tuple))
+        self._actions.update(step.action for _, steps in trails for step in steps)
         return self._intern_frontier(tuple(validator.states))
 
     def _intern_frontier(self, states: tuple[Any, ...]) -> int:

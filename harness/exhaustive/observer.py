@@ -8,8 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple, Protocol
 
 from ...histories.errors import occasion_of
-from ..campaigns.checking import MAPPING_ADVICE
-from ..guards.user_code import blaming
+from ..campaigns.checking import blame_mapping
 from ..simulator.kernel import locate_error
 from .actor import Observation
 
@@ -41,8 +40,7 @@ def describe_checker_error(error: Exception, claim: str) -> str:
         UpheldError: It was raised for a trace mapping.
     """
     if occasion_of(error):
-        with blaming(f"the checker of {claim}", MAPPING_ADVICE):
-            raise error
+        raise blame_mapping(error, f"the checker of {claim}") from error
     return f"its checker raised {type(error).__name__}: {error} ({locate_error(error)})"
 
 

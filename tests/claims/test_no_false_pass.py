@@ -264,12 +264,17 @@ def test_a_fault_that_never_fired_is_named(define: Define) -> None:
 
 # --- the user's code
 
+
+class DiskIsCorruptError(RuntimeError):
+    """An exception with which a node stops on purpose."""
+
+
 ERRORS = [ValueError("no"), PanicException("no"), SystemExit(0), GeneratorExit(), asyncio.CancelledError()]
 
 
-@pytest.mark.parametrize("error", ERRORS, ids=repr)
+@pytest.mark.parametrize("error", [DiskIsCorruptError("no"), *ERRORS[1:]], ids=repr)
 @pytest.mark.parametrize("place", ["handler", "constructor", "client"])
-def test_an_exception_in_a_node_is_a_crash_on_the_first_screen(
+def test_a_deliberate_exception_in_a_node_is_a_crash_on_the_first_screen(
     define: Define, place: str, error: BaseException
 ) -> None:
     fields = {
