@@ -161,7 +161,9 @@ ERRORS = {
 }
 
 
-@pytest.mark.parametrize("command", [*COMMANDS, "replay"])
+@pytest.mark.parametrize(
+    "command", ["run", "exhaust", *(pytest.param(each, marks=pytest.mark.long) for each in ("verify", "replay"))]
+)
 @pytest.mark.parametrize("part", ERRORS)
 def test_an_exception_is_the_users_error(call: Call, command: str, part: str) -> None:
     code, kind, event = ERRORS[part]

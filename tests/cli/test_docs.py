@@ -23,6 +23,7 @@ NOT_RUN = {
     "git": "needs a repository to clone",
 }
 """Programs that no command of a page is run with, and why."""
+LONG_PAGES = {"refinement-tutorial.md"}
 ALONE = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "upheld.testing.pytest_plugin"}
 """Our plugin and no other: it need not be installed, and some take seconds to import."""
 
@@ -79,14 +80,13 @@ def names(statement: Any) -> Iterator[str]:
 
 
 def write(step: Step) -> None:
-    """Write or change the file of a step; what Python has imported from it is forgotten."""
+    """Write or change the file of a step; the modules of that folder, which may import it, are forgotten."""
     name, _, definition = step.title.partition(": ")
     path = Path(name)
     path.write_text(edited(path.read_text(), definition, step.content) if definition else step.content)
-    for module in [
-        name for name, module in sys.modules.items() if getattr(module, "__file__", "") == str(path.resolve())
-    ]:
-        del sys.modules[module]
+    for name, module in list(sys.modules.items()):
+        if Path(getattr(module, "__file__", None) or "").parent == path.resolve().parent:
+            del sys.modules[name]
 
 
 def is_in_order(wanted: tuple[str, ...], lines: list[str]) -> bool:
@@ -99,7 +99,10 @@ def no_detours() -> None:
     """What a page shows is as small as it gets."""
 
 
-@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+@pytest.mark.parametrize(
+    "page",
+    [pytest.param(page, id=page.name, marks=[pytest.mark.long] * (page.name in LONG_PAGES)) for page in PAGES],
+)
 def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any]) -> None:
     assert upheld("examples").status == 0
     for step in steps(page.read_text()):
