@@ -19,6 +19,7 @@ DEFAULTS: Final[Mapping[str, int]] = {
     "initial-states": 2_000,  # other initial states that must be ruled out before a refutation
     "searched-operations": 20_000,  # operations of a history whose reads-from relation is searched for
     "unlogged-steps": 12,  # consecutive steps of a protocol that a trace may omit
+    "unlogged-states": 100_000,  # states that a search for unlogged steps may visit
     "trace-states": 5_000,  # states that a protocol may be in at one point of a trace
     "interleavings": 200_000,  # failed attempts to interleave several logs
 }

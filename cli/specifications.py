@@ -32,10 +32,21 @@ def load_specification(name: str) -> Specification:
 
 
 def load_mapping(name: str) -> TraceMapping:
-    """Return the `MAP` of a file or module. Raise `UsageError` if there is none, or if it is incomplete."""
-    from ..checkers.traces.mapping import missing_members
+    """Return the built-in mapping `name`, or the `MAP` of a file or module. Raise `UsageError` if there is no complete one."""
+    from inspect import getattr_static, isfunction
 
+    from ..checkers.traces.mapping import missing_members
+    from ..harness.modules import is_module, origin_of_file
+    from ..histories.errors import no_such
+    from ..specs.maps import MAPPING_MODULES
+
+    if name in MAPPING_MODULES:
+        name = MAPPING_MODULES[name]
+    elif not ("." in name or "/" in name or is_module(origin_of_file(name) or name)):
+        raise UsageError(f"{no_such('built-in mapping', name, MAPPING_MODULES)} (for your own, pass --map FILE.py)")
     mapping: TraceMapping = load_export(name, "MAP")
+    if isinstance(mapping, type) and isfunction(getattr_static(mapping, "steps", None)):
+        raise UsageError(f"{name}: MAP is a class; create an instance, as in MAP = {mapping.__name__}()")
     if missing := missing_members(mapping):
         raise UsageError(f"{name}: MAP has no {missing[0]!r}; see upheld.checkers.traces.TraceMapping")
     return mapping

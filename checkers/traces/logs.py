@@ -5,29 +5,29 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from ...histories.errors import MalformedHistory
 from ...histories.formats.json.jsonl import decode_object
-from ...histories.io.sources import DEFAULT_LIMITS, Limits, open_source
+from ...histories.io.sources import DEFAULT_LIMITS, STANDARD_INPUT, Limits, open_source
 from ...histories.trace import FACTS, Trace
-from .mapping import Event
+from .layouts import objects_in
+from .lines import Event, Line, Lines
 
 
-def events_in(path: str, limits: Limits = DEFAULT_LIMITS) -> Iterator[Event]:
-    """Yield the events of a file, which may be compressed; `-` is standard input.
+def events_in(path: str, limits: Limits = DEFAULT_LIMITS) -> Lines:
+    """Return the events of a file, which may be compressed; `-` is standard input. It is read while they are iterated.
 
     Raises:
         UsageError: The file cannot be read.
         MalformedHistory: A line is not a JSON object.
     """
-    with open_source(path, limits) as source:
-        for line in source:
-            if not line.strip():
-                continue
-            try:
-                record = decode_object(line)
-            except MalformedHistory as problem:
-                raise problem.located(path=source.path, line=source.number) from problem
-            yield _with_named_facts(record)
+
+    def decode(record: bytes) -> Event:
+        return _with_named_facts(decode_object(record))
+
+    def read() -> Iterator[Line]:
+        with open_source(path, limits) as source:
+            yield from objects_in(source, decode)
+
+    return Lines(STANDARD_INPUT if path == "-" else path, read(), decode)
 
 
 def notes(trace: Trace) -> Iterator[Event]:

@@ -14,15 +14,22 @@ For example:
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import chain
 from typing import Any, Protocol, TypeAlias
 
 from ...specs.protocols.rules import SpecStep
 from ...specs.renamed import MAPPING_OLD_NAMES, member_name
+from .errors import blaming_mapping, located_error
+from .lines import Event, Lines, as_lines
+from .prepared import PreparedLog, blame_line
+from .provenance import find_failure
 
-Event: TypeAlias = Mapping[str, Any]
-"""A line of a log."""
+__all__ = [
+    "Event", "Interpretation", "LogMap", "TraceMapping", "TraceMappingOptions", "for_first_event", "get_expected_fields",
+    "get_for_events", "get_read", "get_run_of", "get_time", "get_unlogged_steps", "get_vector_clock", "is_independent",
+    "missing_members", "open_log", "open_logs",
+]  # fmt: skip
 
 Interpretation: TypeAlias = SpecStep | Sequence[SpecStep]
 """One interpretation of an event: a step, or a sequence of steps. An empty sequence is a stuttering step."""
@@ -86,6 +93,10 @@ class TraceMappingOptions(Protocol):
         """Return the time of `event` in seconds."""
         ...
 
+    def vector_clock(self, event: Event, /) -> Mapping[Any, int] | Sequence[int] | None:
+        """Return the vector clock of `event`. The clocks then order the events, in place of the order of the lines."""
+        ...
+
 
 ExpectedFields: TypeAlias = Callable[[Event, Any], Mapping[str, Any]]
 UnloggedSteps: TypeAlias = Callable[[Event, Any], Iterable[SpecStep]]
@@ -107,8 +118,8 @@ def get_expected_fields(mapping: TraceMapping) -> ExpectedFields:
     return method
 
 
-def get_unlogged_steps(mapping: TraceMapping) -> UnloggedSteps:
-    return getattr(mapping, _defined_name(mapping, "unlogged_steps"), lambda _event, _state: ())
+def get_unlogged_steps(mapping: TraceMapping) -> UnloggedSteps | None:
+    return getattr(mapping, _defined_name(mapping, "unlogged_steps"), None)
 
 
 def get_for_events(mapping: TraceMapping) -> Callable[[Sequence[Event]], TraceMapping] | None:
@@ -131,27 +142,62 @@ def get_time(mapping: TraceMapping) -> Callable[[Event], float] | None:
     return getattr(mapping, "time", None)
 
 
+def get_vector_clock(mapping: TraceMapping) -> Callable[[Event], Any] | None:
+    method = getattr(mapping, "vector_clock", None)
+    return method if callable(method) else None
+
+
 def for_first_event(mapping: TraceMapping, event: Event) -> TraceMapping:
     """Return the mapping for a log whose first event is `event`."""
     configured: TraceMapping = getattr(mapping, "starting", lambda _: mapping)(event)
     return configured
 
 
-def open_log(mapping: LogMap, events: Iterable[Event]) -> tuple[LogMap, Iterator[Event]]:
+def open_log(mapping: LogMap, events: Iterable[Event]) -> tuple[LogMap, PreparedLog]:
     """Return the mapping configured for a log, and the log's preprocessed events."""
     configured, (preprocessed,) = open_logs(mapping, [events])
     return configured, preprocessed
 
 
-def open_logs(mapping: LogMap, logs: Iterable[Iterable[Event]]) -> tuple[LogMap, list[Iterator[Event]]]:
-    """Return the mapping configured for several logs, and their preprocessed events. The first nonempty log configures it."""
-    peeked = [(next(log, None), log) for log in map(iter, logs)]
-    first = next((event for event, _ in peeked if event is not None), None)
-    if first is not None:
-        mapping = for_first_event(mapping, first)
+def open_logs(mapping: LogMap, logs: Iterable[Iterable[Event]]) -> tuple[LogMap, list[PreparedLog]]:
+    """Return the mapping configured for several logs, and their preprocessed events. The first nonempty log configures it.
+
+    Raises:
+        UsageError: The mapping failed. The same may be raised while the events are iterated.
+    """
+    all_lines = list(map(as_lines, logs))
+    peeked = [(next(log, None), log) for log in map(iter, all_lines)]
+    for lines, (first, _) in zip(all_lines, peeked, strict=True):
+        if first is not None:
+            with blaming_mapping(lines.place(0), first):
+                mapping = for_first_event(mapping, first)
+            break
     full_logs: list[Iterable[Event]] = [log if event is None else chain([event], log) for event, log in peeked]
     if (for_events := get_for_events(mapping)) is not None:
         full_logs = [list(log) for log in full_logs]
-        mapping = for_events(list(chain.from_iterable(full_logs)))
-    preprocess = get_read(mapping) or iter
-    return mapping, [iter(preprocess(log)) for log in full_logs]
+        try:
+            mapping = for_events(list(chain.from_iterable(full_logs)))
+        except Exception as error:  # noqa: BLE001  # the user's code may raise anything
+            raise _blame_for_events(error, for_events, all_lines)  # noqa: B904  # the cause is set
+    read = get_read(mapping)
+    if read is None:
+        for lines in all_lines:
+            lines.records = None
+    return mapping, [PreparedLog(log, lines, read) for log, lines in zip(full_logs, all_lines, strict=True)]
+
+
+def _blame_for_events(
+    error: Exception, for_events: Callable[[Sequence[Event]], TraceMapping], all_lines: Sequence[Lines]
+) -> Exception:
+    """Return the error to raise because `for_events` raised `error`, with the first line that makes it do so."""
+    earlier: list[Event] = []
+
+    def read(events: Iterable[Event]) -> Iterable[Event]:
+        for_events([*earlier, *events])
+        return ()
+
+    for lines in all_lines:
+        if find_failure(read, lines, error) is not None:
+            return blame_line(error, read, lines)
+        earlier += lines.read_again(0, len(lines.numbers))
+    return located_error(error, None)

@@ -8,9 +8,12 @@ from collections.abc import Callable, Iterator
 from types import FrameType
 from typing import Any, Final, NamedTuple
 
+from ...specs.protocols.rules import SpecStep
 from ...specs.protocols.values import format_value
-from .mapping import Event
-from .validate import Validator, steps_of
+from .fields import agrees
+from .lines import Event
+from .relation import Relation
+from .validator import Validator
 
 EXAMINED_STATES_MAX: Final = 100
 """The most possible states that are examined."""
@@ -21,7 +24,7 @@ class Mismatch(NamedTuple):
 
     Attributes:
         matching_fields: The number of matching fields, or -1 if a step is not enabled.
-        problem: The steps and the mismatch, as text.
+        problem: The steps and the mismatch, as text, or "" if the event does match.
     """
 
     matching_fields: int
@@ -33,32 +36,41 @@ def closest_mismatch(validator: Validator, event: Event) -> Mismatch | None:
     mismatches = [
         mismatch
         for state in list(validator.states)[:EXAMINED_STATES_MAX]
-        for mismatch in _mismatches(validator, event, state)
+        for mismatch in _mismatches(validator.relation, event, state)
     ]
     return max(mismatches, key=lambda mismatch: mismatch.matching_fields, default=None)
 
 
-def _mismatches(validator: Validator, event: Event, state: Any) -> Iterator[Mismatch]:
-    for interpretation in validator.mapping.steps(event, state):
-        steps, after = steps_of(interpretation), state
+def _mismatches(relation: Relation, event: Event, state: Any) -> Iterator[Mismatch]:
+    for steps in relation.interpretations(event, state):
+        after = state
         for each in steps:
-            before, after = after, validator.apply_steps(after, (each,))
+            before, after = after, relation.apply(after, (each,))
             if after is None:
-                rule = next(action.rule for action in validator.rules.actions if action.name == each.action)
-                yield Mismatch(-1, f"{each} is not enabled: {find_guard(rule, before, *each.chosen)}")
+                yield Mismatch(-1, f"{each} is not enabled: {_obstacle(relation, before, each)}")
                 break
         else:
-            yield _compare_fields(validator, event, after, " ".join(map(str, steps)) or "nothing")
+            yield _compare_fields(relation, event, after, " ".join(map(str, steps)) or "nothing")
 
 
-def _compare_fields(validator: Validator, event: Event, after: Any, steps: str) -> Mismatch:
-    expected = {name: value for name, value in validator.expected_fields(event, after).items() if name in event}
+def _obstacle(relation: Relation, state: Any, step: SpecStep) -> str:
+    rule = relation.actions[step.action].rule
+    if rule(state, *step.chosen) is None:
+        return find_guard(rule, state, *step.chosen)
+    return f"{format_value(relation.unsent_message(state, step))} is not in the state's messages"
+
+
+def _compare_fields(relation: Relation, event: Event, after: Any, steps: str) -> Mismatch:
+    expected = {name: value for name, value in relation.expected_fields(event, after).items() if name in event}
     wrong = [
-        f"{name} would be {format_value(value)}, not {format_value(event[name])}"
-        for name, value in expected.items()
-        if event[name] != value
+        _difference(name, value, event[name]) for name, value in expected.items() if not agrees(event[name], value)
     ]
-    return Mismatch(len(expected) - len(wrong), f"after {steps} {', and '.join(wrong)}")
+    return Mismatch(len(expected) - len(wrong), f"after {steps} {', and '.join(wrong)}" if wrong else "")
+
+
+def _difference(name: str, expected: Any, logged: Any) -> str:
+    show = repr if format_value(expected) == format_value(logged) else format_value  # such as 1 and "1"
+    return f"{name} would be {show(expected)}, not {show(logged)}"
 
 
 def find_guard(rule: Callable[..., Any], state: Any, *chosen: Any) -> str:

@@ -7,13 +7,17 @@ or shows that the log records too little.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, KeysView, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from random import Random
 from typing import NamedTuple
 
-from .mapping import Event, TraceMapping
-from .validate import Validator, new_validator
+from .errors import MappingError
+from .lines import Event, Place
+from .mapping import TraceMapping
+from .validate import validate
+from .validator import Validator, new_validator
 
 
 class LogMutation(NamedTuple):
@@ -37,26 +41,46 @@ class MutationResult:
     missed: tuple[str, ...]
 
 
-def run_mutations(mapping: TraceMapping, events: Sequence[Event], *, count: int, seed: int = 0) -> MutationResult:
-    """Mutate a valid log at `count` random positions, or at all positions if there are fewer."""
+def run_mutations(
+    mapping: TraceMapping,
+    events: Sequence[Event],
+    *,
+    count: int,
+    seed: int = 0,
+    place_of: Callable[[int], Place | None] = lambda _: None,
+) -> MutationResult:
+    """Mutate a valid log at `count` random positions, or at all positions if there are fewer.
+
+    `place_of` returns the file and line of the event with an index.
+    """
     rng = Random(seed)  # noqa: S311  # not used for security
     positions = set(rng.sample(range(len(events)), min(count, len(events))))
     validator = new_validator(mapping)
-    noticed, missed = 0, []
+    noticed, missed = 0, {}
     for position, event in enumerate(events):
         mutations = list(_mutations(validator, events, position)) if position in positions else []
         if mutations:
             mutation = rng.choice(mutations)
-            if _is_detected(validator, mutation, events[position + len(mutation.before) :]):
+            if _is_detected(validator, events, position, mutation):
                 noticed += 1
             else:
-                missed.append(mutation.description)
-        validator.follow(event)
-    return MutationResult(noticed, tuple(missed))
+                missed[position] = mutation.description
+        if not validator.follow(event):  # it needs an unlogged step before an earlier event
+            validator = validate(mapping, events[: position + 1])
+    places = {position: place_of(position) for position in missed}
+    return MutationResult(noticed, tuple(text + f" ({places[at]})" * bool(places[at]) for at, text in missed.items()))
 
 
-def _is_detected(validator: Validator, mutation: LogMutation, rest: Sequence[Event]) -> bool:
-    return not all(map(validator.fork().follow, [*mutation.after, *rest]))
+def _is_detected(validator: Validator, events: Sequence[Event], position: int, mutation: LogMutation) -> bool:
+    """Return whether the mutated log would not be upheld. `validator` has followed the events before `position`."""
+    rest = [*mutation.after, *events[position + len(mutation.before) :]]
+    try:
+        if all(map(validator.fork().follow, rest)):
+            return False
+        has_unlogged = validator.relation.unlogged_steps is not None
+        return not has_unlogged or validate(validator.mapping, [*events[:position], *rest]).stop_reason is not None
+    except MappingError:
+        return True
 
 
 def _mutations(validator: Validator, events: Sequence[Event], position: int) -> Iterator[LogMutation]:
@@ -67,7 +91,8 @@ def _mutations(validator: Validator, events: Sequence[Event], position: int) -> 
         both = [event, events[position + 1]]
         candidates.append(LogMutation(f"event {number:,} removed", [event], []))
         candidates.append(LogMutation(f"events {number:,} and {number + 1:,} swapped", both, both[::-1]))
-    expected = validator.expected_fields(event, next(iter(validator.states)))
+    states = _states_after(validator, [event])
+    expected = validator.relation.expected_fields(event, next(iter(states))) if states else {}
     candidates += [
         LogMutation(f"{name} of event {number:,} incremented", [event], [{**event, name: event[name] + 1}])
         for name in expected
@@ -80,7 +105,10 @@ def _mutations(validator: Validator, events: Sequence[Event], position: int) -> 
     )
 
 
-def _states_after(validator: Validator, events: Sequence[Event]) -> set[object]:
-    """Return the possible states after `events`, or an empty set if they are rejected."""
+def _states_after(validator: Validator, events: Sequence[Event]) -> KeysView[object]:
+    """Return the possible states after `events`, which are none if they are rejected or the mapping fails on them."""
     fork = validator.fork()
-    return set(fork.states) if all(map(fork.follow, events)) else set()
+    with suppress(MappingError):
+        if all(map(fork.follow, events)):
+            return fork.states.keys()
+    return {}.keys()

@@ -19,7 +19,8 @@ from ...specs.protocols.values import format_value
 from ..exploration import explore
 from .mapping import Event, TraceMapping, get_run_of, open_log
 from .runs import runs_in
-from .validate import new_validator, validate, witness
+from .validate import validate
+from .validator import run_of_trail
 
 NEAR_STATES_MAX: Final = 5_000
 """The number of states nearest to the initial state that coverage is measured against."""
@@ -67,7 +68,9 @@ class StatesReached(msgspec.Struct, frozen=True, kw_only=True):
 def find_arrivals(mapping: TraceMapping, events: Iterable[Event]) -> list[Arrival]:
     """Return the first occurrence of each pair of an action and a state outline, in the valid prefix of a log."""
     numbered = ({**event, PLACE: position} for position, event in enumerate(events))
-    logs = [run[""] for run in runs_in(mapping, {"": numbered}).values()] if get_run_of(mapping) else [numbered]
+    logs: list[Iterable[Event]] = [numbered]
+    if get_run_of(mapping):
+        logs = [parts["trace"] for run, parts in runs_in(mapping, {"trace": numbered}).items() if run is not None]
     first_positions: dict[tuple[Hashable, str], int | None] = {}
     counts: Counter[tuple[Hashable, str]] = Counter()
     for log in logs:
@@ -83,11 +86,11 @@ def find_arrivals(mapping: TraceMapping, events: Iterable[Event]) -> list[Arriva
 def _arrivals(mapping: TraceMapping, events: Iterable[Event]) -> Iterator[tuple[Hashable, str, int | None]]:
     preprocessed = list(events)
     validator, outline = validate(mapping, preprocessed), _outline_of(mapping.protocol)
-    (state,) = new_validator(mapping).states
+    state, witness = run_of_trail(validator)
     yield outline(state), "", None
-    for event, steps in zip(preprocessed, witness(next(iter(validator.states.values()))), strict=False):
+    for event, steps in zip(preprocessed, witness, strict=False):
         for step in steps:
-            state = validator.apply_steps(state, (step,))
+            state = validator.relation.apply(state, (step,))
             yield outline(state), step.action, event.get(PLACE)
 
 

@@ -1,87 +1,138 @@
-"""Trace validation of logs that interleave many independent runs, such as one per transaction."""
+"""Trace validation of one run in any number of logs, and of logs that interleave many runs, such as one per transaction."""
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import replace
-from typing import Any, TypeAlias
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any
 
-from ..verdict import Refuted, Undecided, Upheld, Verdict
-from .interleaving import find_interleaving
-from .mapping import Event, TraceMapping, get_run_of, open_log, open_logs
+from ...histories.coverage import CoverageEntry
+from ..coverage import add_entries
+from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
+from .accounting import Tally
+from .clocks import GetClock
+from .errors import located_error
+from .interleaving import InterleavingResult, find_interleaving
+from .lines import Event, Line, Lines, Place, as_lines
+from .mapping import TraceMapping, get_run_of, get_vector_clock, open_logs
+from .progress import Progress
 from .validate import validate
-from .verdicts import CHECKER, interleaving_verdict, trace_verdict
+from .validator import Validator
+from .verdicts import CHECKER, run_verdict, tally_of, with_tally
 
-Logs: TypeAlias = "dict[str, list[Event]]"
-"""The events of one run, by file."""
+
+@dataclass(frozen=True, kw_only=True)
+class Settings:
+    """The settings that apply to each run.
+
+    Attributes:
+        window_s: The maximum clock skew between logs, or None if it is unknown.
+        get_clock: Replaces the mapping's `vector_clock`.
+        accept: The names of the unchecked coverage entries that the user accepts.
+        progress: Is kept up to date.
+    """
+
+    window_s: float | None = None
+    get_clock: GetClock | None = None
+    accept: Collection[str] = ()
+    progress: Progress = field(default_factory=Progress)
+
+
+def validate_run(
+    mapping: TraceMapping, logs: Iterable[Iterable[Event]], settings: Settings, *, keeps_events: bool = False
+) -> Validator | InterleavingResult:
+    """Validate the logs of one run. One log without vector clocks is streamed, unless its events are to be kept."""
+    mapping, prepared = open_logs(mapping, logs)
+    get_clock = settings.get_clock or get_vector_clock(mapping)
+    if len(prepared) > 1 or get_clock is not None:
+        return find_interleaving(mapping, prepared, settings.window_s, get_clock=get_clock, progress=settings.progress)
+    if keeps_events:
+        prepared[0].keep_events()
+    return validate(mapping, prepared[0], settings.progress)
+
+
+def check_logs(mapping: TraceMapping, logs: Mapping[str, Iterable[Event]], settings: Settings | None = None) -> Verdict:
+    """Check that the logs, given by name, are a behavior of the protocol, or that each of their runs is."""
+    settings = settings or Settings()
+    if get_run_of(mapping) is not None:
+        return _check_runs(mapping, logs, settings)
+    result = validate_run(mapping, (as_lines(events, path) for path, events in logs.items()), settings)
+    return with_tally(run_verdict(result), tally_of(result), settings.accept)
 
 
 def check_each_run(
     mapping: TraceMapping, logs: Mapping[str, Iterable[Event]], window_s: float | None = None
 ) -> Verdict:
-    """Check that each run in the logs is a behavior of the protocol.
-
-    Args:
-        mapping: A trace mapping with `run_of`.
-        logs: The events, by file.
-        window_s: The maximum clock skew between logs.
-    """
-    return combine_verdicts(
-        _with_run_name(run, _check_run(mapping, parts, window_s)) for run, parts in runs_in(mapping, logs).items()
-    )
+    """Check that each run in the logs is a behavior of the protocol. The mapping must have `run_of`."""
+    return _check_runs(mapping, logs, Settings(window_s=window_s))
 
 
-def runs_in(mapping: TraceMapping, logs: Mapping[str, Iterable[Event]]) -> dict[Any, Logs]:
-    """Group the events by run."""
+def runs_in(mapping: TraceMapping, logs: Mapping[str, Iterable[Event]]) -> dict[Any, dict[str, Lines]]:
+    """Group the events by run and then by log. Those that belong to no run are under None."""
     run_of = get_run_of(mapping)
     assert run_of is not None, "only a mapping with run_of has several runs"
-    runs: dict[Any, Logs] = defaultdict(lambda: defaultdict(list))
+    runs: dict[Any, dict[str, Lines]] = defaultdict(dict)
     for path, events in logs.items():
-        for event in events:
-            run = run_of(event)
-            if run is not None:
-                runs[run][path].append(event)
+        lines = as_lines(events, path)
+        groups: dict[Any, list[Line]] = defaultdict(list)
+        for line in lines.source:
+            try:
+                groups[run_of(line[1])].append(line)
+            except Exception as error:  # noqa: BLE001  # the user's code may raise anything
+                raise located_error(error, Place(lines.path, line[:1]), line[1])  # noqa: B904  # the cause is set
+        for run, group in groups.items():
+            runs[run][path] = Lines(lines.path, group, lines.restore)
     return runs
 
 
-def _check_run(mapping: TraceMapping, parts: Logs, window_s: float | None) -> Verdict:
-    if len(parts) == 1:
-        (events,) = parts.values()
-        return trace_verdict(validate(*open_log(mapping, events)))
-    mapping, preprocessed = open_logs(mapping, parts.values())
-    logs = dict(zip(parts, map(list, preprocessed), strict=True))
-    return interleaving_verdict(find_interleaving(mapping, list(logs.values()), window_s), logs)
-
-
-def _with_run_name(run: Any, verdict: Verdict) -> Verdict:
-    """Add the name of the run to the explanation of a refutation."""
-    if not isinstance(verdict, Refuted):
-        return verdict
-    return replace(
-        verdict, anomaly=replace(verdict.anomaly, explanation=(f"In run {run}:", *verdict.anomaly.explanation))
-    )
-
-
-def combine_verdicts(verdicts: Iterator[Verdict]) -> Verdict:
+def _check_runs(mapping: TraceMapping, logs: Mapping[str, Iterable[Event]], settings: Settings) -> Verdict:
     """Return the first refutation, else the first undecided verdict, else a summary. Vacuous runs count only if all are."""
-    unrefuted = []
-    for verdict in verdicts:
+    runs, tally = runs_in(mapping, logs), Tally()
+    outside = [number for lines in runs.pop(None, {}).values() for number, _, _ in lines.source]
+    verdicts = []
+    for run, parts in runs.items():
+        result = validate_run(mapping, parts.values(), settings)
+        verdict = _with_run_name(run, run_verdict(result))
         if isinstance(verdict, Refuted):
             return verdict
-        unrefuted.append(verdict)
-    undecided = next(
-        (verdict for verdict in unrefuted if isinstance(verdict, Undecided) and not verdict.is_vacuous), None
-    )
-    upheld = [verdict for verdict in unrefuted if isinstance(verdict, Upheld)]
-    if undecided is not None or not upheld:
-        return undecided or next(iter(unrefuted), Undecided("the log has no run", is_vacuous=True, checker=CHECKER))
+        verdicts.append(verdict)
+        tally_of(result, tally)
+    for verdict in verdicts:
+        if isinstance(verdict, Undecided) and not verdict.is_vacuous:
+            return verdict
+    entries = [
+        CoverageEntry(kind=kind, name=name, treatment="ignored", reason=reason, count=count, line=line)
+        for kind, name, reason, count, line in (
+            ("line", "without a run", "run_of returned None", len(outside), next(iter(outside), None)),
+            ("run", "vacuous", "valid, but could not have been rejected", sum(map(is_vacuous, verdicts)), None),
+        )
+        if count
+    ]
+    return with_tally(add_entries(_summary(verdicts, tally), entries), tally, settings.accept)
+
+
+def _summary(verdicts: list[Verdict], tally: Tally) -> Verdict:
+    upheld = [verdict for verdict in verdicts if isinstance(verdict, Upheld)]
+    if not upheld:
+        reason = "the log has no run; have run_of return a value other than None for its events"
+        return verdicts[0] if verdicts else Undecided(reason, is_vacuous=True, checker=CHECKER)
     events = sum(verdict.evidence["events"] for verdict in upheld)
     steps = sum((Counter(verdict.evidence["steps"]) for verdict in upheld), Counter[str]())
     return Upheld(
         checker=CHECKER,
         model=upheld[0].model,
         method=f"validating {events:,} events of {len(upheld):,} runs",
-        evidence={"runs": len(upheld), "events": events, "steps": dict(steps)},
+        evidence={"runs": len(upheld), "events": events, "steps": dict(steps), "compared": dict(tally.compared)},
         witness=tuple(verdict.witness for verdict in upheld),
     )
+
+
+def _with_run_name(run: Any, verdict: Verdict) -> Verdict:
+    """Add the name of the run to an explanation or a reason."""
+    if isinstance(verdict, Refuted):
+        explanation = (f"In run {run}:", *verdict.anomaly.explanation)
+        return replace(verdict, anomaly=replace(verdict.anomaly, explanation=explanation))
+    if isinstance(verdict, Undecided) and not verdict.is_vacuous:
+        return replace(verdict, reason=f"in run {run}: {verdict.reason}")
+    return verdict

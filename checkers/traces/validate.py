@@ -1,217 +1,110 @@
-"""Trace validation by tracking the set of states that the protocol may be in.
-
-An event leads from each state to the results of its steps that agree with the event's fields. If there are none,
-unlogged steps are inserted breadth first, as few as possible. The log is rejected when no state remains.
-
-Cost: linear in the events times the possible states, of which there are at most `trace-states` (`checkers.limits`).
-"""
+"""Validation of one log, and the check of a witness."""
 
 from __future__ import annotations
 
 import gc
-from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field, replace
-from typing import Any, TypeAlias
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from typing import Any
 
-from msgspec import Struct, structs
+from ...specs.protocols.rules import SpecStep, rules_of
+from .backtracking import search_with_backtracking
+from .errors import MappingError
+from .fields import agrees
+from .lines import Event
+from .mapping import TraceMapping, get_expected_fields
+from .orders import LineOrder
+from .prepared import Entry, PreparedLog, as_prepared
+from .progress import Progress
+from .validator import StopReason, Validator, new_validator
 
-from ...specs.protocols.rules import Rules, SpecStep, rules_of
-from ..limits import search_limit
-from .growing_set import growing_set_of
-from .mapping import (
-    Event,
-    ExpectedFields,
-    Interpretation,
-    TraceMapping,
-    UnloggedSteps,
-    get_expected_fields,
-    get_unlogged_steps,
-)
-
-Trail: TypeAlias = "tuple[Trail, tuple[SpecStep, ...]] | None"
-"""A linked list: the trail of the earlier events, and the steps of the last event including preceding unlogged steps."""
-
-_Layer: TypeAlias = "dict[Any, tuple[Trail, tuple[SpecStep, ...]]]"
-"""The states between two events, each with its trail up to the first event and the unlogged steps since then."""
-
-_Matches: TypeAlias = "dict[Any, tuple[Trail, list[str]]]"
-"""The states after an event, each with its trail and the names of the fields that were compared."""
+__all__ = ["Validator", "new_validator", "try_entry", "validate", "verify_witness", "without_collection"]
 
 
-@dataclass(frozen=True, kw_only=True)
-class StopReason:
-    """The reason why validation stopped.
-
-    Attributes:
-        event: The event at which it stopped.
-        broken: The invariant that is violated after every interpretation of the event, or "".
-        undecided_reason: The reason why the result is undecided, or "" if the log is rejected.
-    """
-
-    event: Event
-    broken: str = ""
-    undecided_reason: str = ""
-
-
-@dataclass
-class Validator:
-    """The state of validation after a prefix of a log.
-
-    Attributes:
-        expected_fields: The mapping's method of that name.
-        unlogged_steps: The mapping's method of that name.
-        states: The states that the protocol may be in, each with a trail that leads to it.
-        events: The number of events accepted.
-        peak_states: The largest number of states that were possible at once.
-        compared: How often each field was compared and matched.
-        stop_reason: The reason why validation stopped, or None.
-    """
-
-    mapping: TraceMapping
-    rules: Rules
-    expected_fields: ExpectedFields
-    unlogged_steps: UnloggedSteps
-    states: Mapping[Any, Trail]
-    events: int = 0
-    peak_states: int = 1
-    compared: Counter[str] = field(default_factory=Counter)
-    stop_reason: StopReason | None = None
-
-    def __post_init__(self) -> None:
-        self._rules = {action.name: action.rule for action in self.rules.actions}
-
-    def fork(self) -> Validator:
-        """Return a copy that can continue with different events."""
-        return replace(self, compared=Counter(self.compared))
-
-    def follow(self, event: Event) -> bool:
-        """Consume one event, and return whether it was accepted."""
-        layer: _Layer = {state: (trail, ()) for state, trail in self.states.items()}
-        seen = set(layer)
-        steps_max = search_limit("unlogged-steps")
-        for _ in range(steps_max + 1):
-            if matches := self._match_event(event, layer):
-                return self._advance(event, matches)
-            layer = {state: entry for state, entry in self._after_unlogged(event, layer) if state not in seen}
-            seen.update(layer)
-            if not layer:
-                return self._stop(event)
-        reason = f"more than {steps_max} consecutive unlogged steps may have been taken; raise --limit unlogged-steps=N"
-        return self._stop(event, undecided_reason=reason)
-
-    def apply_steps(self, state: Any, steps: Iterable[SpecStep]) -> Any:
-        """Return the state after `steps`, or None if one of them is not enabled."""
-        for each in steps:
-            state = self._rules[each.action](state, *each.chosen)
-            if state is None:
-                return None
-        return state
-
-    def _match_event(self, event: Event, layer: _Layer) -> _Matches:
-        matches: _Matches = {}
-        for state, (trail, unlogged) in layer.items():
-            for interpretation in self.mapping.steps(event, state):
-                steps = steps_of(interpretation)
-                after = self.apply_steps(state, steps)
-                if after is not None and (fields := self._matching_fields(event, after)) is not None:
-                    matches[after] = (trail, unlogged + steps), fields
-        return matches
-
-    def _matching_fields(self, event: Event, state: Any) -> list[str] | None:
-        """Return the names of the compared fields, or None if one does not match `state`."""
-        fields = []
-        for name, value in self.expected_fields(event, state).items():
-            if name in event:
-                if event[name] != value:
-                    return None
-                fields.append(name)
-        return fields
-
-    def _after_unlogged(self, event: Event, layer: _Layer) -> Iterator[tuple[Any, tuple[Trail, tuple[SpecStep, ...]]]]:
-        for state, (trail, unlogged) in layer.items():
-            for each in self.unlogged_steps(event, state):
-                after = self.apply_steps(state, (each,))
-                if after is not None:
-                    yield after, (trail, (*unlogged, each))
-
-    def _advance(self, event: Event, matches: _Matches) -> bool:
-        """Advance to the states in `matches` that satisfy the invariants."""
-        valid = {state: trail for state, (trail, _) in matches.items() if not self._violated_invariant(state)}
-        if not valid:
-            return self._stop(event, broken=self._violated_invariant(next(iter(matches))))
-        if len(valid) > (states_max := search_limit("trace-states")):
-            reason = (
-                f"the protocol may be in more than {states_max:,} states; log more, or raise --limit trace-states=N"
-            )
-            return self._stop(event, undecided_reason=reason)
-        self.events += 1
-        self.states, self.peak_states = valid, max(self.peak_states, len(valid))
-        for name in matches[next(iter(valid))][1]:
-            self.compared[name] += 1
-        return True
-
-    def _violated_invariant(self, state: Any) -> str:
-        if self.events and state in self.states:  # already checked after the previous event
-            return ""
-        for name, holds in self.rules.invariants.items():
-            if not holds(state):
-                return name
-        return ""
-
-    def _stop(self, event: Event, *, broken: str = "", undecided_reason: str = "") -> bool:
-        self.stop_reason = StopReason(event=event, broken=broken, undecided_reason=undecided_reason)
-        return False
-
-
-def new_validator(mapping: TraceMapping) -> Validator:
-    """Return a validator at the start of a log."""
-    rules = rules_of(mapping.protocol)
-    first, messages = rules.initial, getattr(rules.initial, "messages", None)
-    if isinstance(first, Struct) and isinstance(messages, frozenset):  # the set of messages will grow large
-        first = structs.replace(first, messages=growing_set_of(messages))
-    return Validator(mapping, rules, get_expected_fields(mapping), get_unlogged_steps(mapping), {first: None})
-
-
-def validate(mapping: TraceMapping, events: Iterable[Event]) -> Validator:
+def validate(mapping: TraceMapping, events: Iterable[Event], progress: Progress | None = None) -> Validator:
     """Validate events until the log ends or one is rejected.
 
-    Garbage collection is disabled meanwhile, because each collection would traverse the ever-growing trail.
+    Raises:
+        UsageError: The mapping or the protocol failed. The message has the file and line if `events` come from `open_log`.
     """
-    validator, was_collecting = new_validator(mapping), gc.isenabled()
-    gc.disable()
-    try:
-        for event in events:
-            if not validator.follow(event):
-                break
-    finally:
-        if was_collecting:
-            gc.enable()
+    validator, log, progress = new_validator(mapping), as_prepared(events), progress or Progress()
+    validator.log = log
+    start, has_unlogged = validator.fork(), validator.relation.unlogged_steps is not None
+    kept: list[Event] = []
+    with without_collection():
+        for position, event in enumerate(log):
+            progress.reach(position, (event, log, position))
+            if has_unlogged:
+                kept.append(event)
+            try:
+                if not validator.follow(event):
+                    break
+            except MappingError as error:
+                error.at(log.place(position, event) or f"event {position + 1:,}")
+                raise
+        stop = validator.stop_reason
+        if stop is None or not has_unlogged or stop.limit == "trace-states":
+            return validator
+        return _reconsider(start, validator, log, kept, progress)
+
+
+def _reconsider(
+    start: Validator, stopped: Validator, log: PreparedLog, events: list[Event], progress: Progress
+) -> Validator:
+    """Decide a log in which the validator `stopped`, by trying every placement of unlogged steps."""
+    assert stopped.stop_reason is not None
+    order, limit = LineOrder(log, events), stopped.stop_reason.limit
+    found = search_with_backtracking(start, order, progress, is_late=limit == "unlogged-states")
+    if found.validator.events < stopped.events:
+        validator, stop = stopped, stopped.stop_reason
+    else:
+        validator = found.validator
+        validator.peak_states = stopped.peak_states
+        if not (candidates := order.candidates(found.positions)):
+            return validator
+        entry = candidates[0][0]
+        rejected = None if found.undecided_reason else try_entry(validator, entry).stop_reason
+        stop = rejected or StopReason(event=entry.event)
+    validator.stop_reason = StopReason(event=stop.event, broken=stop.broken, undecided_reason=found.undecided_reason)
     return validator
 
 
-def steps_of(interpretation: Interpretation) -> tuple[SpecStep, ...]:
-    return (interpretation,) if isinstance(interpretation, SpecStep) else tuple(interpretation)
+def try_entry(validator: Validator, entry: Entry) -> Validator:
+    """Return a copy of `validator` that has accepted or rejected one more event."""
+    fork = validator.fork()
+    try:
+        fork.follow(entry.event)
+    except MappingError as error:
+        error.at(entry.place())
+        raise
+    return fork
 
 
-def witness(trail: Trail) -> tuple[tuple[SpecStep, ...], ...]:
-    """Return the steps of each event in a trail."""
-    per_event = []
-    while trail is not None:
-        trail, steps = trail
-        per_event.append(steps)
-    return tuple(reversed(per_event))
+@contextmanager
+def without_collection() -> Iterator[None]:
+    """Disable garbage collection, because each collection would traverse the ever-growing trail."""
+    was_collecting = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if was_collecting:
+            gc.enable()
 
 
 def verify_witness(mapping: TraceMapping, events: Iterable[Event], steps: Iterable[Iterable[SpecStep]]) -> bool:
-    """Verify a witness without a search: replay the steps of each event and compare its fields."""
-    protocol, state = mapping.protocol, mapping.protocol.initial()
-    expected_fields = get_expected_fields(mapping)
+    """Verify a witness without a search: replay the steps of each event from some initial state, and compare its fields."""
+    protocol, expected_fields = mapping.protocol, get_expected_fields(mapping)
+    states: list[Any] = list(rules_of(protocol).initial_states)
     for event, event_steps in zip(events, steps, strict=True):
         for each in event_steps:
-            state = getattr(protocol, each.action)(state, *each.chosen)
-            if state is None:
-                return False
-        if any(event.get(name, value) != value for name, value in expected_fields(event, state).items()):
+            successors = (getattr(protocol, each.action)(state, *each.chosen) for state in states)
+            states = [state for state in successors if state is not None]
+        states = [
+            state
+            for state in states
+            if all(agrees(event.get(name, value), value) for name, value in expected_fields(event, state).items())
+        ]
+        if not states:
             return False
     return True

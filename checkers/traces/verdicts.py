@@ -3,112 +3,141 @@
 from __future__ import annotations
 
 import inspect
-import json
-from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import Any, Final
 
-from ..verdict import Anomaly, Upheld, Verdict, conclude
+from ...specs.protocols.values import format_value
+from ..coverage import add_entries
+from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
+from .accounting import Tally, vacuous_reason
+from .errors import located_error
 from .interleaving import InterleavingResult
-from .mapping import Event
+from .lines import Place, format_event
 from .mismatch import closest_mismatch
 from .mutations import MutationResult
-from .validate import StopReason, Validator, witness
+from .prepared import Entry, PreparedLog, as_prepared
+from .validate import try_entry
+from .validator import StopReason, Validator, count_actions, run_of_trail, unlink
 
 CHECKER: Final = "behaviour"
 
-QUOTED_MAX: Final = 200
-"""The most characters of an event that are quoted."""
-
 REJECTED: Final = "no-behaviour"
-NO_STEP: Final = "the mapping has no step for this event"
+NO_STEP: Final = "the mapping has no step for this event; if the line is no step of the protocol, yield []"
 
 
 def trace_verdict(validator: Validator, mutations: MutationResult | None = None) -> Verdict:
     """Return the verdict for a validated log, including the result of mutation testing if there is one."""
-    steps = witness(next(iter(validator.states.values())))
-    taken = Counter(step.action for each in steps for step in each)
-    is_complete = taken and not validator.stop_reason
-    unused_actions = [each.name for each in validator.rules.actions if is_complete and each.name not in taken]
-    verdict = conclude(
-        _anomaly(validator, validator.stop_reason)
-        if validator.stop_reason and not validator.stop_reason.undecided_reason
-        else None,
-        undecided_reason=f"{validator.stop_reason.undecided_reason}, at event {validator.events + 1:,}"
-        if validator.stop_reason
-        else "",
-        vacuous=_vacuous_reason(validator, taken),
-        checker=CHECKER,
-        model=type(validator.mapping.protocol).__name__,
-        method=f"validating {validator.events:,} event{'s' * (validator.events != 1)}",
-        evidence={
-            "events": validator.events,
-            "steps": dict(taken),
-            "compared": dict(validator.compared),
-            "states": validator.peak_states,
-            **({"noticed": mutations.noticed, "missed": list(mutations.missed)} if mutations else {}),
-        },
-        notes=(
-            *([f"the log has no {', '.join(unused_actions)}"] if unused_actions else []),
-            *(_mutation_notes(mutations) if mutations else []),
-        ),
-    )
-    return replace(verdict, witness=steps) if isinstance(verdict, Upheld) else verdict
+    verdict = run_verdict(validator)
+    return with_mutations(with_tally(verdict, tally_of(validator)), mutations)
 
 
-def interleaving_verdict(interleaving: InterleavingResult, logs: Mapping[str, Sequence[Event]]) -> Verdict:
-    """Return the verdict for several logs that were validated as one run."""
-    verdict = trace_verdict(interleaving.validator)
-    unfinished = {
-        path: position
-        for path, position in zip(logs, interleaving.positions, strict=True)
-        if position < len(logs[path])
+def interleaving_verdict(interleaving: InterleavingResult, paths: Iterable[str] = ()) -> Verdict:
+    """Return the verdict for partially ordered events. `paths` names the logs that do not come from `open_logs`."""
+    return with_tally(run_verdict(interleaving, paths), tally_of(interleaving))
+
+
+def run_verdict(result: Validator | InterleavingResult, paths: Iterable[str] = ()) -> Verdict:
+    """Return the verdict for one run, without its coverage."""
+    validator, logs = _parts(result)
+    _, steps = run_of_trail(validator)
+    evidence: dict[str, Any] = {
+        "events": validator.events,
+        "steps": dict(count_actions(steps)),
+        "compared": dict(validator.compared),
+        "states": validator.peak_states,
     }
-    if not unfinished:
+    basis: dict[str, Any] = {
+        "checker": CHECKER,
+        "model": type(validator.mapping.protocol).__name__,
+        "method": f"validating {validator.events:,} event{'s' * (validator.events != 1)}",
+    }
+    if isinstance(result, InterleavingResult) and result.blocked:
+        anomaly, reason, places = _explain_blocked(result, list(paths))
+    elif validator.stop_reason:
+        anomaly, reason, places = _explain_stop(validator, validator.stop_reason)
+    else:
+        if len(validator.relation.initial_states) > 1:
+            evidence["initial"] = format_value(validator.rules.initial_states[unlink(validator.trail)[0] or 0])
+        verdict = conclude(vacuous=vacuous_reason(validator, steps, logs), evidence=evidence, **basis)
+        return replace(verdict, witness=steps) if isinstance(verdict, Upheld) else verdict
+    evidence["places"] = [place.to_json() for place in places if place]
+    return conclude(None if reason else anomaly, undecided_reason=reason, evidence=evidence, **basis)
+
+
+def tally_of(result: Validator | InterleavingResult, tally: Tally | None = None) -> Tally:
+    """Return the counts of a run, added to `tally` if one is given."""
+    tally = tally or Tally()
+    tally.add(*_parts(result))
+    return tally
+
+
+def with_tally(verdict: Verdict, tally: Tally, accept: Collection[str] = ()) -> Verdict:
+    """Add the coverage and its notes to the verdict for a log that was validated to its end."""
+    if isinstance(verdict, Refuted) or (isinstance(verdict, Undecided) and not verdict.is_vacuous):
         return verdict
-    basis = {name: getattr(verdict, name) for name in ("checker", "model", "method", "evidence")}
-    lines = [f"After {interleaving.validator.events:,} events none of these can come next, in any interleaving:"]
-    for path, position in unfinished.items():
-        event = logs[path][position]
-        mismatch = closest_mismatch(interleaving.validator, event)
-        lines += [
-            f"  {path}, event {position + 1:,}: {format_event(event)}",
-            f"    {mismatch.problem if mismatch else NO_STEP}",
-        ]
-    return conclude(
-        None if interleaving.undecided_reason else Anomaly(kind=REJECTED, explanation=tuple(lines)),
-        undecided_reason=interleaving.undecided_reason,
-        **basis,
-    )
+    return add_entries(replace(verdict, notes=(*verdict.notes, *tally.notes())), tally.entries(), accept=accept)
 
 
-def _mutation_notes(result: MutationResult) -> list[str]:
+def with_mutations(verdict: Verdict, result: MutationResult | None) -> Verdict:
+    """Add the result of mutation testing, if there is one."""
+    if result is None:
+        return verdict
     missed = f"; missed: {', '.join(result.missed)}" if result.missed else ""
-    return [f"{result.noticed:,} of {result.noticed + len(result.missed):,} mutations of the log were detected{missed}"]
+    note = f"{result.noticed:,} of {result.noticed + len(result.missed):,} mutations of the log were detected{missed}"
+    evidence = {**verdict.evidence, "noticed": result.noticed, "missed": list(result.missed)}
+    return replace(verdict, evidence=evidence, notes=(*verdict.notes, note))
 
 
-def _anomaly(validator: Validator, end: StopReason) -> Anomaly:
-    number = validator.events + 1
-    if end.broken:
-        description = inspect.getdoc(validator.rules.invariants[end.broken]) or end.broken
-        head = f"After event {number:,} an invariant is violated: {description.partition(chr(10))[0]}"
-        return Anomaly(kind=end.broken.replace("_", "-"), explanation=(head, f"  {format_event(end.event)}"))
-    mismatch = closest_mismatch(validator, end.event)
-    problem = f"  {mismatch.problem if mismatch else NO_STEP}"
-    head = f"Event {number:,} matches no enabled step of the protocol:"
-    return Anomaly(kind=REJECTED, explanation=(head, f"  {format_event(end.event)}", problem))
+def _parts(result: Validator | InterleavingResult) -> tuple[Validator, Sequence[PreparedLog]]:
+    if isinstance(result, InterleavingResult):
+        return result.validator, result.logs
+    return result, [] if result.log is None else [result.log]
 
 
-def format_event(event: Event) -> str:
-    """Format an event as JSON, truncated to `QUOTED_MAX` characters."""
-    text = json.dumps(event, ensure_ascii=False, default=str)
-    return text if len(text) <= QUOTED_MAX else text[:QUOTED_MAX] + "…"
+def _explain_stop(validator: Validator, stop: StopReason) -> tuple[Anomaly, str, list[Place | None]]:
+    """Return the anomaly, the reason if it is undecided, and the place of the event at which validation stopped."""
+    entry = Entry(stop.event, validator.log or as_prepared(()), validator.events)
+    problem = _problem(validator, entry, stop.broken)
+    place = entry.place()
+    number, quoted = f"{validator.events + 1:,}{f' ({place})' if place else ''}", f"  {format_event(stop.event)}"
+    if stop.broken:
+        head = f"After event {number} {problem}"
+        anomaly = Anomaly(kind=stop.broken.replace("_", "-"), explanation=(head, quoted))
+    else:
+        head = f"Event {number} matches no enabled step of the protocol:"
+        anomaly = Anomaly(kind=REJECTED, explanation=(head, quoted, f"  {problem}"))
+    details = [quoted] if stop.limit == "trace-states" else [quoted, f"  without more unlogged steps: {problem}"]
+    reason = stop.undecided_reason and "\n".join((f"{stop.undecided_reason}, at event {number}:", *details))
+    return anomaly, reason, [place]
 
 
-def _vacuous_reason(validator: Validator, taken: Counter[str]) -> str:
-    if not validator.events:
-        return "the log has no events"
-    if not taken:
-        return "no event is a step of the protocol"
-    return "" if validator.compared else "no field of the log was compared with the protocol's state"
+def _explain_blocked(result: InterleavingResult, paths: list[str]) -> tuple[Anomaly, str, list[Place | None]]:
+    """Return the anomaly, the reason if it is undecided, and the places of the events that could not come next."""
+    validator, problems = result.validator, []
+    for entry in result.blocked:
+        stop = None if result.undecided_reason else try_entry(validator, entry).stop_reason
+        problems.append(_problem(validator, entry, stop.broken if stop else ""))
+    places, lines = [entry.place() for entry in result.blocked], []
+    for entry, place, problem in zip(result.blocked, places, problems, strict=True):
+        number = result.logs.index(entry.log)
+        name = place or f"{paths[number] if paths else f'log {number + 1}'}, event {entry.position + 1:,}"
+        lines += [f"  {name}: {format_event(entry.event)}", *([f"    {problem}"] if problem else [])]
+    head = f"After {validator.events:,} events none of these can come next, in any interleaving:"
+    opening = (
+        f"{result.undecided_reason}. The longest interleaving found has {validator.events:,} events, before these:"
+    )
+    reason = result.undecided_reason and "\n".join((opening, *lines))
+    return Anomaly(kind=REJECTED, explanation=(head, *lines)), reason, places
+
+
+def _problem(validator: Validator, entry: Entry, broken: str) -> str:
+    """Return what stands against an event, or "" if nothing does."""
+    if broken:
+        description = inspect.getdoc(validator.rules.invariants[broken]) or broken
+        return f"an invariant is violated: {description.splitlines()[0]}"
+    try:
+        mismatch = closest_mismatch(validator, entry.event)
+    except Exception as error:  # noqa: BLE001  # the user's code may raise anything
+        raise located_error(error, entry.place(), entry.event)  # noqa: B904  # the cause is set
+    return mismatch.problem if mismatch else NO_STEP

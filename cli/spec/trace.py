@@ -4,15 +4,24 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Annotated, Any
 
+from ...specs.maps import MAPPING_MODULES
 from ..limits import LimitOption, apply_limits, input_limits
-from ..options import parse_nanoseconds
+from ..options import parse_nanoseconds, parse_seconds
 from ..output import Output
 from ..parameters import Argument, Option
-from ..specifications import load_mapping, report_user_errors
+from ..specifications import load_mapping
 from ..status import Status, status_of
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
+
+
+def mappings(incomplete: str) -> list[str]:
+    """Complete the name of a built-in mapping, a Python file or a folder."""
+    from glob import escape, glob
+
+    files = sorted(glob(f"{escape(incomplete)}*.py") + glob(f"{escape(incomplete)}*/"))  # noqa: PTH207  # keeps the prefix as typed
+    return [*(name for name in MAPPING_MODULES if name.startswith(incomplete)), *files]
 
 
 def trace(
@@ -20,8 +29,17 @@ def trace(
     logs: Annotated[list[str], Argument(metavar="LOG...", help="JSON Lines, compressed or not; - for standard input.")],
     *,
     map: Annotated[
-        str, Option("--map", metavar="FILE", help="Trace mapping: a Python file or module that exports MAP.")
+        str,
+        Option(
+            "--map",
+            metavar="NAME|FILE",
+            autocompletion=mappings,
+            help=f"Trace mapping: a Python file or module that exports MAP, or one of {', '.join(MAPPING_MODULES)}.",
+        ),
     ],
+    vector_clock: Annotated[
+        str | None, Option(metavar="FIELD", help="Order the events by the vector clocks in this field, such as pkt.vc.")
+    ] = None,
     window: Annotated[
         str | None, Option(metavar="DURATION", help="Maximum clock skew between logs, such as 5ms.")
     ] = None,
@@ -29,6 +47,11 @@ def trace(
         int,
         Option("--mutations", "--changes", min=0, metavar="N", help="Mutate the log N times and count the detections."),
     ] = 0,
+    timeout: Annotated[str | None, Option(metavar="DURATION", help="Time limit, such as 90s.")] = None,
+    accept: Annotated[
+        str, Option("--accept", metavar="NAME,...|all", help="Decide although these expected fields never occur.")
+    ] = "",
+    details: Annotated[bool, Option("--details", help="Show which actions, fields and lines were checked.")] = False,
     limit: LimitOption = None,
 ) -> Status:
     """Validate a trace against a protocol.
@@ -41,22 +64,34 @@ def trace(
 
     apply_limits(limit)
     mapping, window_ns = load_mapping(map), parse_nanoseconds(window, "--window")
-    with output.progress(f"validating {', '.join(logs)}"), report_user_errors(type(mapping), always=True):
+    subject = ", ".join(logs)
+    with output.progress(f"validating {subject}") as line:
+
+        def on_progress(text: str) -> None:
+            line.text = f"validating: {text}"
+
         result = check(
             mapping,
             list(dict.fromkeys(logs)),
             window_s=None if window_ns is None else window_ns / 1e9,
+            vector_clock=vector_clock,
             mutations=mutations,
+            accept=[name.strip() for name in accept.split(",")],
+            timeout_s=parse_seconds(timeout, "--timeout"),
+            on_progress=on_progress,
             limits=input_limits(limit),
             seed=output.seed or 0,
         )
-    output.show(lambda: _render_trace(", ".join(logs), describe(result)))
+    output.show(lambda: _render_trace(subject, describe(result), details=details))
     output.emit_json({"logs": logs, **describe(result)})
     return status_of(verdict_name(result))
 
 
-def _render_trace(subject: str, verdict: dict[str, Any]) -> RenderableType:
+def _render_trace(subject: str, verdict: dict[str, Any], *, details: bool) -> RenderableType:
+    from ...reports.coverage import render_coverage
+    from ...reports.text import Passage
     from ...reports.verdicts import render_verdict
 
     against = f" against {verdict['model']}" if verdict.get("model") else ""
-    return render_verdict(subject, {**verdict, "checker": f"trace validation{against}", "model": ""})
+    head = {**verdict, "checker": f"trace validation{against}", "model": "", "coverage": None}
+    return Passage(render_verdict(subject, head), render_coverage(verdict, details=details, hint="see --details"))

@@ -1,0 +1,89 @@
+"""Errors in a trace mapping or its protocol, reported with the line of the log and the line of the user's code."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from traceback import walk_tb
+from typing import Final
+
+from ...histories.errors import MalformedHistory, NondeterministicRun, UpheldError, UsageError
+from ..time_limit import TimeUp
+from .lines import Event, Place, format_event
+
+PASSED_ON: Final = (TimeUp, MemoryError, NondeterministicRun)
+"""The exceptions that are not the mapping's fault, wherever they are raised."""
+
+_PACKAGE: Final = __name__.partition(".")[0]
+
+
+class MappingError(UsageError):
+    """A trace mapping or its protocol failed. The message includes the place in the user's code."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(message)
+        self.is_located = True  # tells the harness not to add that place again
+
+    def at(self, place: Place | str | None) -> MappingError:
+        """Start the message with a place in the log, if there is one, and return this error."""
+        if place:
+            self.args = (f"{place}: {self}",)
+        return self
+
+
+def mapping_error(error: Exception, event: Event | None = None) -> Exception:
+    """Return the error to raise because the user's code raised `error`, possibly while it handled `event`."""
+    if isinstance(error, (*PASSED_ON, MappingError)) or (isinstance(error, MalformedHistory) and error.path):
+        return error
+    problem = str(error) if isinstance(error, UpheldError) else f"{type(error).__name__}: {error}"
+    hint = "; build states from tuples and frozensets" if "unhashable" in problem else ""
+    quoted = "" if event is None else f"; the event is {format_event(event)}"
+    converted = MappingError(f"{_code_location(error)}{problem}{hint}{quoted}")
+    converted.__cause__ = error
+    return converted
+
+
+def located_error(error: Exception, place: Place | str | None, event: Event | None = None) -> Exception:
+    """Return `mapping_error(error, event)` with the place in the log."""
+    converted = mapping_error(error, event)
+    return converted.at(place) if isinstance(converted, MappingError) else converted
+
+
+@contextmanager
+def blaming_mapping(place: Place | None = None, event: Event | None = None) -> Iterator[None]:
+    """Report an exception in the block as an error of the mapping or the protocol."""
+    try:
+        yield
+    except Exception as error:  # noqa: BLE001  # the user's code may raise anything
+        raise located_error(error, place, event)  # noqa: B904  # the cause is set
+
+
+def definition_of(function: object) -> str:
+    """Return the start of a message about what a user's function returned, such as `map.py, line 9: `."""
+    code = getattr(function, "__code__", None)
+    return "" if code is None else f"{_short_path(code.co_filename)}, line {code.co_firstlineno}: "
+
+
+def _code_location(error: Exception) -> str:
+    """Return the innermost call in the user's files, or else in a library or built-in mapping, as `FILE, line N, in F: `."""
+    best, best_rank = "", 1
+    for frame, line in walk_tb(error.__traceback__):
+        module, code = str(frame.f_globals.get("__name__", "")), frame.f_code
+        package = module.partition(".")[0]
+        if package == _PACKAGE:
+            is_mapping = module.startswith(f"{_PACKAGE}.specs.maps.") and not isinstance(error, UpheldError)
+            rank = int(is_mapping)
+        elif package in sys.stdlib_module_names or code.co_filename.startswith("<"):
+            rank = 0
+        else:
+            rank = 2 if "site-packages" in code.co_filename else 3
+        if rank >= best_rank:
+            best, best_rank = f"{_short_path(code.co_filename)}, line {line}, in {code.co_name}: ", rank
+    return best
+
+
+def _short_path(name: str) -> Path:
+    path = Path(name)
+    return path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path

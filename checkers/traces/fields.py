@@ -1,0 +1,52 @@
+"""Comparison of a logged JSON value with the value that a protocol's state has."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from collections.abc import Set as AbstractSet
+from enum import Enum
+from typing import Any
+
+from ...specs.protocols.values import fields_of
+
+
+def agrees(logged: Any, expected: Any) -> bool:
+    """Return whether `logged` is `expected`, or is how JSON writes it.
+
+    A tuple is a list, a set is a list in any order, a record is an object, keys are strings, and a member of an
+    enumeration is its value or its name.
+    """
+    if logged == expected:
+        return True
+    if isinstance(expected, Enum):
+        return logged == expected.name or agrees(logged, expected.value)
+    if isinstance(logged, Mapping):
+        fields = expected if isinstance(expected, Mapping) else fields_of(expected)
+        return fields is not None and _same_fields(logged, fields)
+    if not isinstance(logged, list | tuple) or not isinstance(expected, list | tuple | AbstractSet):
+        return False
+    if len(logged) != len(expected):
+        return False
+    return _same_elements(logged, expected) if isinstance(expected, AbstractSet) else all(map(agrees, logged, expected))
+
+
+def _same_fields(logged: Mapping[Any, Any], expected: Mapping[Any, Any]) -> bool:
+    by_name = {str(name): value for name, value in logged.items()}
+    return len(logged) == len(expected) and all(
+        str(name) in by_name and agrees(by_name[str(name)], value) for name, value in expected.items()
+    )
+
+
+def _same_elements(logged: list[Any] | tuple[Any, ...], expected: AbstractSet[Any]) -> bool:
+    unmatched, compound = set(expected), []
+    for each in logged:
+        if isinstance(each, str | int | float) and each in unmatched:
+            unmatched.remove(each)
+        else:
+            compound.append(each)
+    for each in compound:
+        matches = [element for element in unmatched if agrees(each, element)]
+        if not matches:
+            return False
+        unmatched.remove(matches[0])
+    return True

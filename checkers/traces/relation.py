@@ -1,0 +1,164 @@
+"""The transition relation that a trace mapping and its protocol define together, with checks of what they return."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
+from typing import Any, TypeAlias
+
+from msgspec import Struct, structs
+
+from ...histories.errors import UsageError, no_such
+from ...specs.protocols.rules import Action, SpecStep, rules_of
+from .errors import definition_of
+from .fields import agrees
+from .growing_set import growing_set_of
+from .lines import Event
+from .mapping import TraceMapping, get_expected_fields, get_unlogged_steps, missing_members
+
+Steps: TypeAlias = tuple[SpecStep, ...]
+
+
+class Relation:
+    """The steps that a mapping allows for an event.
+
+    Attributes:
+        rules: The compiled protocol.
+        initial_states: Its initial states.
+        unlogged_steps: The mapping's method of that name, or None.
+    """
+
+    def __init__(self, mapping: TraceMapping) -> None:
+        if missing := missing_members(mapping):
+            raise UsageError(f"the trace mapping {type(mapping).__name__} has no {missing[0]!r}")
+        self.mapping, self.rules = mapping, rules_of(mapping.protocol)
+        self.initial_states = tuple(map(_with_growing_set, self.rules.initial_states))
+        self.unlogged_steps = get_unlogged_steps(mapping)
+        self.actions = {action.name: action for action in self.rules.actions}
+        self._expected_fields = get_expected_fields(mapping)
+        self._rules = {action.name: (action.rule, _message_parameters(action)) for action in self.rules.actions}
+
+    def interpretations(self, event: Event, state: Any) -> list[Steps]:
+        """Return the sequences of steps that `event` can stand for in `state`."""
+        found = self.mapping.steps(event, state)
+        if found is None or isinstance(found, SpecStep):
+            return [(each,) for each in self._steps_in(found, self.mapping.steps)]
+        return [(each,) if type(each) is SpecStep else self._steps_in(each, self.mapping.steps) for each in found]
+
+    def matches(self, event: Event, state: Any) -> list[tuple[Any, Steps, Mapping[str, Any]]]:
+        """Return each state that `event` can lead to, with the steps and the expected fields."""
+        matches = []
+        for steps in self.interpretations(event, state):
+            after = self.apply(state, steps)
+            if after is not None:
+                expected = self.expected_fields(event, after)
+                for name, value in expected.items():
+                    if name in event and event[name] != value and not agrees(event[name], value):
+                        break
+                else:
+                    matches.append((after, steps, expected))
+        return matches
+
+    def expected_fields(self, event: Event, state: Any) -> Mapping[str, Any]:
+        expected = self._expected_fields(event, state)
+        if type(expected) is not dict and not hasattr(expected, "items"):
+            raise UsageError(
+                f"{definition_of(self._expected_fields)}expected_fields returned {expected!r}; "
+                "it must return a dict, which is empty if there is nothing to compare"
+            )
+        return expected
+
+    def after_unlogged(self, event: Event, state: Any) -> Iterator[tuple[Any, SpecStep]]:
+        """Yield each state that one unlogged step before `event` can lead to, with that step."""
+        if self.unlogged_steps is not None:
+            for each in self._steps_in(self.unlogged_steps(event, state), self.unlogged_steps):
+                after = self.apply(state, (each,))
+                if after is not None:
+                    yield after, each
+
+    def apply(self, state: Any, steps: Iterable[SpecStep]) -> Any:
+        """Return the state after `steps`, or None if one of them is not enabled."""
+        for each in steps:
+            try:
+                rule, messages = self._rules[each.action]
+                after = rule(state, *each.chosen)
+            except (KeyError, TypeError):
+                self._check_signature(each)
+                raise
+            if after is None or (messages and self.unsent_message(state, each) is not None):
+                return None
+            if (after is False or after is True) and not isinstance(state, int):
+                raise UsageError(f"{definition_of(rule)}{each} returned {after}; an action returns a state or None")
+            state = after
+        return state
+
+    def unsent_message(self, state: Any, step: SpecStep) -> Any:
+        """Return an argument that the action takes from `state.messages` but that is not there, or None."""
+        for index in self._rules[step.action][1]:
+            if step.chosen[index] not in state.messages:
+                return step.chosen[index]
+        return None
+
+    def violated_invariant(self, state: Any) -> str:
+        """Return the name of the first invariant that `state` violates, or ""."""
+        for name, holds in self.rules.invariants.items():
+            result = holds(state)
+            if result is not True:
+                if _is_no_truth_value(result):
+                    kind = "None" if result is None else f"a {type(result).__name__}"
+                    raise UsageError(
+                        f"{definition_of(holds)}the invariant {name} returned {kind}; "
+                        "return True or False, for example with all(...)"
+                    )
+                if not result:
+                    return name
+        return ""
+
+    def _steps_in(self, value: Any, method: Any) -> Steps:
+        """Return a step or a collection of steps, which `method` gave, as a tuple."""
+        if isinstance(value, SpecStep):
+            return (value,)
+        is_collection = type(value) is list or (isinstance(value, Iterable) and not isinstance(value, str))
+        steps = tuple(value) if is_collection else (value,)
+        for each in steps:
+            if not isinstance(each, SpecStep):
+                raise UsageError(
+                    f"{definition_of(method)}{getattr(method, '__name__', 'the mapping')} gave {each!r} in place of a "
+                    "step; yield step(ACTION, ARGUMENT, ...)"
+                    + (", or [] for a line that is no step" if method == self.mapping.steps else "")
+                )
+        return steps
+
+    def _check_signature(self, step: SpecStep) -> None:
+        protocol, where = type(self.mapping.protocol).__name__, definition_of(self.mapping.steps)
+        if not isinstance(step.action, str) or step.action not in self.actions:
+            raise UsageError(f"{where}{no_such('action', str(step.action), self.actions, of=protocol)}")
+        count = len(self.actions[step.action].domains)
+        if count != len(step.chosen):
+            raise UsageError(
+                f"{where}the mapping gave {step}, but {protocol}.{step.action} takes {count} "
+                f"argument{'s' * (count != 1)} after the state"
+            )
+
+
+def _is_no_truth_value(result: Any) -> bool:
+    """Return whether an invariant lacks a `return`, a call or an `all(...)`."""
+    if isinstance(result, list | tuple | set | frozenset):
+        return bool(result) and all(isinstance(each, bool) for each in result)
+    return result is None or isinstance(result, Iterator) or callable(result)
+
+
+def _message_parameters(action: Action) -> tuple[int, ...]:
+    """Return the indices of the parameters whose domain is a class of messages."""
+    return tuple(
+        index
+        for index, domain in enumerate(action.domains)
+        if isinstance(domain, partial) and any(isinstance(each, type) for each in domain.args)
+    )
+
+
+def _with_growing_set(state: Any) -> Any:
+    messages = getattr(state, "messages", None)
+    if isinstance(state, Struct) and isinstance(messages, frozenset):  # the set of messages will grow large
+        return structs.replace(state, messages=growing_set_of(messages))
+    return state
