@@ -177,6 +177,8 @@ def _outside_domains(relation: Relation, state: Any, steps: Sequence[Steps]) -> 
 
 def _is_similar(one: str, other: str) -> bool:
     one, other = ("".join(filter(str.isalnum, name.lower())) for name in (one, other))
+    if [*filter(str.isdigit, one)] != [*filter(str.isdigit, other)]:
+        return False
     return sorted(one) == sorted(other) or SequenceMatcher(None, one, other).ratio() >= SIMILARITY_MIN
 
 

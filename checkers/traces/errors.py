@@ -16,15 +16,14 @@ from .lines import Event, Place, format_event
 PASSED_ON: Final = (TimeUp, MemoryError, NondeterministicRun)
 """The exceptions that are not the mapping's fault, wherever they are raised."""
 
+FAILED_STEP: Final = "upheld_step"
+"""The attribute of an exception that holds the step whose action raised it, as text."""
+
 _PACKAGE: Final = __name__.partition(".")[0]
 
 
 class MappingError(UsageError):
     """A trace mapping or its protocol failed. The message includes the place in the user's code."""
-
-    def __init__(self, message: str) -> None:
-        super().__init__(message)
-        self.is_located = True  # tells the harness not to add that place again
 
     def at(self, place: Place | str | None) -> MappingError:
         """Start the message with a place in the log, if there is one, and return this error."""
@@ -33,14 +32,19 @@ class MappingError(UsageError):
         return self
 
 
-def mapping_error(error: Exception, event: Event | None = None) -> Exception:
-    """Return the error to raise because the user's code raised `error`, possibly while it handled `event`."""
+def mapping_error(error: Exception, event: Event | None = None, function: object = None) -> Exception:
+    """Return the error to raise because the user's code raised `error`, possibly while it handled `event`.
+
+    The definition of `function` is named if the error passed through no line of the user's.
+    """
     if isinstance(error, (*PASSED_ON, MappingError)) or (isinstance(error, MalformedHistory) and error.path):
         return error
     problem = str(error) if isinstance(error, UpheldError) else f"{type(error).__name__}: {error}"
     hint = "; build states from tuples and frozensets" if "unhashable" in problem else ""
+    fallback = "" if isinstance(error, UpheldError) else definition_of(function)
+    during = f", in the step {vars(error)[FAILED_STEP]}" if FAILED_STEP in vars(error) else ""
     quoted = "" if event is None else f"; the event is {format_event(event)}"
-    converted = MappingError(f"{_code_location(error)}{problem}{hint}{quoted}")
+    converted = MappingError(f"{_code_location(error) or fallback}{problem}{during}{hint}{quoted}")
     converted.__cause__ = error
     return converted
 

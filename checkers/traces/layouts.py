@@ -9,12 +9,16 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterator
-from typing import Final
+from contextlib import suppress
+from typing import Final, TypeAlias
 
 from ...histories.errors import MalformedHistory
 from ...histories.formats.line_based.fields import decode_lines
 from ...histories.io.sources import Source
 from .lines import Event, Line
+
+Decode: TypeAlias = Callable[[bytes], Event | None]
+"""Returns the event for the text of an object, or None to omit it."""
 
 _BETWEEN: Final = re.compile(r"(?:[\s,\0\x1a\x1e\ufeff]|(?:#|//)[^\n]*)*")
 """What may separate objects: white space, commas, comments, padding and the marks of concatenated files."""
@@ -25,7 +29,7 @@ _SHIVIZ_PATTERN: Final = re.compile(r"\(\?<(?:timestamp|host)>.*\(\?<clock>.*\(\
 _JSON: Final = json.JSONDecoder()
 
 
-def objects_in(source: Source, decode: Callable[[bytes], Event]) -> Iterator[Line]:
+def objects_in(source: Source, decode: Decode) -> Iterator[Line]:
     """Yield the line number, the decoded event and the text of each object.
 
     Raises:
@@ -39,23 +43,25 @@ def objects_in(source: Source, decode: Callable[[bytes], Event]) -> Iterator[Lin
         except MalformedHistory:
             yield from _remaining_objects(source, line, decode)
             return
-        yield source.number, event, line
+        if event is not None:
+            yield source.number, event, line
 
 
-def _remaining_objects(source: Source, line: bytes, decode: Callable[[bytes], Event]) -> Iterator[Line]:
+def _remaining_objects(source: Source, line: bytes, decode: Decode) -> Iterator[Line]:
     first = number = source.number
     try:
         text = re.sub(r"\r\n?", "\n", decode_lines([line, *source], first))
         opening = text.partition("\n")[0]
         is_govector = _GOVECTOR.fullmatch(opening) or _SHIVIZ_PATTERN.fullmatch(opening)
         for number, record in (_govector_records if is_govector else _json_records)(text, first):
-            yield number, decode(record), record
+            if (event := decode(record)) is not None:
+                yield number, event, record
     except MalformedHistory as problem:
         raise problem.located(path=source.path, line=number) from problem
 
 
 def _json_records(text: str, number: int) -> Iterator[tuple[int, bytes]]:
-    """Yield the text of each value. That of an invalid one is its line, so that decoding it reports the problem."""
+    """Yield the line number and the text of each object."""
     at, array_line = 0, None
     while True:
         between = _BETWEEN.match(text, at)
@@ -68,14 +74,19 @@ def _json_records(text: str, number: int) -> Iterator[tuple[int, bytes]]:
         elif array_line is not None and text[at] == "]":
             array_line, at = None, at + 1
         else:
-            try:
-                end = _JSON.raw_decode(text, at)[1]
-            except (ValueError, RecursionError):
-                end = len(text[at:].partition("\n")[0]) + at
+            end = _end_of_object(text, at)
             yield number, text[at:end].encode()
             number, at = number + text.count("\n", at, end), end
     if array_line is not None:
         raise MalformedHistory("the array is not closed", line=array_line, hint="The writer was probably interrupted")
+
+
+def _end_of_object(text: str, at: int) -> int:
+    """Return the end of the object at `at`, or else of the line, so that decoding that text reports the problem."""
+    if text[at] == "{":
+        with suppress(ValueError, RecursionError):
+            return _JSON.raw_decode(text, at)[1]
+    return at + len(text[at:].partition("\n")[0])
 
 
 def _govector_records(text: str, first: int) -> Iterator[tuple[int, bytes]]:

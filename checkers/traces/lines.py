@@ -24,17 +24,19 @@ class Place(NamedTuple):
         path: The name of the log.
         lines: The numbers of the lines from which the event was made, in ascending order.
         is_exact: False if it is only known that the event stems from no later line.
+        unit: What the numbers count: `line`, or `record` for events that are not in a file.
     """
 
     path: str
     lines: tuple[int, ...]
     is_exact: bool = True
+    unit: str = "line"
 
     def __str__(self) -> str:
         *others, last = self.lines
         if others:
-            return f"{self.path}, lines {', '.join(map(str, others))} and {last}"
-        return f"{self.path}, {'' if self.is_exact else 'at or before '}line {last}"
+            return f"{self.path}, {self.unit}s {', '.join(map(str, others))} and {last}"
+        return f"{self.path}, {'' if self.is_exact else 'at or before '}{self.unit} {last}"
 
     def to_json(self) -> dict[str, Any]:
         return {"file": self.path, "line": self.lines[-1], "lines": list(self.lines), "is_exact": self.is_exact}
@@ -47,13 +49,14 @@ class Lines(Iterable[Event]):
         path: The name of the log.
         source: The lines that have not been read yet.
         restore: Makes an event from its record. A mapping may have changed the first copy in place.
+        unit: See `Place`.
         numbers: The line number of each event so far.
         records: The record of each event so far, or None if they are not needed.
         last: The last event so far.
     """
 
-    def __init__(self, path: str, source: Iterable[Line], restore: Callable[[Any], Event] = dict) -> None:
-        self.path, self.source, self.restore = path, iter(source), restore
+    def __init__(self, path: str, source: Iterable[Line], restore: Callable[[Any], Any], unit: str = "line") -> None:
+        self.path, self.source, self.restore, self.unit = path, iter(source), restore, unit
         self.numbers = array("q")
         self.records: list[Any] | None = []
         self.last: Event | None = None
@@ -72,14 +75,14 @@ class Lines(Iterable[Event]):
 
     def place(self, *indices: int, is_exact: bool = True) -> Place:
         """Return the place of the events with these indices."""
-        return Place(self.path, tuple(sorted({self.numbers[index] for index in indices})), is_exact)
+        return Place(self.path, tuple(sorted({self.numbers[index] for index in indices})), is_exact, self.unit)
 
 
 def as_lines(events: Iterable[Event], path: str = "trace") -> Lines:
-    """Return events as lines. Those that do not come from a file are numbered as if they were saved one per line."""
+    """Return events as lines. Those that do not come from a file are numbered from 1."""
     if isinstance(events, Lines):
         return events
-    return Lines(path, ((number, event, event) for number, event in enumerate(events, 1)))
+    return Lines(path, ((number, event, event) for number, event in enumerate(events, 1)), dict, "record")
 
 
 def format_event(event: Event) -> str:

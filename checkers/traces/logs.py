@@ -20,7 +20,7 @@ def events_in(path: str, limits: Limits = DEFAULT_LIMITS) -> Lines:
         MalformedHistory: A line is not a JSON object.
     """
 
-    def decode(record: bytes) -> Event:
+    def decode(record: bytes) -> Event | None:
         return _with_named_facts(decode_object(record))
 
     def read() -> Iterator[Line]:

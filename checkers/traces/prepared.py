@@ -9,7 +9,7 @@ from typing import NamedTuple
 from ...histories.errors import MalformedHistory, UsageError
 from .errors import PASSED_ON, definition_of, located_error
 from .lines import Event, Lines, Place
-from .provenance import Read, find_failure, find_origin
+from .provenance import Read, count_consumed, find_failure, find_origin
 
 
 class PreparedLog(Iterator[Event]):
@@ -40,7 +40,7 @@ class PreparedLog(Iterator[Event]):
             raise located_error(problem, lines.path)
         self._events = self._counted(prepared, lines)
 
-    def __iter__(self) -> Iterator[Event]:
+    def __iter__(self) -> Iterator[Event]:  # noqa: PYI034  # a loop is faster without `__next__`
         return self._events
 
     def __next__(self) -> Event:
@@ -73,6 +73,8 @@ class PreparedLog(Iterator[Event]):
         consumed = self._consumed[index]
         if consumed < 0 or event is None:
             return self.lines.place(abs(consumed) - 1, is_exact=consumed < 0)
+        if self._takes_list and (needed := count_consumed(self._read, self.lines, index, event)):
+            return find_origin(self._read, self.lines, needed, index, event)
         return find_origin(self._read_again, self.lines, consumed, index, event)
 
     def _read_again(self, events: Iterable[Event]) -> Iterable[Event]:

@@ -44,5 +44,6 @@ class Progress:
     def _report(self) -> None:
         if self._on_progress and self._entry:
             _, log, position = self._entry
-            parts = (f"{self.events:,} events", str(log.place(position) or ""), self.activity)
-            self._on_progress(", ".join(filter(None, parts)))
+            place = log.place(position)
+            where = f" ({place})" if place and place.is_exact else ""
+            self._on_progress(f"event {self.events + 1:,}{where}{self.activity and ', '}{self.activity}")

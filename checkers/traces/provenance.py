@@ -14,8 +14,8 @@ Cost: a few calls of `read`, and O(log n) calls if it collects all n lines and b
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterable
-from itertools import islice
+from collections.abc import Callable, Iterable, Iterator
+from itertools import chain, islice
 from typing import Any, Final, TypeAlias
 
 from .errors import PASSED_ON
@@ -54,7 +54,21 @@ def find_origin(read: Read, lines: Lines, consumed: int, index: int, event: Even
     end = _shortest(lambda end: count(0, end) >= occurrences, 1, consumed)
     starts = range(end - 1, max(end - 1 - MERGED_LINES_MAX, -1), -1)
     first = next((start for start in starts if count(start, end) > count(start, end - 1)), end - 1)
-    return lines.place(first if first or end <= 2 else end - 1, end - 1)  # the first line is often only a header
+    without_first = chain(lines.read_again(0, first), lines.read_again(first + 1, end))
+    is_merged = first < end - 1 and (first or end == 2) and _outputs(read, without_first).count(event) < occurrences
+    return lines.place(first if is_merged else end - 1, end - 1)  # line 1 is more often a header than a part
+
+
+def count_consumed(read: Read, lines: Lines, index: int, event: Event) -> int | None:
+    """Return the number of lines that `read` takes from an iterator to yield `event` at `index`, or None if it does not."""
+    consumed = 0
+
+    def counted() -> Iterator[Event]:
+        nonlocal consumed
+        for consumed, each in enumerate(lines.read_again(0, len(lines.numbers)), 1):  # noqa: B007  # it is the result
+            yield each
+
+    return consumed if _outputs(read, counted(), index + 1)[index:] == [event] else None
 
 
 def find_failure(read: Read, lines: Lines, error: Exception) -> int | None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Awaitable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any, TypeAlias
 
@@ -10,7 +10,7 @@ from msgspec import Struct, structs
 
 from ...histories.errors import UsageError, no_such
 from ...specs.protocols.rules import Action, SpecStep, rules_of
-from .errors import definition_of
+from .errors import FAILED_STEP, definition_of
 from .fields import agrees
 from .growing_set import growing_set_of
 from .lines import Event
@@ -82,8 +82,9 @@ class Relation:
             try:
                 rule, messages = self._rules[each.action]
                 after = rule(state, *each.chosen)
-            except (KeyError, TypeError):
+            except Exception as error:
                 self._check_signature(each)
+                vars(error)[FAILED_STEP] = f"{each.action}({', '.join(map(repr, each.chosen))})"
                 raise
             if after is None or (messages and self.unsent_message(state, each) is not None):
                 return None
@@ -144,8 +145,9 @@ class Relation:
 def _is_no_truth_value(result: Any) -> bool:
     """Return whether an invariant lacks a `return`, a call or an `all(...)`."""
     if isinstance(result, list | tuple | set | frozenset):
-        return bool(result) and all(isinstance(each, bool) for each in result)
-    return result is None or isinstance(result, Iterator) or callable(result)
+        has_message = isinstance(result, tuple) and [type(each) for each in result] == [bool, str]
+        return has_message or (bool(result) and all(isinstance(each, bool) for each in result))
+    return result is None or isinstance(result, Iterator | Awaitable) or callable(result)
 
 
 def _message_parameters(action: Action) -> tuple[int, ...]:

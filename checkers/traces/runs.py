@@ -80,9 +80,9 @@ def runs_in(mapping: TraceMapping, logs: Mapping[str, Iterable[Event]]) -> dict[
             try:
                 groups[run_of(line[1])].append(line)
             except Exception as error:  # noqa: BLE001  # the user's code may raise anything
-                raise located_error(error, Place(lines.path, line[:1]), line[1])  # noqa: B904  # the cause is set
+                raise located_error(error, Place(lines.path, line[:1], unit=lines.unit), line[1])  # noqa: B904  # the cause is set
         for run, group in groups.items():
-            runs[run][path] = Lines(lines.path, group, lines.restore)
+            runs[run][path] = Lines(lines.path, group, lines.restore, lines.unit)
     return runs
 
 
@@ -90,7 +90,7 @@ def _check_runs(mapping: TraceMapping, logs: Mapping[str, Iterable[Event]], sett
     """Return the first refutation, else the first undecided verdict, else a summary. Vacuous runs count only if all are."""
     runs, tally = runs_in(mapping, logs), Tally()
     outside = [number for lines in runs.pop(None, {}).values() for number, _, _ in lines.source]
-    verdicts = []
+    verdicts: list[Verdict] = []
     for run, parts in runs.items():
         result = validate_run(mapping, parts.values(), settings)
         verdict = _with_run_name(run, run_verdict(result))

@@ -110,7 +110,7 @@ class Validator:
                 return self._stop_at_limit(event, limit)
             return self._advance(event, matches)
         except Exception as error:  # noqa: BLE001  # the user's code may raise anything
-            raise mapping_error(error, event)  # noqa: B904  # the cause is set
+            raise mapping_error(error, event, self.mapping.steps)  # noqa: B904  # the cause is set
 
     def record(self, event: Event, expected: Mapping[str, Any]) -> None:
         """Count an accepted event and its fields."""

@@ -68,7 +68,7 @@ def trace(
     with output.progress(f"validating {subject}") as line:
 
         def on_progress(text: str) -> None:
-            line.text = f"validating: {text}"
+            line.text = f"validating {text}"
 
         result = check(
             mapping,

@@ -59,21 +59,16 @@ class Walks:
         return [step("go", "s")]
 
 
-def behaves(walk: Walk, log: list[dict[str, Any]], state: int = 0, silent: int = SIZE) -> bool:
-    """By definition: some run shows all of it. Silent steps are taken only where nothing else can be, as few as possible."""
-    layer = {state}
+def behaves(walk: Walk, log: list[dict[str, Any]]) -> bool:
+    """By definition: some run shows all of it, with any number of silent steps before each event."""
+    states = {0}
     for event in log:
-        known = set(layer)
-        for _ in range(silent + 1):
-            letters = "ab" if event["did"] == "?" else event["did"]
-            found = {walk.edges[each][letter] for each in layer for letter in letters if letter in walk.edges[each]}
-            found = {each for each in found if event.get("at", each) == each}
-            if found:
-                break
-            layer = {walk.edges[each]["s"] for each in layer if "s" in walk.edges[each]} - known
-            known |= layer
-        layer = found - walk.wrong
-    return bool(layer)
+        for _ in range(SIZE):
+            states |= {walk.edges[each]["s"] for each in states if "s" in walk.edges[each]}
+        letters = "ab" if event["did"] == "?" else event["did"]
+        found = {walk.edges[each][letter] for each in states for letter in letters if letter in walk.edges[each]}
+        states = {each for each in found if event.get("at", each) == each} - walk.wrong
+    return bool(states)
 
 
 @given(edges, st.sets(numbers.filter(bool), max_size=2), st.lists(events, min_size=1, max_size=6))
