@@ -10,9 +10,10 @@ import json
 import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from typing import Final, TypeAlias
+from typing import Any, Final, TypeAlias
 
 from ...histories.errors import MalformedHistory
+from ...histories.formats.json.jsonl import decode_object
 from ...histories.formats.line_based.fields import decode_lines
 from ...histories.io.sources import Source
 from .lines import Event, Line
@@ -27,6 +28,22 @@ _ARRAY: Final = re.compile(r"\[(?=\s*[{\]])")
 _GOVECTOR: Final = re.compile(r'(?:(?P<time>\d+) )?(?P<host>\S+) (?P<clock>\{.*"(?P=host)" ?: ?\d+.*\})\s*')
 _SHIVIZ_PATTERN: Final = re.compile(r"\(\?<(?:timestamp|host)>.*\(\?<clock>.*\(\?<event>.*")
 _JSON: Final = json.JSONDecoder()
+
+
+def parse_object(record: bytes) -> dict[str, Any]:
+    """Parse a JSON object, in which NaN and Infinity are allowed, because Python's `json` writes them.
+
+    Raises:
+        MalformedHistory: It is not one.
+    """
+    try:
+        return decode_object(record)
+    except MalformedHistory:
+        if b"NaN" in record or b"Infinity" in record:
+            with suppress(ValueError, RecursionError):
+                if isinstance(fields := json.loads(record), dict):
+                    return fields
+        raise
 
 
 def objects_in(source: Source, decode: Decode) -> Iterator[Line]:

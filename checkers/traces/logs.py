@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from ...histories.formats.json.jsonl import decode_object
 from ...histories.io.sources import DEFAULT_LIMITS, STANDARD_INPUT, Limits, open_source
 from ...histories.trace import FACTS, Trace
-from .layouts import objects_in
+from .layouts import objects_in, parse_object
 from .lines import Event, Line, Lines
 
 
@@ -21,7 +20,7 @@ def events_in(path: str, limits: Limits = DEFAULT_LIMITS) -> Lines:
     """
 
     def decode(record: bytes) -> Event | None:
-        return _with_named_facts(decode_object(record))
+        return _with_named_facts(parse_object(record))
 
     def read() -> Iterator[Line]:
         with open_source(path, limits) as source:

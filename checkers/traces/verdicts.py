@@ -20,6 +20,11 @@ from .prepared import Entry, PreparedLog, as_prepared
 from .validate import try_entry
 from .validator import StopReason, Validator, count_actions, run_of_trail, unlink
 
+__all__ = [
+    "CHECKER", "format_event", "interleaving_verdict", "run_verdict", "tally_of", "trace_verdict", "with_mutations",
+    "with_tally",
+]  # fmt: skip
+
 CHECKER: Final = "behaviour"
 
 REJECTED: Final = "no-behaviour"

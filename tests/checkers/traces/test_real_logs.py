@@ -422,6 +422,7 @@ def test_a_misspelled_clock_field_is_an_error() -> None:
         pytest.param(b'\xef\xbb\xbf{"total": 1}\r\n\r\n{"total": 3}', 3, id="Windows"),
         pytest.param('{"total": 1}\n{"total": 3}\n'.encode("utf-16"), 2, id="UTF-16"),
         pytest.param(gzip.compress(b'{"total": 1}\n{"total": 3}\n', mtime=0), 2, id="gzip"),
+        pytest.param(b'{"total": 1, "rate": NaN}\n{"total": 3}', 2, id="NaN"),
         pytest.param(b'{"total": 1}\r{"total": 3}\r', 2, id="carriage returns"),
         pytest.param(b'{\n "total": 1\n}\n{\n "total": 3\n}\n', 4, id="indented"),
         pytest.param(b'[\n{"total": 1},\n{"total": 3}\n]\n', 3, id="array"),
