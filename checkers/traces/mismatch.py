@@ -56,7 +56,9 @@ def _mismatches(relation: Relation, event: Event, state: Any) -> Iterator[Mismat
 def _obstacle(relation: Relation, state: Any, step: SpecStep) -> str:
     rule = relation.actions[step.action].rule
     if rule(state, *step.chosen) is None:
-        return find_guard(rule, state, *step.chosen)
+        has_list = any(isinstance(each, list) for each in step.chosen)
+        hint = "  (an argument is a list, which equals no tuple or set; convert it in steps)" if has_list else ""
+        return find_guard(rule, state, *step.chosen) + hint
     return f"{format_value(relation.unsent_message(state, step))} is not in the state's messages"
 
 
