@@ -37,7 +37,6 @@ EXAMPLES: Final[Mapping[str, Mapping[str, str]]] = {
         "upheld spec explore paxos --mutant ignores-votes": "get a counterexample",
         "upheld spec show my_protocol.py": "your own protocol",
         "upheld spec trace node.jsonl --map my_map.py": "validate a trace",
-        "upheld spec trace node.jsonl --map my_map.py --timeout 90s": "with a time limit",
     },
     "show": {
         "upheld show latest": "the latest failure",
