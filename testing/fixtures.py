@@ -26,6 +26,7 @@ from ..checkers.invariants import Invariant
 from ..checkers.verdict import Checker, Upheld, Verdict, describe
 from ..harness.campaigns.store import Store
 from ..harness.plan import Expectation, Plan, read_plan
+from ..harness.simulator.node_errors import first_programming_error
 from ..harness.simulator.run import Run, run_plan
 from ..harness.swarm import generate_plan
 from ..harness.threads import stress
@@ -177,6 +178,8 @@ def _load_history(history: History | Run | Recorder | Path | str) -> tuple[Histo
         case History():
             return history, None
         case Run():
+            if not history.plan.mutants and (error := first_programming_error(history.errors)):
+                raise UsageError(error.explain(f"in the run with seed {history.plan.seed}"))
             return history.evidence.history, None
         case Recorder():
             return read_history(history.path), history.path

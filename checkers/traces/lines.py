@@ -85,10 +85,14 @@ def as_lines(events: Iterable[Event], path: str = "trace") -> Lines:
     return Lines(path, ((number, event, event) for number, event in enumerate(events, 1)), dict, "record")
 
 
+def _as_json(value: Any) -> Any:
+    return dict(value) if isinstance(value, Mapping) else str(value)
+
+
 def format_event(event: Event) -> str:
     """Format an event as JSON, truncated to `QUOTED_MAX` characters."""
     try:
-        text = json.dumps(event, ensure_ascii=False, default=str)
+        text = json.dumps(event, ensure_ascii=False, default=_as_json)
     except (TypeError, ValueError):  # a mapping's `read` may use any keys
         text = repr(event)
     return text if len(text) <= QUOTED_MAX else text[:QUOTED_MAX] + "…"

@@ -8,11 +8,12 @@ not depend on whether it was recorded in full.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from itertools import chain
 from typing import Any, Final
 
 from ...histories.formats.trace import decode_note
 from ...histories.trace import FACTS, NO_FIELDS, Note, Trace
-from .mapping import Event
+from .lines import Event, Lines
 
 HEADER: Final = "header"
 """The kind of the first event."""
@@ -30,6 +31,12 @@ def notes(trace: Trace) -> Iterator[Event]:
     for note in trace:
         if not note.is_transport:
             yield note_event(note)
+
+
+def note_lines(trace: Trace) -> Lines:
+    """Return `notes(trace)`, numbered like the lines of the saved trace."""
+    numbers = chain([1], (number for number, note in enumerate(trace, 2) if not note.is_transport))
+    return Lines("trace", ((number, event, event) for number, event in zip(numbers, notes(trace), strict=True)))
 
 
 def header_event(nodes: Iterable[str]) -> Event:

@@ -10,13 +10,13 @@ from typing import Final
 from ...histories.errors import UsageError, occasion_of, set_occasion
 from ...histories.evidence import Evidence
 from ...histories.trace import Note, Trace
-from ...histories.values import thaw
 from ..verdict import AllOf, Refuted, RunChecker, Verdict
-from .mapping import Event, TraceMapping, get_run_of, open_log
-from .note_events import HEADER, note_event, notes
+from .lines import Event, format_event
+from .mapping import TraceMapping, get_run_of, open_log
+from .note_events import HEADER, note_event, note_lines
 from .runs import check_each_run
 from .validate import Validator, validate
-from .verdicts import CHECKER, format_event, trace_verdict
+from .verdicts import CHECKER, trace_verdict
 
 __all__ = ["Refines"]
 
@@ -46,7 +46,8 @@ class Refines:
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Validate the trace. If the mapping has `run_of`, validate each of its runs separately."""
-        with reading(notes(evidence.trace)) as events:
+        events = note_lines(evidence.trace)
+        with reading():
             if get_run_of(self.mapping) is not None:
                 return check_each_run(self.mapping, {"trace": events})
             validator = validate(*open_log(self.mapping, events))
@@ -58,7 +59,7 @@ class Refines:
 
 
 @contextmanager
-def reading(events: Iterable[Event]) -> Iterator[Iterator[Event]]:
+def reading(events: Iterable[Event] = ()) -> Iterator[Iterator[Event]]:
     """Provide events to a trace mapping, and record in any exception the event that the mapping is reading."""
     current: Event | None = None
 
@@ -72,7 +73,7 @@ def reading(events: Iterable[Event]) -> Iterator[Iterator[Event]]:
         yield tracked()
     except BaseException as error:
         if not occasion_of(error):
-            set_occasion(error, f"at the event {format_event(thaw(current))}" if current else "during trace validation")
+            set_occasion(error, f"at the event {format_event(current)}" if current else "during trace validation")
         raise
 
 
@@ -81,7 +82,7 @@ def require_header_step(validator: Validator) -> None:
     stop = validator.stop_reason
     if stop is None or validator.events or stop.event.get("kind") != HEADER:
         return
-    if not any(True for state in validator.states for _ in validator.mapping.steps(stop.event, state)):
+    if not any(validator.relation.interpretations(stop.event, state) for state in validator.states):
         raise UsageError(HEADER_ADVICE)
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any, TypeAlias
 
@@ -10,6 +10,7 @@ from msgspec import Struct, structs
 
 from ...histories.errors import UsageError, no_such
 from ...specs.protocols.rules import Action, SpecStep, rules_of
+from ..exploration.returns import truth_problem
 from .errors import FAILED_STEP, definition_of
 from .fields import agrees
 from .growing_set import growing_set_of
@@ -105,12 +106,8 @@ class Relation:
         for name, holds in self.rules.invariants.items():
             result = holds(state)
             if result is not True:
-                if _is_no_truth_value(result):
-                    kind = "None" if result is None else f"a {type(result).__name__}"
-                    raise UsageError(
-                        f"{definition_of(holds)}the invariant {name} returned {kind}; "
-                        "return True or False, for example with all(...)"
-                    )
+                if problem := truth_problem(result, state, holds, is_invariant=True):
+                    raise UsageError(f"{definition_of(holds)}the invariant {name} {problem}")
                 if not result:
                     return name
         return ""
@@ -140,14 +137,6 @@ class Relation:
                 f"{where}the mapping gave {step}, but {protocol}.{step.action} takes {count} "
                 f"argument{'s' * (count != 1)} after the state"
             )
-
-
-def _is_no_truth_value(result: Any) -> bool:
-    """Return whether an invariant lacks a `return`, a call or an `all(...)`."""
-    if isinstance(result, list | tuple | set | frozenset):
-        has_message = isinstance(result, tuple) and [type(each) for each in result] == [bool, str]
-        return has_message or (bool(result) and all(isinstance(each, bool) for each in result))
-    return result is None or isinstance(result, Iterator | Awaitable) or callable(result)
 
 
 def _message_parameters(action: Action) -> tuple[int, ...]:

@@ -13,7 +13,7 @@ from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, most_severe
 from ...harness.campaigns.handler_errors import expects_errors
 from ...harness.campaigns.store import Store
 from ...harness.exhaustive.lockstep import LockStep
-from ...harness.exhaustive.replay import evidence_of
+from ...harness.exhaustive.replay import evidence_of, run_schedule
 from ...harness.exhaustive.schedule import Move
 from ...harness.exhaustive.search import ScheduleSearch, SearchOptions, search
 from ...harness.plan import plain
@@ -105,12 +105,11 @@ def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> Exh
     """
     plan, defaults = problem.plan, problem.system.variant(problem.plan.variant).settings
     options = replace(options, stops_at_errors=not expects_errors(plan, problem.origin))
-    explored = search(
-        plan, problem.system, problem.bounds, {each.id: trials_of(each).checker for each in problem.claims}, options
-    )
-    schedule = (
-        tuple(transition.move for transition in explored.path(explored.states - 1)) if explored.is_refuted else ()
-    )
+    checkers = {each.id: trials_of(each).checker for each in problem.claims}
+    explored = search(plan, problem.system, problem.bounds, checkers, options)
+    if _needs_thorough_search(problem, _failing_schedule(explored)):
+        explored = search(plan, problem.system, problem.bounds, checkers, replace(options, is_thorough=True))
+    schedule = _failing_schedule(explored)
     refuted = save_counterexample(problem, schedule, store) if explored.is_refuted else {}
     verdicts = _verdicts(problem, explored)
     return ExhaustResult(
@@ -134,6 +133,18 @@ def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> Exh
         schedule=schedule,
         notes=list(_notes(explored)),
     )
+
+
+def _failing_schedule(explored: ScheduleSearch) -> tuple[Move, ...]:
+    return tuple(transition.move for transition in explored.path(explored.states - 1)) if explored.is_refuted else ()
+
+
+def _needs_thorough_search(problem: SearchProblem, schedule: tuple[Move, ...]) -> bool:
+    """Return whether `schedule` may have failed only because the search placed unlogged steps as late as possible."""
+    if not schedule or not any(mappings_of(trials_of(claim).checker) for claim in problem.claims):
+        return False
+    run, _ = run_schedule(msgspec.structs.replace(problem.plan, schedule=schedule), problem.system)
+    return not any(isinstance(check_schedule(claim, run.evidence), Refuted) for claim in problem.claims)
 
 
 def _result(claim: Claim, verdict: Verdict, problem: SearchProblem, explored: ScheduleSearch) -> ClaimResult:

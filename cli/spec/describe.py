@@ -9,13 +9,16 @@ from .parameters import BoundsOption, MutantOption, ProtocolArgument
 
 
 def list_protocols(output: Output) -> Status:
-    """List the built-in protocol specifications."""
+    """List the built-in protocol specifications and trace mappings."""
     from ...reports.protocols import protocol_row, protocol_table
+    from ...reports.text import indented
+    from ...specs.maps import MAPPING_MODULES
     from ...specs.protocols.registry import PROTOCOL_MODULES, specification
 
     rows = [protocol_row(specification(name)) for name in PROTOCOL_MODULES]
     output.show(lambda: protocol_table(rows))
-    output.emit_json({"protocols": rows})
+    output.show(lambda: indented([f"mappings for `spec trace --map`: {', '.join(MAPPING_MODULES)}"], "dim"))
+    output.emit_json({"protocols": rows, "mappings": list(MAPPING_MODULES)})
     return Status.UPHELD
 
 

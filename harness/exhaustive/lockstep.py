@@ -18,7 +18,7 @@ from typing import Any, Final, TypeAlias
 from ...checkers.traces.mapping import Event, TraceMapping, for_first_event, get_for_events, get_read, get_run_of
 from ...checkers.traces.note_events import header_event, note_event
 from ...checkers.traces.refines import reading, require_header_step
-from ...checkers.traces.validate import new_validator
+from ...checkers.traces.validate import Validator, new_validator
 from ...histories.trace import Note
 from .actor import Observation
 from .numbering import Numbering
@@ -42,9 +42,12 @@ class LockStep:
 
     Attributes:
         actions: The names of the protocol's actions that some schedule took.
+        is_thorough: Whether unlogged steps are also inserted before an event that matches without them. If not, the
+            search is faster, but it may reject a schedule that `Refines` accepts.
     """
 
-    def __init__(self, mapping: TraceMapping, nodes: tuple[str, ...]) -> None:
+    def __init__(self, mapping: TraceMapping, nodes: tuple[str, ...], *, is_thorough: bool = False) -> None:
+        self.is_thorough = is_thorough
         self._mapping, self._header = mapping, header_event(nodes)
         self.actions: set[str] = set()
         self._run_of = get_run_of(mapping)
@@ -83,7 +86,9 @@ class LockStep:
             header = () if self._run_of else (self._header,)
             with reading(header or [note_event(first)]) as events:
                 mapping = for_first_event(self._mapping, next(events))
-                self._validators[first] = _RunValidator(mapping, header, self.actions)
+                self._validators[first] = _RunValidator(
+                    new_validator(mapping, is_thorough=self.is_thorough), header, self.actions
+                )
         return self._validators[first]
 
 
@@ -91,13 +96,13 @@ class _RunValidator:
     """Validates one protocol run across all schedules.
 
     Args:
-        mapping: The trace mapping, specialized for this run.
+        validator: A new validator, whose trace mapping is specialized for this run.
         header: The events that precede the first note.
         actions: The set to which the names of the actions taken are added.
     """
 
-    def __init__(self, mapping: TraceMapping, header: tuple[Event, ...], actions: set[str]) -> None:
-        self._mapping, self._validator, self._actions = mapping, new_validator(mapping), actions
+    def __init__(self, validator: Validator, header: tuple[Event, ...], actions: set[str]) -> None:
+        self._mapping, self._validator, self._actions = validator.mapping, validator, actions
         self._events: Numbering[Event] = Numbering()
         self._reader_states: Numbering[tuple[tuple[Event, ...], int]] = Numbering()
         self._reader_states.number(None, (header, 0))

@@ -21,12 +21,12 @@ from .replay import evidence_of
 from .snapshot import snapshot
 
 
-def observers_of(checker: RunChecker, plan: Plan) -> list[Observer]:
-    """Return observers that together refute exactly what `checker` refutes."""
+def observers_of(checker: RunChecker, plan: Plan, *, is_thorough: bool = False) -> list[Observer]:
+    """Return observers that together refute exactly what `checker` refutes. `LockStep` explains `is_thorough`."""
     if isinstance(checker, AllOf):
-        return [observer for each in checker.checkers for observer in observers_of(each, plan)]
+        return [observer for each in checker.checkers for observer in observers_of(each, plan, is_thorough=is_thorough)]
     if isinstance(checker, Refines) and is_incremental(checker.mapping):
-        return [LockStep(checker.mapping, plan.node_ids)]
+        return [LockStep(checker.mapping, plan.node_ids, is_thorough=is_thorough)]
     monitor = _monitor_of(checker)
     return [RecordingObserver(checker, plan) if monitor is None else MonitorObserver(monitor, plan.node_ids)]
 

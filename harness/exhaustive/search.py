@@ -47,6 +47,7 @@ class SearchOptions:
         states_max, seconds_max: The limits at which the search stops.
         progress: Called periodically with the number of states and the current depth.
         stops_at_errors: Whether a programming error in a handler ends the search with a `UsageError`.
+        is_thorough: Whether trace mappings try every placement of their unlogged steps.
     """
 
     reduces: bool = True
@@ -54,6 +55,7 @@ class SearchOptions:
     seconds_max: float | None = None
     progress: Callable[[int, int], None] | None = None
     stops_at_errors: bool = False
+    is_thorough: bool = False
 
 
 class ScheduleSearch:
@@ -174,7 +176,9 @@ def search(
         raise UsageError(
             f"{system.name} needs ordered links, but an exhaustive search reorders messages; use `upheld run`"
         )
-    observers = {claim: observers_of(checker, plan) for claim, checker in checkers.items()}
+    observers = {
+        claim: observers_of(checker, plan, is_thorough=options.is_thorough) for claim, checker in checkers.items()
+    }
     deadline = inf if options.seconds_max is None else monotonic() + options.seconds_max
     while True:  # restarts at most once for each dictionary of a monitor
         with suppress(RestartSearch), collector_paused(), determinism_guards(plan, (variant.nodes, variant.client)):

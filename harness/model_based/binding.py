@@ -84,6 +84,8 @@ def bind(
         name = by_spelling.get(parameter.name)
         if name is None and parameter.default is Parameter.empty:
             advice = "use **arguments" if is_generic else "arguments are passed by name"
+            if not names and not is_generic:
+                advice = "if a trace or graph lacks them, pass --labels or --arguments-variable"
             raise _mismatch(function, f"needs {parameter.name!r}, but {given}; {advice}")
         if name is not None and parameter.kind is Parameter.POSITIONAL_ONLY:
             positional.append(name)

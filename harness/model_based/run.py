@@ -238,6 +238,12 @@ class _Test:
             for each in self._entries(is_complete=False)
             if each.kind == "variable" or each.treatment != "unchecked"
         ]
+        played = {step.action for step in counterexample.steps}
+        notes += [
+            str(each)
+            for each in entries
+            if each.treatment == "interpreted" and each.kind == "action" and each.name in played
+        ]
         if confirmed.undecided_reason:
             reason = "\n".join((confirmed.undecided_reason, *anomaly.explanation))
             return Result(add_entries(conclude(undecided_reason=reason, notes=tuple(notes), **about), entries))

@@ -102,7 +102,7 @@ def _check_effects(step: Step) -> None:
     for effect, as_sent in zip(step.effects, step.sent_as, strict=True):
         if effect.name == "send":
             _check_immutable(effect.arguments[1])
-        if effect.name == "note":
+        if effect.name == "note" and not effect.fields:
             kind, *facts = effect.arguments
             names = FACTS.get(kind)
             assert names is None or len(names) == len(facts), f"note '{kind}' has the facts {facts}; expected {names}"

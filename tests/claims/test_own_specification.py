@@ -137,6 +137,30 @@ def test_the_verdict(call: Call, command: str, parts: dict[str, Any], status: in
     assert ("no event is a step" in " ".join(result.out.split())) == (status == 3)
 
 
+@in_run_and_exhaust
+@pytest.mark.parametrize("first", [0, 10])
+def test_a_run_may_begin_in_any_initial_state(call: Call, command: str, first: int) -> None:
+    assert call(command, *["--details"] * (command == "run"), first=first).status == 0
+
+
+@in_run_and_exhaust
+@pytest.mark.parametrize(("seen", "status"), [("[count]", 0), ("(count,)", 0), ("[count, 0]", 1)])
+def test_a_noted_list_or_dictionary_equals_the_specifications(call: Call, command: str, seen: str, status: int) -> None:
+    assert call(command, expected=f'{{"seen": {seen}, "by": {{1: "c0"}}}}').status == status
+
+
+@in_run_and_exhaust
+def test_an_unlogged_step_may_precede_an_event_that_did_not_need_it(call: Call, command: str) -> None:
+    member = 'def unlogged_steps(self, event, count): return [step("add")] * (event["kind"] == "start" and count < 3)'
+    assert call(command, first=2, member=member).status == 0
+
+
+def test_a_refutation_names_the_line_of_the_saved_trace(call: Call) -> None:
+    lines = Path("runs/latest/trace.jsonl")
+    number = int(call("run", increment=2).out.partition("(trace, line ")[2].partition(")")[0])
+    assert json.loads(lines.read_text().splitlines()[number - 1])["fields"]["count"] == 2
+
+
 @pytest.mark.parametrize("command", COMMANDS)
 def test_an_action_that_no_run_took_is_in_the_coverage(call: Call, command: str) -> None:
     assert "not tested by own.refines: no run took the action reset" in call(command).out
