@@ -9,8 +9,11 @@ import msgspec
 
 from ...histories.errors import UsageError
 
-Role: TypeAlias = Literal["StateFollower", "StateCandidate", "StateLeader"]
-Type: TypeAlias = Literal["MsgVote", "MsgVoteResp", "MsgApp", "MsgAppResp", "MsgHeartbeat", "MsgHeartbeatResp"]
+Count: TypeAlias = Annotated[int, msgspec.Meta(ge=0)]
+Role: TypeAlias = Literal["StateFollower", "StatePreCandidate", "StateCandidate", "StateLeader"]
+Type: TypeAlias = Literal[
+    "MsgVote", "MsgVoteResp", "MsgApp", "MsgAppResp", "MsgHeartbeat", "MsgHeartbeatResp", "MsgSnap"
+]
 Name: TypeAlias = Literal[
     "InitState",
     "Ready",
@@ -35,37 +38,38 @@ Name: TypeAlias = Literal[
 class HardState(msgspec.Struct):
     """The durable state of a node."""
 
-    term: int
+    term: Count
     vote: int
-    commit: int
+    commit: Count
 
 
 class EtcdMessage(msgspec.Struct, rename="camel"):
     """A message that a node sent or received."""
 
     type: Type
-    term: int
+    term: Count
     from_: int = msgspec.field(name="from")
     to: int
-    index: int
-    log_term: int
-    entries: int
-    commit: int
+    index: Count
+    log_term: Count
+    entries: Count
+    commit: Count
+    vote: int
     reject: bool
-    reject_hint: int
+    reject_hint: Count
 
 
 class MemberChange(msgspec.Struct):
-    """The addition or removal of one member."""
+    """A change of one member."""
 
     nid: int
-    action: Literal["AddNewServer", "RemoveServer"]
+    action: Literal["AddNewServer", "AddLearner", "RemoveServer"]
 
 
 class ConfChange(msgspec.Struct):
     """A proposed membership change, or the members after an applied one."""
 
-    changes: Annotated[list[MemberChange], msgspec.Meta(max_length=1)] = []
+    changes: list[MemberChange] = []
     newconf: list[int] = []
 
 
@@ -73,6 +77,7 @@ class Properties(msgspec.Struct):
     """The fields that only some events have."""
 
     match: int | None = None
+    next: int | None = None
     cc: ConfChange | None = None
 
 
@@ -83,8 +88,8 @@ class TraceEvent(msgspec.Struct):
     nid: int
     state: HardState
     role: Role
-    log: int
-    conf: tuple[list[int], Annotated[list[int], msgspec.Meta(max_length=0)]]
+    log: Count
+    conf: tuple[list[int], list[int]]
     msg: EtcdMessage | None = None
     prop: Properties = msgspec.field(default_factory=Properties)
 
@@ -103,8 +108,8 @@ def flatten_event(number: int, record: Any) -> Mapping[str, Any]:
         event = msgspec.convert(record, TraceEvent, strict=False)  # the library writes node IDs as strings
     except msgspec.ValidationError as problem:
         raise _parse_error(number, str(problem)) from problem
-    if event.name == "InitState" and (event.state.term or event.log):
-        raise _parse_error(number, "Restarts are not supported")
+    if event.conf[1] or (event.prop.cc is not None and len(event.prop.cc.changes) > 1):
+        raise _parse_error(number, "Joint consensus is not supported; record a run that changes one member at a time")
     if event.name.startswith(("Send", "Receive")) != (event.msg is not None):
         raise _parse_error(number, "Its message is missing or unexpected")
     fields: dict[str, Any] = {"name": event.name, "nid": event.nid, **msgspec.structs.asdict(event.state)}
@@ -113,6 +118,8 @@ def flatten_event(number: int, record: Any) -> Mapping[str, Any]:
         fields |= _message_fields(event.msg)
     if event.prop.match is not None:
         fields["match"] = event.prop.match
+    if event.prop.next is not None:
+        fields["next"] = event.prop.next
     return {**fields, **_membership_fields(number, event)}
 
 
@@ -126,13 +133,14 @@ def _message_fields(message: EtcdMessage) -> Mapping[str, Any]:
         "index term": message.log_term,
         "entries": message.entries,
         "message commit": message.commit,
+        "message vote": message.vote,
         "reject": message.reject,
         "hint": message.reject_hint,
     }
 
 
 def _membership_fields(number: int, event: TraceEvent) -> Mapping[str, Any]:
-    """Return the node that is added or removed, or the new members."""
+    """Return the proposed change, or the new voters."""
     if event.name not in {"ChangeConf", "ApplyConfChange"}:
         return {}
     if event.prop.cc is None or (event.name == "ChangeConf") != bool(event.prop.cc.changes):
@@ -140,8 +148,7 @@ def _membership_fields(number: int, event: TraceEvent) -> Mapping[str, Any]:
     if event.name == "ApplyConfChange":
         return {"newconf": event.prop.cc.newconf}
     change = event.prop.cc.changes[0]
-    joins = change.action == "AddNewServer"
-    return {"joins": change.nid if joins else 0, "leaves": 0 if joins else change.nid}
+    return {"change": change.action, "member": change.nid}
 
 
 def _parse_error(number: int, problem: str) -> UsageError:

@@ -1,117 +1,182 @@
-"""The trace mapping from etcd's raft library to `RaftMembers`.
-
-The library logs most events with the state before the event, but logs a send afterward. So one line records the receipt
-of a message, and a later line records the reply.
-"""
+"""The trace mapping from etcd's Raft library to `EtcdCluster`. Each line of a trace is one event."""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import chain, starmap
 from typing import Any, Final
 
 from ...histories.errors import UsageError
-from ..protocols.raft_members import RaftMembers
-from ..protocols.raft_members_state import Kind, Message, Node, State, stored_by
 from ..protocols.rules import SpecStep, step
 from ..renamed import AliasedMapping
-from .etcd_events import Role, Type, flatten_event
+from .etcd_cluster import EtcdCluster
+from .etcd_events import Type, flatten_event
+from .etcd_log import Log
+from .etcd_state import Message, Node, State
+from .etcd_storage import stored_logs
 
 __all__ = ["MAP", "EtcdRaft"]
 
-KINDS: Final[Mapping[Type, Kind]] = {
-    "MsgVote": "ask",
-    "MsgVoteResp": "vote",
-    "MsgApp": "append",
-    "MsgAppResp": "appended",
-    "MsgHeartbeat": "beat",
-    "MsgHeartbeatResp": "alive",
+EVENT_SUFFIXES: Final[Mapping[Type, str]] = {
+    "MsgVote": "RequestVoteRequest",
+    "MsgVoteResp": "RequestVoteResponse",
+    "MsgApp": "AppendEntriesRequest",
+    "MsgHeartbeat": "AppendEntriesRequest",
+    "MsgSnap": "AppendEntriesRequest",
+    "MsgAppResp": "AppendEntriesResponse",
+    "MsgHeartbeatResp": "AppendEntriesResponse",
 }
-TYPES: Final = {kind: name for name, kind in KINDS.items()}
-ROLES: Final[Mapping[str, Role]] = {"follower": "StateFollower", "candidate": "StateCandidate", "leader": "StateLeader"}
+"""The name of the event for each type of message, after "Send" or "Receive"."""
 
-NO_STEP: Final = "Ready"
-"""The event in which a node hands over the state to store and the messages to send. It is a stuttering step."""
+FROM_THE_START: Final = "record every node from the first start of the cluster"
 
 
 class EtcdRaft(AliasedMapping):
-    """A mapping of the events that etcd's raft library traces when built with the tag `with_tla`."""
+    """A mapping of the events that etcd's Raft library traces when built with the tag `with_tla`."""
 
-    protocol = RaftMembers()
+    protocol = EtcdCluster()
+    independent = True
 
-    def starting(self, event: Mapping[str, Any]) -> EtcdRaft:
-        """Return this mapping, or raise `UsageError` if the log is not an etcd raft trace."""
-        if "event" not in event:
+    def for_events(self, lines: Sequence[Mapping[str, Any]]) -> EtcdRaft:
+        """Return this mapping, or raise `UsageError` if the lines are not a trace of all nodes of a cluster."""
+        records = [line["event"] for line in lines if "event" in line]
+        if lines and not records:
             raise UsageError("this mapping needs a trace of etcd's raft library, whose lines have an 'event' field")
+        events = [record for record in records if isinstance(record, Mapping)]
+        traced = {str(event.get("nid")) for event in events}
+        senders = Counter(
+            str(event["msg"].get("from"))
+            for event in events
+            if isinstance(event.get("msg"), Mapping) and str(event.get("name")).startswith("Receive")
+        )
+        for sender, count in senders.items():
+            if sender not in traced and count > 1:  # a single message from nowhere is refuted at its line
+                raise UsageError(f"node {sender} sent {count:,} messages but has no events; give the logs of all nodes")
         return self
 
     def read(self, lines: Iterable[Mapping[str, Any]]) -> Iterator[Mapping[str, Any]]:
-        """Yield the events as flat records. The founders are known after the first `Ready` event."""
-        records = (line["event"] for line in lines if "event" in line)
-        events, first = starmap(flatten_event, enumerate(records, 1)), list[Mapping[str, Any]]()
-        for event in events:
-            first.append(event)
-            if event["name"] == NO_STEP:
-                break
-        joined = [event.get("newconf", ()) for event in first if event["nid"] == first[-1]["nid"]]
-        founders = tuple(dict.fromkeys(chain.from_iterable(joined)))
-        for event in chain(first, events):
-            yield {**event, "founders": founders} if event.get("newconf") else event
+        """Yield the events as flat records. Other lines of the program's log are skipped."""
+        for number, record in enumerate((line["event"] for line in lines if "event" in line), 1):
+            event = flatten_event(number, record)
+            if number == 1 and event["name"] != "InitState":
+                raise UsageError(f"the trace begins with {event['name']}, not with InitState; {FROM_THE_START}")
+            yield event
 
-    def steps(self, event: Mapping[str, Any], _state: State) -> Iterable[SpecStep | Sequence[SpecStep]]:
-        name = event["nid"]
-        match event["name"]:
-            case "InitState" | "Ready":
-                return [[]]
-            case "BecomeFollower":
-                return [step("follow", name, event["term"])]
-            case "BecomeCandidate":
-                return [step("time_out", name)]
-            case "BecomeLeader":
-                return [step("lead", name)]
-            case "Replicate":
-                return [step("take", name, 0, 0)]
-            case "ChangeConf":
-                return [step("take", name, event["joins"], event["leaves"])]
-            case "Commit":
-                return [step("commit", name)]
-            case "ApplyConfChange":
-                return [step("found", name, event["founders"]), step("apply", name)] if event["newconf"] else [[]]
-        return [self.message_step(name, event)]
-
-    def message_step(self, name: int, event: Mapping[str, Any]) -> SpecStep:
-        if event["name"].startswith("Receive"):
-            return step("hear", name, parse_message(event))
-        match event["type"]:
-            case "MsgVote":
-                return step("ask", name, event["to"])
-            case "MsgVoteResp":
-                return step("ask", name, name) if event["to"] == name else step("vote", name, not event["reject"])
-            case "MsgApp":
-                return step("send", name, event["to"], event["index"], event["entries"])
-            case "MsgHeartbeat":
-                return step("beat", name, event["to"])
-        return step("store" if event["to"] == name else "answer", name)
+    def steps(self, event: Mapping[str, Any], state: State) -> Iterable[SpecStep | Sequence[SpecStep]]:
+        node = state.node(event["nid"])
+        revealed = revealed_steps(event, state, node)
+        return [[*revealed, each] for each in logged_steps(event, state, node)]
 
     def expected_fields(self, event: Mapping[str, Any], state: State) -> Mapping[str, Any]:
-        """Return the node's state and the fields of the last message that it sent or received."""
-        node = state.node(event["nid"])
-        members = "newconf" if event["name"] == "ApplyConfChange" else "conf"
+        """Return the node's state, and the fields of the message that it sent or received."""
+        node, name = state.node(event["nid"]), event["name"]
         fields = {
             "term": node.term,
-            "role": ROLES[node.role],
-            "log": len(node.log),
+            "vote": node.previous_vote if name == "SendRequestVoteResponse" else node.vote,
+            "role": node.role,
+            "log": node.log.last,
             "commit": node.commit,
-            members: list(node.members),
+            "conf": list(node.voters),
         }
-        if event["name"] != "SendRequestVoteResponse" or node.role == "candidate":  # a vote is logged after it is sent
-            fields["vote"] = node.vote
-        return {**fields, **last_message_fields(node)} if "type" in event else fields
+        if name == "ApplyConfChange":
+            return {**fields, "conf": list(node.previous_voters), "newconf": list(node.voters)}
+        if "type" not in event or node.message is None:
+            return fields
+        fields["name"] = ("Send" if name.startswith("Send") else "Receive") + EVENT_SUFFIXES[node.message.type]
+        if "match" in event or "next" in event:  # the library logs the leader's progress, not the recipient's
+            own = node.peer(node.name)
+            fields |= {"match": own and own.match, "next": own and max(own.resumes) + 1}
+        return {**fields, **message_fields(node.message)}
+
+
+def revealed_steps(event: Mapping[str, Any], state: State, node: Node) -> list[SpecStep]:
+    """Return the steps that the library does not log, but that `event` shows."""
+    steps, origin = [], state.origin
+    if event["role"] == "StatePreCandidate" != node.role:
+        steps.append(step("pre_campaign", node.name))
+    if origin is None or not event["name"].startswith("Send"):
+        return steps
+    has_index_term = event["type"] in {"MsgVote", "MsgApp"} or event["reject"]
+    if origin.term is None and has_index_term and 0 < event["hint" if event["reject"] else "index"] <= origin.log.last:
+        steps.append(step("reveal_initial_term", event["index term"]))
+    if origin.may_hide_learners and event["type"] == "MsgApp" and node.peer(event["to"]) is None:
+        steps.append(step("reveal_learner", node.name, event["to"]))
+    return steps
+
+
+def logged_steps(event: Mapping[str, Any], state: State, node: Node) -> list[SpecStep]:
+    """Return the steps that `event` may stand for."""
+    name = node.name
+    match event["name"]:
+        case "InitState":
+            logs = stored_logs(state, node, event["log"])
+            if not node.disks and (not logs or event["commit"] < event["log"]):
+                raise UsageError(f"node {name} starts with entries from before the trace; {FROM_THE_START}")
+            return [step("start", name, log, event["commit"]) for log in logs or [Log(event["log"])]]
+        case "Ready":
+            return [step("ready", name)]
+        case "BecomeFollower":
+            if node.is_due("load_state"):
+                return [step("load_state", name, event["term"], event["vote"], event["commit"])]
+            is_caused = node.has_unfinished_handler or node.is_due("follow", event["term"])
+            return [step("follow" if is_caused else "step_down", name, event["term"])]
+        case "BecomeCandidate":
+            return [step("campaign", name)]
+        case "BecomeLeader":
+            return [step("lead", name)]
+        case "Replicate":
+            return [step("take", name)]
+        case "ChangeConf":
+            return [step("take_change", name, event["change"], event["member"])]
+        case "Commit":
+            return [step("commit", name)]
+        case "ApplyConfChange":
+            return configuration_steps(event, state, node)
+    return send_steps(event, node) if event["name"].startswith("Send") else [step("hear", name, parse_message(event))]
+
+
+def configuration_steps(event: Mapping[str, Any], state: State, node: Node) -> list[SpecStep]:
+    """Return the steps for `ApplyConfChange`, which the library logs whenever it switches to a configuration."""
+    voters = tuple(event["newconf"])
+    if node.is_due("load_config"):
+        origin = state.origin
+        if origin and voters and not node.disks and node.log.last <= origin.log.last and voters != origin.config.voters:
+            raise UsageError(
+                f"node {node.name} starts with other voters than the first node, which is not supported; "
+                "start a joining node with empty storage"
+            )
+        return [step("load_config", node.name, voters)]
+    if node.is_due("answer") and node.has_unfinished_handler:
+        return [step("install", node.name, voters)]
+    if node.is_due("found") or not node.log.last:
+        return [step("found", node.name, min(set(voters) - set(node.voters), default=0), event["log"])]
+    choices = (False, True) if any(peer.may_be_removed for peer in node.peers) else (False,)
+    return [step("apply", node.name, voters, forgot) for forgot in choices]
+
+
+def send_steps(event: Mapping[str, Any], node: Node) -> list[SpecStep]:
+    name, to = node.name, event["to"]
+    match event["type"]:
+        case "MsgVote":
+            return [step("ask", name, to)]
+        case "MsgVoteResp":
+            return [step("ask", name, name) if to == name else step("vote", name, not event["reject"])]
+        case "MsgApp":
+            return [step("send", name, to, event["index"], event["entries"])]
+        case "MsgSnap":
+            return [step("send_snapshot", name, to, event["entries"])]
+        case "MsgHeartbeat":
+            return [step("beat", name, to)]
+    if to == name:
+        positions = range(node.commands + 1) if node.change or not node.commands else ()
+        return [step("store", name, position) for position in (*positions, None)]
+    is_snapshot = node.request is not None and node.request.type == "MsgSnap"
+    return [step("answer", name), step("ignore_snapshot", name)] if is_snapshot else [step("answer", name)]
 
 
 def parse_message(event: Mapping[str, Any]) -> Message:
     return Message(
-        KINDS[event["type"]],
+        event["type"],
         event["message term"],
         event["from"],
         event["to"],
@@ -124,13 +189,9 @@ def parse_message(event: Mapping[str, Any]) -> Message:
     )
 
 
-def last_message_fields(node: Node) -> Mapping[str, Any]:
-    """Return the fields of the last message that `node` sent or received."""
-    message = node.message
-    if message is None:
-        return {}
+def message_fields(message: Message) -> Mapping[str, Any]:
     return {
-        "type": TYPES[message.kind],
+        "type": message.type,
         "message term": message.term,
         "from": message.sender,
         "to": message.to,
@@ -138,9 +199,9 @@ def last_message_fields(node: Node) -> Mapping[str, Any]:
         "index term": message.index_term,
         "entries": message.entries,
         "message commit": message.commit,
-        "reject": message.refuses,
+        "message vote": 0,
+        "reject": message.reject,
         "hint": message.hint,
-        "match": stored_by(node, node.name),
     }
 
 
