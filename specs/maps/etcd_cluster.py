@@ -16,9 +16,17 @@ from .etcd_storage import Storage, after_sync
 
 
 class EtcdCluster(Storage, Elections, Replication, Membership):
-    """A cluster of nodes that run etcd's Raft library."""
+    """A cluster of nodes that run etcd's Raft library.
+
+    Args:
+        repeated: The responses that a node sends both before and after a crash. The receipt of one does not show
+            that the first was synced. Exempting them lets the logs of different nodes be merged without backtracking.
+    """
 
     logged = ()
+
+    def __init__(self, repeated: frozenset[Message] = frozenset()) -> None:
+        self.repeated = repeated
 
     def initial(self) -> State:
         return State()
@@ -33,7 +41,7 @@ class EtcdCluster(Storage, Elections, Replication, Membership):
             state = state.with_release(sender)  # `raft.Node` logs a Ready only after it has handed it over
         if message.to != name or message not in state.messages:
             return None
-        if message.type in {"MsgVoteResp", "MsgAppResp"}:
+        if message.type in {"MsgVoteResp", "MsgAppResp"} and message not in self.repeated:
             sender_has_kept_its_promise = after_sync(state, message)
             if not sender_has_kept_its_promise:
                 return None

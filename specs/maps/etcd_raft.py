@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from copy import copy
 from typing import Any, Final
 
 from ...histories.errors import UsageError
@@ -38,21 +39,15 @@ class EtcdRaft(AliasedMapping):
     independent = True
 
     def for_events(self, lines: Sequence[Mapping[str, Any]]) -> EtcdRaft:
-        """Return this mapping, or raise `UsageError` if the lines are not a trace of all nodes of a cluster."""
+        """Return the mapping for a trace, or raise `UsageError` if it is not a trace of all nodes of a cluster."""
         records = [line["event"] for line in lines if "event" in line]
         if lines and not records:
             raise UsageError("this mapping needs a trace of etcd's raft library, whose lines have an 'event' field")
         events = [record for record in records if isinstance(record, Mapping)]
-        traced = {str(event.get("nid")) for event in events}
-        senders = Counter(
-            str(event["msg"].get("from"))
-            for event in events
-            if isinstance(event.get("msg"), Mapping) and str(event.get("name")).startswith("Receive")
-        )
-        for sender, count in senders.items():
-            if sender not in traced and count > 1:  # a single message from nowhere is refuted at its line
-                raise UsageError(f"node {sender} sent {count:,} messages but has no events; give the logs of all nodes")
-        return self
+        require_all_senders(events)
+        mapping = copy(self)
+        mapping.protocol = EtcdCluster(frozenset(repeated_responses(events)))
+        return mapping
 
     def read(self, lines: Iterable[Mapping[str, Any]]) -> Iterator[Mapping[str, Any]]:
         """Yield the events as flat records. Other lines of the program's log are skipped."""
@@ -87,6 +82,31 @@ class EtcdRaft(AliasedMapping):
             own = node.peer(node.name)
             fields |= {"match": own and own.match, "next": own and max(own.resumes) + 1}
         return {**fields, **message_fields(node.message)}
+
+
+def require_all_senders(records: Sequence[Mapping[str, Any]]) -> None:
+    """Raise `UsageError` if the log of a node is missing. A single message from nowhere is refuted at its line."""
+    traced = {str(record.get("nid")) for record in records}
+    senders = Counter(
+        str(record["msg"].get("from"))
+        for record in records
+        if isinstance(record.get("msg"), Mapping) and str(record.get("name")).startswith("Receive")
+    )
+    for sender, count in senders.items():
+        if sender not in traced and count > 1:
+            raise UsageError(f"node {sender} sent {count:,} messages but has no events; give the logs of all nodes")
+
+
+def repeated_responses(records: Sequence[Mapping[str, Any]]) -> Iterator[Message]:
+    """Yield the responses that a node sends again after a restart."""
+    starts, first_sent = Counter[str](), dict[str, int]()
+    for number, record in enumerate(records, 1):
+        name, node = record.get("name"), str(record.get("nid"))
+        if name == "InitState":
+            starts[node] += 1
+        is_response = name in ("SendAppendEntriesResponse", "SendRequestVoteResponse")
+        if is_response and first_sent.setdefault(str(record.get("msg")), starts[node]) != starts[node]:
+            yield parse_message(flatten_event(number, record))
 
 
 def revealed_steps(event: Mapping[str, Any], state: State, node: Node) -> list[SpecStep]:

@@ -53,6 +53,7 @@ func newCluster(rng *rand.Rand, features map[string]bool, size int, tracer raft.
 	}
 	for _, n := range c.nodes {
 		n.start()
+		n.work()
 	}
 	return c
 }

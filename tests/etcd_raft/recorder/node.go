@@ -39,6 +39,9 @@ func (n *node) start() {
 		StepDownOnRemoval: n.stepsDownOnRemoval,
 		TraceLogger:       n.tracer, Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
 	}
+	if n.oneIn(2) {
+		config.Applied = 0 // the entries that the snapshot covers but that are still in the log are applied again
+	}
 	if n.has["limits"] {
 		config.MaxSizePerMsg, config.MaxInflightMsgs, config.MaxUncommittedEntriesSize = 24, 2, 12
 	}
@@ -46,20 +49,7 @@ func (n *node) start() {
 	must(err)
 	if last, _ := n.storage.LastIndex(); last == 0 && slices.ContainsFunc(n.founders, func(p raft.Peer) bool { return p.ID == n.id }) {
 		must(n.raw.Bootstrap(n.founders))
-		n.write(n.firstReady())
 	}
-}
-
-// firstReady handles the Ready of Bootstrap at once, so that a founder never loses its initial log.
-func (n *node) firstReady() (*pb.Snapshot, []*pb.Entry, *pb.HardState) {
-	rd := n.raw.Ready()
-	if n.has["async"] {
-		n.route(rd.Messages)
-	} else {
-		n.apply(rd.CommittedEntries)
-		n.raw.Advance(rd)
-	}
-	return rd.Snapshot, rd.Entries, rd.HardState
 }
 
 // work handles what the library has to store, send and apply. The node may crash in between.
@@ -75,10 +65,15 @@ func (n *node) work() {
 			rd.Messages = nil
 		}
 		if n.crashes() {
+			if raft.IsEmptySnap(rd.Snapshot) && rd.HardState.GetTerm() != 1 { // the write is cut short
+				must(n.storage.Append(rd.Entries[:n.rng.Intn(len(rd.Entries)+1)]))
+			}
+			n.start()
 			return
 		}
 		n.write(rd.Snapshot, rd.Entries, rd.HardState)
 		if n.crashes() {
+			n.start()
 			return
 		}
 		n.route(rd.Messages)
@@ -111,13 +106,7 @@ func (n *node) applyQueued(count int) {
 	n.applies = n.applies[count:]
 }
 
-func (n *node) crashes() bool {
-	if !n.has["restart"] || !n.oneIn(300) {
-		return false
-	}
-	n.start()
-	return true
-}
+func (n *node) crashes() bool { return n.has["restart"] && n.oneIn(150) }
 
 func (n *node) route(messages []*pb.Message) {
 	for _, m := range messages {
