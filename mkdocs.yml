@@ -62,6 +62,7 @@ nav:
       - exhaust.md
       - protocols.md
       - logs.md
+      - etcd-raft.md
       - generate.md
       - faults.md
       - campaigns.md

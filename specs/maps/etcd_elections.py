@@ -96,7 +96,7 @@ class Elections:
         peers = tuple(Peer(each, last if each == name else 0, frozenset({last})) for each in sorted(members))
         leader = replace(node.begin(Due("take"), Due("store")), role="StateLeader", has_leader=True, peers=peers)
         position = state.reigns_in(node.term).stop
-        reigns = (*state.reigns[:position], Reign(node.term, node.log), *state.reigns[position:])
+        reigns = (*state.reigns[:position], Reign(node.term, name, node.log), *state.reigns[position:])
         return replace(state.with_node(leader), reigns=reigns)
 
 

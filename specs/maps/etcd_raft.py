@@ -65,7 +65,7 @@ class EtcdRaft(AliasedMapping):
     def expected_fields(self, event: Mapping[str, Any], state: State) -> Mapping[str, Any]:
         """Return the node's state, and the fields of the message that it sent or received."""
         node, name = state.node(event["nid"]), event["name"]
-        fields = {
+        fields: dict[str, Any] = {
             "term": node.term,
             "vote": node.previous_vote if name == "SendRequestVoteResponse" else node.vote,
             "role": node.role,
@@ -143,6 +143,11 @@ def logged_steps(event: Mapping[str, Any], state: State, node: Node) -> list[Spe
         case "BecomeCandidate":
             return [step("campaign", name)]
         case "BecomeLeader":
+            if node.is_due("lead") and any(state.reigns[each].leader == name for each in state.reigns_in(node.term)):
+                raise UsageError(
+                    f"node {name} wins term {node.term} again after a crash, which is not supported because the trace "
+                    "cannot tell its two logs apart; validate the lines before this one"
+                )
             return [step("lead", name)]
         case "Replicate":
             return [step("take", name)]

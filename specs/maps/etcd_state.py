@@ -159,6 +159,7 @@ class Reign(Immutable):
     """A term that has a leader, and the log of that leader."""
 
     term: int
+    leader: int
     log: Log
 
 
@@ -217,7 +218,7 @@ class State(Immutable):
 
     def with_leader(self, node: Node) -> State:
         """Return the state after the leader `node` has extended its log."""
-        reigns = put(self.reigns, self.reigns_in(node.term).start, Reign(node.term, node.log))
+        reigns = put(self.reigns, self.reigns_in(node.term).start, Reign(node.term, node.name, node.log))
         return replace(self.with_node(node), reigns=reigns)
 
     def term_at(self, log: Log, index: int) -> int:
