@@ -66,6 +66,7 @@ nav:
       - model-based-testing.md
       - logs.md
       - tla-and-quint.md
+      - etcd-raft.md
       - generate.md
       - faults.md
       - campaigns.md
