@@ -30,6 +30,9 @@ SEARCHED_VERTICES_PER_STEP: Final = 8
 ATTEMPTS_MAX: Final = 32
 """The number of consecutive paths that may miss a vertex, because the implementation took other branches."""
 
+RETRIED_STEPS_MAX: Final = 20_000
+"""Until the cover has played this many steps, a missed vertex is tried again later instead of being given up."""
+
 _Trail: TypeAlias = tuple[Any, Step] | None
 """A sequence of steps as a linked list, from the last to the first."""
 
@@ -68,6 +71,7 @@ class Cover:
         self._vertices: dict[Any, _Vertex] = {}
         self._queue: deque[_Vertex] = deque()
         self._has_branched = False
+        self._steps = 0
         self._root = self._discover((ROOT,), None)
 
     def __iter__(self) -> Iterator[Chooser]:
@@ -79,7 +83,10 @@ class Cover:
                 route = _unwind(goal.trail) if misses % 2 and goal.trail else self._route(goal)
                 yield _as_chooser(self._path(route))
                 misses = misses + 1 if len(goal.unplayed) == before else 0
-            self._queue.popleft().is_queued = False
+            self._queue.popleft()
+            goal.is_queued = bool(goal.unplayed) and self._steps < RETRIED_STEPS_MAX
+            if goal.is_queued:
+                self._queue.append(goal)
 
     def _path(self, route: list[Step]) -> Generator[Step | None, States, None]:
         """Yield the steps of a path that begins with the reversed `route`, and receive the candidates after each."""
@@ -96,6 +103,7 @@ class Cover:
                 step = route.pop()
             else:
                 break
+            self._steps += 1
             states = yield step
             expected = vertex.edges.get(step)
             vertex = expected if expected and expected.states == states else self._learn(vertex, step, states)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from typing import Final, TypeAlias
 
+from ..randomness import stream
 from .graph import ROOT, States, Step
 from .player import Played, Player
 
@@ -13,6 +14,8 @@ SHORTCUT_STATES_MAX: Final = 500
 
 ALTERNATIVES_MAX: Final = 16
 """The number of other steps that are tried in the place of a step."""
+
+REORDERINGS_MAX: Final = 3_000
 
 Run: TypeAlias = tuple[Step, ...]
 
@@ -55,6 +58,21 @@ class Edits:
                     others = rest[:index] + rest[index + 1 :]
                     yield self.enabled_part([*others[:deleted], step, *others[deleted:]])
                 states = self._player.targets(states, step) or states
+
+    def reorderings(self, played: Played) -> Iterator[Run]:
+        """Yield shorter behaviors that take some of the same steps in a random order, which depends on no option."""
+        rng, (start, *steps) = stream(0, "reorderings"), played.steps
+        for _ in range(REORDERINGS_MAX):
+            self._spend(1 + len(steps) ** 2 // 100)
+            remaining, run, states = list(steps), [start], played.candidates[1]
+            while len(run) < len(steps):
+                if not (enabled := [step for step in remaining if step in self._graph.moves(states[0])]):
+                    break
+                run.append(step := enabled[int(rng.random() * len(enabled))])
+                remaining.remove(step)
+                states = self._player.targets(states, step)
+            if any(step.action == steps[-1].action for step in run):
+                yield tuple(run)
 
     def shortcuts(self, played: Played) -> Iterator[Run]:
         """Yield the behavior with the steps between two of its states replaced by fewer."""

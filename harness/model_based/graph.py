@@ -134,7 +134,7 @@ def hashable(value: Any) -> Hashable:
     if isinstance(value, Mapping):
         return frozenset((key, hashable(each)) for key, each in value.items())
     if (record := fields_of(value)) is not None:
-        return type(value), hashable(record)
+        return type(value).__name__, hashable(record)
     if isinstance(value, Sequence) and not isinstance(value, str | bytes):
         return tuple(map(hashable, value))
     result: Hashable = value

@@ -154,7 +154,7 @@ class _Test:
             )
         no_step = "" if self._tally.steps else "no step was played; check that an action is enabled in an initial state"
         entries = list(self._entries(is_complete=not limit))
-        skipped = [each for each in entries if each.treatment == "ignored" and each.kind in {"action", "transition"}]
+        skipped = [each for each in entries if each.treatment == "ignored" and each.kind in {"action", "step", "transition"}]
         verdict = conclude(
             undecided_reason=limit,
             vacuous=no_step or self._tally.variables.vacuous_reason(),
@@ -281,15 +281,19 @@ class _Test:
             yield from tally.entries(is_covered=is_complete and self._paths == "cover")
         if not is_complete or size is None:
             return
-        if self._paths == "cover" and tally.unplayed_steps:
+        missed, blocked = tally.unplayed_steps() if self._paths == "cover" else (0, 0)
+        if blocked:
             yield CoverageEntry(
                 kind="step",
                 name="unplayed",
                 treatment="unchecked",
-                count=tally.unplayed_steps,
-                reason="the implementation did not return to its state, or the reported variables do not identify that state",
-                remedy="report more variables, or give the action arguments that determine its outcome",
+                count=blocked,
+                reason="the reported variables do not show whether the implementation is in a state that allows it",
+                remedy="report more variables, or give the actions arguments that determine their outcomes",
             )
+        if missed:
+            reason = "the implementation chose outcomes that did not lead back to its state"
+            yield CoverageEntry(kind="step", name="missed", treatment="ignored", count=missed, reason=reason)
         if tally.transitions < size[1]:
             yield CoverageEntry(
                 kind="transition",

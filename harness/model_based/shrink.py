@@ -7,6 +7,7 @@ candidate is therefore played from the start, and replaces the best behavior onl
    graph, earlier arguments, and one step in the place of two.
 2. *Searches* play shorter behaviors in breadth-first order. They try one path to each state, which finds a shortest
    failure that depends only on the state, and then several paths, which differ in their recent or repeated steps.
+   One search tries the steps of the best behavior in other orders.
 3. The *proof* plays all shorter behaviors, for as many lengths as the budget allows.
 """
 
@@ -73,6 +74,7 @@ class Shrinker:
             lambda: self._search(_nothing, ending=self._is_failing_step),
             lambda: self._search(_nothing, ending=self._is_failing_action),
             lambda: self._search(_step_counts, ending=self._is_failing_action, only=set(self._best.steps)),
+            lambda: self._edits.reorderings(self._best),
             lambda: self._search(_nothing),
             lambda: self._search(_last_step, ending=self._is_failing_action),
             lambda: self._search(_action_counts, ending=self._is_failing_action),

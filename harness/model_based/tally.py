@@ -86,6 +86,7 @@ class Tally:
         self._actions: Counter[str] = Counter()
         self._reached: dict[Hashable, _Reached] = {}
         self._played: defaultdict[Hashable, set[Step]] = defaultdict(set)  # by each state that was a candidate
+        self._identified: set[Hashable] = set()  # the states that were at some time the only candidate
         self._enabled: set[str] = set()
         self._inconclusive = 0
 
@@ -100,6 +101,7 @@ class Tally:
         for step, states in zip(played.steps[1:], played.candidates[1:], strict=False):
             for state in states:
                 self._played[state].add(step)
+        self._identified.update(states[0] for states in played.candidates if len(states) == 1)
         candidates, previous = self._in_hindsight(played), None
         for step, after, reported in zip(played.steps, candidates[1:], played.reported, strict=False):
             first, *others = map(self._reach, after)
@@ -142,10 +144,12 @@ class Tally:
             "played": {action: self._actions[action] for action in self._graph.source.actions},
         }
 
-    @property
-    def unplayed_steps(self) -> int:
-        """The number of steps that were enabled in a state that may have been reached, and were not played there."""
-        return sum(max(each.enabled - len(self._played[state]), 0) for state, each in self._reached.items())
+    def unplayed_steps(self) -> tuple[int, int]:
+        """Return how many steps of the reached states were not played: in identified states, and in the others."""
+        counts = [0, 0]
+        for state, reached in self._reached.items():
+            counts[state not in self._identified] += max(reached.enabled - len(self._played[state]), 0)
+        return counts[0], counts[1]
 
     def entries(self, *, is_covered: bool) -> Iterator[CoverageEntry]:
         """Yield an entry for each action, and one for the steps whose failure was inconclusive.
@@ -153,7 +157,7 @@ class Tally:
         Args:
             is_covered: Whether a cover was played to its end, so that more behaviors would enable no other action.
         """
-        is_closed = is_covered or (not self.unplayed_steps and self._has_every_start())
+        is_closed = is_covered or (not any(self.unplayed_steps()) and self._has_every_start())
         for name in self._graph.source.actions:
             if self._actions[name]:
                 yield CoverageEntry(kind="action", name=name, treatment="checked", count=self._actions[name])

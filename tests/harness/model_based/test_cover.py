@@ -42,7 +42,8 @@ def test_any_permitted_outcome_is_accepted_and_only_what_was_taken_counts(seeds,
         assert not isinstance(verdict, Refuted), seed
         assert verdict.evidence["transitions"] <= len(walker.taken)
         assert verdict.evidence["transitions"] == len(walker.taken) or modulus < 100
-        if paths == "cover" and isinstance(verdict, Upheld):
+        assert isinstance(verdict, Upheld) or paths == "random" or modulus < 100
+        if paths == "cover" and {"missed", "unplayed"}.isdisjoint(entry.name for entry in verdict.coverage):
             reached = {*table.starts, *(target for _, _, target in walker.taken)}
             assert {edge[:2] for edge in walker.taken} == {edge[:2] for edge in table.edges if edge[0] in reached}
 
