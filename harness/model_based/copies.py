@@ -10,7 +10,7 @@ from functools import lru_cache
 from types import SimpleNamespace
 from typing import Any, Final
 
-from .comparison import members_of
+from .value_forms import members_of
 
 __all__ = ["private_copy", "snapshot"]
 
@@ -32,7 +32,7 @@ def private_copy(value: Any) -> Any:
         return tuple(map(private_copy, value))
     if isinstance(value, Mapping):
         return _HashableDict((key, private_copy(each)) for key, each in value.items())
-    is_sentinel = type(value).__eq__ is object.__eq__
+    is_sentinel = not any("__eq__" in vars(base) for base in type(value).__mro__[:-1])
     return value if is_sentinel else copy.deepcopy(value)
 
 
@@ -40,6 +40,8 @@ def snapshot(value: Any) -> Any:
     """Return a copy of a reported value. Of an object it keeps the name of the class and the public attributes."""
     if isinstance(value, _SCALARS):
         return value
+    if type(value) is list:
+        return list(map(snapshot, value))
     if isinstance(value, Mapping):
         return {key: snapshot(each) for key, each in value.items()}
     if hasattr(type(value), "tolist"):  # NumPy's arrays and scalars
