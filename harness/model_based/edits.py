@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterator, Sequence
+from random import Random
 from typing import Final, TypeAlias
 
-from ..randomness import stream
 from .graph import ROOT, States, Step
 from .player import Played, Player
 
@@ -14,8 +14,6 @@ SHORTCUT_STATES_MAX: Final = 500
 
 ALTERNATIVES_MAX: Final = 16
 """The number of other steps that are tried in the place of a step."""
-
-REORDERINGS_MAX: Final = 3_000
 
 Run: TypeAlias = tuple[Step, ...]
 
@@ -59,20 +57,31 @@ class Edits:
                     yield self.enabled_part([*others[:deleted], step, *others[deleted:]])
                 states = self._player.targets(states, step) or states
 
-    def reorderings(self, played: Played) -> Iterator[Run]:
-        """Yield shorter behaviors that take some of the same steps in a random order, which depends on no option."""
-        rng, (start, *steps) = stream(0, "reorderings"), played.steps
-        for _ in range(REORDERINGS_MAX):
-            self._spend(1 + len(steps) ** 2 // 100)
-            remaining, run, states = list(steps), [start], played.candidates[1]
-            while len(run) < len(steps):
-                if not (enabled := [step for step in remaining if step in self._graph.moves(states[0])]):
-                    break
-                run.append(step := enabled[int(rng.random() * len(enabled))])
-                remaining.remove(step)
-                states = self._player.targets(states, step)
-            if any(step.action == steps[-1].action for step in run):
-                yield tuple(run)
+    def mutation(self, played: Played, rng: Random) -> Run:
+        """Return the behavior after a random change: steps are moved, deleted or inserted, or arguments exchanged."""
+
+        def below(limit: int) -> int:
+            return int(rng.random() * limit)
+
+        steps, index = list(played.steps), below(len(played.steps))
+        enabled = self._graph.common_steps(played.candidates[index]) or [steps[index]]
+        other, block = enabled[below(len(enabled))], slice(index, index + 1 + below(3))
+        match below(6) if index else 5:
+            case 0 | 1:
+                moved, steps[block] = steps[block], []
+                position = 1 + below(len(steps))
+                steps[position:position] = moved
+            case 2:
+                del steps[block]
+            case 3:
+                steps.insert(index, other)
+            case 4:
+                steps[index] = other
+            case _:
+                choices = [each for each in enabled if each.action == steps[index].action] or [steps[index]]
+                other = choices[below(len(choices))]
+                steps[index:] = [other, *self._swapped(steps[index + 1 :], steps[index], other)]
+        return self.enabled_part(steps)
 
     def shortcuts(self, played: Played) -> Iterator[Run]:
         """Yield the behavior with the steps between two of its states replaced by fewer."""

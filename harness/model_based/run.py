@@ -154,7 +154,9 @@ class _Test:
             )
         no_step = "" if self._tally.steps else "no step was played; check that an action is enabled in an initial state"
         entries = list(self._entries(is_complete=not limit))
-        skipped = [each for each in entries if each.treatment == "ignored" and each.kind in {"action", "step", "transition"}]
+        skipped = [
+            each for each in entries if each.treatment == "ignored" and each.kind in {"action", "step", "transition"}
+        ]
         verdict = conclude(
             undecided_reason=limit,
             vacuous=no_step or self._tally.variables.vacuous_reason(),

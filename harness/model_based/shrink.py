@@ -7,8 +7,9 @@ candidate is therefore played from the start, and replaces the best behavior onl
    graph, earlier arguments, and one step in the place of two.
 2. *Searches* play shorter behaviors in breadth-first order. They try one path to each state, which finds a shortest
    failure that depends only on the state, and then several paths, which differ in their recent or repeated steps.
-   One search tries the steps of the best behavior in other orders.
-3. The *proof* plays all shorter behaviors, for as many lengths as the budget allows.
+3. A *random walk* changes the behavior for as long as it keeps failing, and may make it a little longer. This leaves a
+   local minimum of the edits.
+4. The *proof* plays all shorter behaviors, for as many lengths as the budget allows.
 """
 
 from __future__ import annotations
@@ -17,11 +18,18 @@ from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
-from typing import TypeAlias
+from typing import Final, TypeAlias
 
+from ..randomness import stream
 from .edits import Edits, Run
 from .graph import ROOT, Step
 from .player import Played, Player
+
+WALK_SLACK_STEPS: Final = 2
+"""The number of steps by which a behavior of the random walk may be longer than the best."""
+
+WALK_CHANGES_PER_STEP: Final = 1_000
+"""The random walk ends after this many changes for each step of the behavior."""
 
 Summary: TypeAlias = Callable[[Run], Hashable]
 """What a search remembers of a path. Of the paths to a state that have equal summaries, it tries only the first."""
@@ -70,18 +78,20 @@ class Shrinker:
         """Run all phases. Each may use a share of the remaining steps."""
         self._within(1 / 2, self._edit)
         self._within(1 / 100, self._prove)
-        searches: list[Callable[[], Iterable[Run]]] = [
-            lambda: self._search(_nothing, ending=self._is_failing_step),
-            lambda: self._search(_nothing, ending=self._is_failing_action),
-            lambda: self._search(_step_counts, ending=self._is_failing_action, only=set(self._best.steps)),
-            lambda: self._edits.reorderings(self._best),
-            lambda: self._search(_nothing),
-            lambda: self._search(_last_step, ending=self._is_failing_action),
-            lambda: self._search(_action_counts, ending=self._is_failing_action),
+        same_action = self._is_failing_action
+        searches: list[tuple[float, Callable[[], Iterable[Run]]]] = [
+            (1 / 3, lambda: self._search(_nothing, ending=self._is_failing_step)),
+            (1 / 3, lambda: self._search(_nothing, ending=same_action)),
+            (1 / 4, lambda: self._search(_nothing)),
+            (1 / 10, lambda: self._search(_step_counts, ending=same_action, only=set(self._best.steps))),
+            (1 / 10, lambda: self._search(_last_step, ending=same_action)),
+            (1 / 10, lambda: self._search(_action_counts, ending=same_action)),
         ]
-        for search in searches:
-            while not self.result.is_shortest and self._within(1 / 3, partial(self._try_each, search())):
+        for share, search in searches:
+            while not self.result.is_shortest and self._within(share, partial(self._try_each, search())):
                 self._within(1 / 3, self._edit)
+        if not self.result.is_shortest and self._within(2 / 3, self._walk):
+            self._within(1 / 3, self._edit)
         self._within(1, self._prove)
         self._allowed = self._remaining = max(self._remaining, 100 * len(self._best.steps))
         self._within(1, partial(self._repeat, self._edits.simpler_arguments))
@@ -126,6 +136,22 @@ class Shrinker:
             for edits in (self._edits.shortcuts, self._edits.deleted_pairs, self._edits.simpler_arguments):
                 self._repeat(edits)
             self._try_each(self._edits.replacements(self._best))
+
+    def _walk(self) -> None:
+        rng, current = stream(0, "shrinking"), self._best
+        for _ in range(WALK_CHANGES_PER_STEP * len(current.steps)):
+            run = self._edits.mutation(current, rng)
+            is_too_long = len(run) > len(self._best.steps) + WALK_SLACK_STEPS
+            if is_too_long or run in self._tried or not any(map(self._is_failing_action, run)):
+                continue
+            self._spend(len(run))
+            played = self._player.play_steps(run)
+            if played.failure is None:
+                self._tried.add(run)
+                continue
+            current = played
+            if len(played.steps) < len(self._best.steps):
+                self._best = played
 
     def _is_failing_step(self, step: Step) -> bool:
         return step is self._best.steps[-1]
