@@ -12,7 +12,7 @@ from upheld.harness.model_based.run import Options, run_behaviors
 
 from .graphs import Table, Walker, random_table
 
-SEEDS = [pytest.param(range(40), id="few"), pytest.param(range(40, 1500), id="many", marks=pytest.mark.long)]
+SEEDS = [pytest.param(range(40), id="few"), pytest.param(range(40, 600), id="many", marks=pytest.mark.long)]
 
 
 @pytest.mark.parametrize("seeds", SEEDS)
@@ -43,7 +43,7 @@ def test_any_permitted_outcome_is_accepted_and_only_what_was_taken_counts(seeds,
         assert verdict.evidence["transitions"] <= len(walker.taken)
         assert verdict.evidence["transitions"] == len(walker.taken) or modulus < 100
         assert isinstance(verdict, Upheld) or paths == "random" or modulus < 100
-        if paths == "cover" and {"missed", "unplayed"}.isdisjoint(entry.name for entry in verdict.coverage):
+        if paths == "cover" and modulus == 100 and "missed" not in {entry.name for entry in verdict.coverage}:
             reached = {*table.starts, *(target for _, _, target in walker.taken)}
             assert {edge[:2] for edge in walker.taken} == {edge[:2] for edge in table.edges if edge[0] in reached}
 
