@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterator, Sequence
+from random import Random
 from typing import Final, TypeAlias
 
 from .graph import ROOT, States, Step
@@ -55,6 +56,32 @@ class Edits:
                     others = rest[:index] + rest[index + 1 :]
                     yield self.enabled_part([*others[:deleted], step, *others[deleted:]])
                 states = self._player.targets(states, step) or states
+
+    def mutation(self, played: Played, rng: Random) -> Run:
+        """Return the behavior after a random change: steps are moved, deleted or inserted, or arguments exchanged."""
+
+        def below(limit: int) -> int:
+            return int(rng.random() * limit)
+
+        steps, index = list(played.steps), below(len(played.steps))
+        enabled = self._graph.common_steps(played.candidates[index]) or [steps[index]]
+        other, block = enabled[below(len(enabled))], slice(index, index + 1 + below(3))
+        match below(6) if index else 5:
+            case 0 | 1:
+                moved, steps[block] = steps[block], []
+                position = 1 + below(len(steps))
+                steps[position:position] = moved
+            case 2:
+                del steps[block]
+            case 3:
+                steps.insert(index, other)
+            case 4:
+                steps[index] = other
+            case _:
+                choices = [each for each in enabled if each.action == steps[index].action] or [steps[index]]
+                other = choices[below(len(choices))]
+                steps[index:] = [other, *self._swapped(steps[index + 1 :], steps[index], other)]
+        return self.enabled_part(steps)
 
     def shortcuts(self, played: Played) -> Iterator[Run]:
         """Yield the behavior with the steps between two of its states replaced by fewer."""
