@@ -35,6 +35,7 @@ EXAMPLES: Final[Mapping[str, Mapping[str, str]]] = {
         "upheld spec list": "built-in protocols",
         "upheld spec explore raft --bounds nodes=2": "model-check Raft",
         "upheld spec explore paxos --mutant ignores-votes": "get a counterexample",
+        "upheld spec explore raft --simulate": "take random runs",
         "upheld spec show my_protocol.py": "your own protocol",
         "upheld spec trace node.jsonl --map my_map.py": "validate a trace",
     },

@@ -17,18 +17,18 @@ If states contain mutable objects, the search starts again with rules that compa
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
-from typing import Any, Final, TypeAlias
+from typing import Any, Final, NoReturn, TypeAlias
 
 from ...histories.errors import UpheldError, UsageError
 from ...specs.protocols.rules import Rules, SpecStep
 from .randomness import RandomWatch
 from .returns import describe_result, state_problem, truth_problem
 from .run import Behavior, NotReproducible
-from .set_order import Ascending, Descending, reorder, reorder_owner
+from .set_order import Ascending, Descending, Reordering
 from .slips import (
     NONDETERMINISM_ADVICE,
     PASSED_ON,
@@ -40,28 +40,27 @@ from .slips import (
     protocol_of,
     rule_error,
 )
-from .snapshots import has_mutable_part
+from .snapshots import Snapshot, has_mutable_part
 
-__all__ = ["Auditor", "MutableStates", "Suspicion", "next_sample"]
+__all__ = ["Auditor", "MutableStates", "Suspicion"]
 
-FULLY_CHECKED_STATES: Final = 4
-"""The number of first states in which every call is checked."""
+FIRST_CALLS: Final = 1500
+"""The first states are all in the sample, until expanding them has taken about this many calls."""
 
-FIRST_STATES: Final = 256
-"""The number of first states that are all in the sample."""
+FIRST_REORDERED_CALLS: Final = 400
+"""The same for the check of set order, which is slower."""
 
-SAMPLE_INTERVAL: Final = 64
+SAMPLE_INTERVAL: Final = 128
 """After the first states, one in this many is in the sample."""
 
-FIRST_REORDERED_STATES: Final = 32
 REORDER_INTERVAL: Final = 1024
-"""The same two numbers for the check of set order, which is slower."""
+"""The same for the check of set order."""
+
+COMPUTED_CHOICES: Final = 4
+"""The assumed number of choices of an action whose domain depends on the state."""
 
 REPEATS: Final = 16
 """The number of times that a call is repeated in a counterexample, or when a slip is suspected."""
-
-REMEMBERED_MAX: Final = 1024
-"""The most samples that are kept for `recheck`."""
 
 _CHANGED_RESULTS: Final = f"is not deterministic: a rule changed its result for the same state; {NONDETERMINISM_ADVICE}"
 
@@ -76,11 +75,6 @@ class Suspicion(Exception):
     """A rule misbehaved in the state that is being expanded. `Auditor.diagnose` finds out which."""
 
 
-def next_sample(number: int) -> int:
-    """Return the number of the next state in the sample, after the state with this number."""
-    return number + 1 if number + 1 < FIRST_STATES else (number // SAMPLE_INTERVAL + 1) * SAMPLE_INTERVAL
-
-
 class Auditor:
     """The checks for one search. Its methods raise `Slip` or `Suspicion` unless they are given a run.
 
@@ -93,14 +87,20 @@ class Auditor:
         self.rules = self._plain = rules
         self._checked = checked(rules)
         self.random = RandomWatch(protocol_of(rules))
-        self._single = [replace(rules, actions=(action,)) for action in rules.actions]
-        self._reordered = {
-            order: [reorder_owner(action.rule, order) for action in rules.actions] for order in (Ascending, Descending)
-        }
-        self._remembered: list[tuple[Rules, Any, Steps]] = []
+        self._orders = Reordering(Ascending), Reordering(Descending)
+        self._reordered = [[order.rule(action.rule) for order in self._orders] for action in rules.actions]
+        self._has_own_sets = any(up is not down for up, down in self._reordered)
+        calls = 1 + sum(COMPUTED_CHOICES if each.fixed is None else len(each.fixed) for each in rules.actions)
+        self._first_states, self._first_reordered = FIRST_CALLS // calls + 1, FIRST_REORDERED_CALLS // calls + 1
+        self._remembered_states: list[tuple[Any, Steps]] = []
+        self._remembered_steps: list[tuple[int, SpecStep, Any, Any]] = []
         self._check_initial_randomness()
         if has_mutable_part(rules.initial_states):
             self._watch_mutation()
+
+    def next_sample(self, number: int) -> int:
+        """Return the number of the next state in the sample, after the state with this number."""
+        return number + 1 if number < self._first_states else (number // SAMPLE_INTERVAL + 1) * SAMPLE_INTERVAL
 
     def is_true(self, rule: Callable[[Any], Any], result: Any, state: Any) -> bool:
         """Return the truth value of a result of `rule` that is not True."""
@@ -130,38 +130,41 @@ class Auditor:
 
     def expand(self, state: Any, number: int) -> Steps:
         """Return the steps from a state of the sample, as `Rules.successors` does."""
-        first = self._checked if number < FULLY_CHECKED_STATES else self.rules
-        steps = list(first.successors(state))
+        snapshot = Snapshot(state) if number < self._first_reordered else None
+        steps = list(self.rules.successors(state))
+        if snapshot is not None and snapshot.undo_changes():
+            raise Suspicion
         for _, _, successor in steps:
             if type(successor) is not type(state):
                 self.check_successor(successor, state)
-        self._compare(self.rules, state, steps)
-        if number < FIRST_REORDERED_STATES:
-            self._remember(self.rules, state, steps)
-        if number < FIRST_REORDERED_STATES or not number % REORDER_INTERVAL:
-            self._check_set_order(state, range(len(self.rules.actions)))
+        self._compare(state, steps)
+        if number < self._first_reordered:
+            self._remembered_states.append((state, steps))
+        if number < self._first_reordered or not number % REORDER_INTERVAL:
+            self._check_set_order(state, self._calls(state))
         return steps
 
     def check_action(self, action: int, chosen: Any, state: Any, successor: Any) -> None:
         """Check an action that has just led from `state` to `successor`."""
         if type(successor) is not type(state):
             self.check_successor(successor, state)
-        single = self._single[action]
-        steps = list(single.successors(state))
-        again = next((after for _, each, after in steps if each == chosen), None)
-        if again != successor:
-            raise self._nondeterministic(single, state, (0, chosen), successor, again)
-        self._remember(single, state, steps)
-        self._check_set_order(state, [action])
+        step = self.rules.actions[action].with_choice(chosen)
+        self._repeat(action, step, state, successor)
+        self._remembered_steps.append((action, step, state, successor))
+        self._check_set_order(state, [(action, step.chosen)])
 
     def recheck(self) -> None:
         """Repeat the steps of earlier samples, which finds an action that depends on how often it was called."""
-        for rules, state, steps in self._remembered:
-            self._compare(rules, state, steps)
+        for state, steps in self._remembered_states:
+            self._compare(state, steps)
+        for action, step, state, successor in self._remembered_steps:
+            self._repeat(action, step, state, successor)
 
     def has_sampled(self, state: Any) -> bool:
         """Return whether `recheck` repeats steps from this state."""
-        return any(state is each for _, each, _ in self._remembered)
+        return any(state is each[0] for each in self._remembered_states) or any(
+            state is each[2] for each in self._remembered_steps
+        )
 
     def verify(self, run: Behavior, *, is_deadlock: bool = False) -> str:
         """Check every step of a counterexample. Return the invariant that it violates, or "" for a deadlock.
@@ -177,7 +180,7 @@ class Auditor:
                 index = indices[step.action]
                 if (after := rules.actions[index].rule(state, *step.chosen)) != expected:
                     raise self._slip(index, format_difference(expected, after), state, step)
-                self._check_set_order(state, [index])
+                self._check_set_order(state, [(index, step.chosen)])
                 length += 1
             broken = next((name for name, holds in rules.invariants.items() if not holds(last)), "")
             is_confirmed = not list(rules.successors(last)) if is_deadlock else bool(broken)
@@ -212,56 +215,49 @@ class Auditor:
 
     def _watch_mutation(self) -> None:
         self.rules = checked(self._plain, repeats=0)
-        self._single = [replace(self.rules, actions=(action,)) for action in self.rules.actions]
-        self._remembered.clear()
+        self._remembered_states, self._remembered_steps = [], []
 
-    def _remember(self, rules: Rules, state: Any, steps: Steps) -> None:
-        if len(self._remembered) < REMEMBERED_MAX:
-            self._remembered.append((rules, state, steps))
-
-    def _compare(self, rules: Rules, state: Any, steps: Steps) -> None:
+    def _compare(self, state: Any, steps: Steps) -> None:
         """Expand a state again, and raise `Slip` if that gives other steps."""
-        again = list(rules.successors(state))
+        again = list(self.rules.successors(state))
         if again != steps:
             before, now = ({(action, chosen): after for action, chosen, after in each} for each in (steps, again))
-            for step in before | now:
-                if before.get(step) != now.get(step):
-                    raise self._nondeterministic(rules, state, step, before.get(step), now.get(step))
+            for action, chosen in before | now:
+                if (one := before.get((action, chosen))) != (other := now.get((action, chosen))):
+                    self._blame(action, self.rules.actions[action].with_choice(chosen), state, one, other)
 
-    def _nondeterministic(self, rules: Rules, state: Any, taken: tuple[int, Any], before: Any, now: Any) -> Slip:
-        """Return the slip for a step with two results. Its action's domain or a change in place may be the cause."""
-        action = rules.actions[taken[0]]
-        index = [each.name for each in self._plain.actions].index(action.name)
-        try:
-            list(checked(self._single[index], repeats=REPEATS).successors(state))
-        except Slip as slip:
-            return slip
-        return self._slip(index, format_difference(before, now), state, action.with_choice(taken[1]))
+    def _repeat(self, action: int, step: SpecStep, state: Any, successor: Any) -> None:
+        if (again := self.rules.actions[action].rule(state, *step.chosen)) != successor:
+            self._blame(action, step, state, successor, again)
 
-    def _check_set_order(self, state: Any, actions: Sequence[int]) -> None:
-        for action, step, results in self._reordered_results(state, actions):
-            if results[0] != results[1]:
-                problem = (
-                    "depends on the order of a set, which differs between processes: it can return "
-                    f"{' or '.join(map(describe_result, results))}; sort the set, or make the element a parameter"
-                )
-                raise self._slip(action, problem, state, step)
+    def _blame(self, action: int, step: SpecStep, state: Any, before: Any, now: Any) -> NoReturn:
+        """Raise the slip for a step with two results. Its domain, or a change in place, may be the cause."""
+        suspect = replace(self._plain, actions=(self._plain.actions[action],))
+        list(checked(suspect, repeats=REPEATS).successors(state))
+        raise self._slip(action, format_difference(before, now), state, step)
 
-    def _reordered_results(self, state: Any, actions: Sequence[int]) -> list[tuple[int, SpecStep, list[Any]]]:
-        """Return the two results of each step of these actions, with sets in ascending and in descending order."""
-        found = []
+    def _calls(self, state: Any) -> Iterator[tuple[int, tuple[Any, ...]]]:
+        """Yield the index and the arguments of every action that is tried in a state."""
+        for index, action in enumerate(self._plain.actions):
+            for chosen in action.fixed or action.choices(state):
+                yield index, (chosen,) if len(action.domains) == 1 else chosen
+
+    def _check_set_order(self, state: Any, calls: Iterable[tuple[int, tuple[Any, ...]]]) -> None:
         with _ignoring_errors():  # a rule may insist on plain sets, and its other errors are found elsewhere
-            variants = [(rules, reorder(state, order)) for order, rules in self._reordered.items()]
-            for index in actions:
-                action = self._plain.actions[index]
-                for chosen in action.fixed or action.choices(state):
-                    step = action.with_choice(chosen)
-                    results = [rules[index](variant, *step.chosen) for rules, variant in variants]
-                    if results[0] != results[1] and action.rule(state, *step.chosen) == action.rule(
-                        state, *step.chosen
-                    ):
-                        found.append((index, step, results))
-        return found
+            up = self._orders[0].state(state)
+            if up is state and not self._has_own_sets:
+                return
+            down = self._orders[1].state(state)
+            for index, arguments in calls:
+                rule_up, rule_down = self._reordered[index]
+                one, other = rule_up(up, *arguments), rule_down(down, *arguments)
+                if one != other and rule_up(up, *arguments) == one and rule_down(down, *arguments) == other:
+                    problem = (
+                        "depends on the order of a set, which differs between processes: it can return "
+                        f"{describe_result(one)} or {describe_result(other)}; sort the set, or make the element a "
+                        "parameter"
+                    )
+                    raise self._slip(index, problem, state, SpecStep(self._plain.actions[index].name, arguments))
 
     def _check_randomness(self, state: Any) -> None:
         problem = f"is not deterministic: it draws random numbers; {NONDETERMINISM_ADVICE}"

@@ -45,9 +45,8 @@ def remarks_on(explored: ExplorationResult) -> Iterator[Remark]:
             count=explored.cut_off,
             remedy="raise --bounds",
         )
-        yield Remark(
-            entry, f"{counted(explored.cut_off, 'step')} led to states outside the bounds, which were not expanded"
-        )
+        note = f"{counted(explored.cut_off, 'step')} led to states outside the bounds, which were not expanded"
+        yield Remark(entry, "" if explored.run else note)
     if explored.deadlock_run is not None or explored.deadlock_mode == "refute":
         yield _on_deadlocks(explored)
 

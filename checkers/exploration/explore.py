@@ -9,6 +9,9 @@ Cost: time linear in the reachable transitions, and memory linear in the reachab
 
 from __future__ import annotations
 
+import gc
+from collections.abc import Iterator
+from contextlib import contextmanager
 from copy import deepcopy
 from functools import partial
 from typing import Any, Final
@@ -28,6 +31,9 @@ __all__ = ["ExplorationResult", "ProgressCallback", "explore"]
 
 SHARE_MIN: Final = 512
 """The fewest states for which a worker process is started."""
+
+COLLECTION_THRESHOLD: Final = 200_000
+"""The number of new objects between two garbage collections during a search."""
 
 
 @renamed_parameters(lean="fingerprints", heard="on_progress")
@@ -73,7 +79,7 @@ def explore(
     )
     search = start()
     try:
-        with time_limit(timeout_s):
+        with _rare_collections(), time_limit(timeout_s):
             try:
                 return _visit_all(search, jobs, on_progress)
             except MutableStates:
@@ -81,6 +87,17 @@ def explore(
                 return _visit_all(search, jobs, on_progress)
     except TimeUp:
         return search.result(cut_short=f"model checking timed out after {timeout_s:g} s")
+
+
+@contextmanager
+def _rare_collections() -> Iterator[None]:
+    """Make garbage collections rare, because each traverses states that are never garbage."""
+    first, *others = gc.get_threshold()
+    gc.set_threshold(first and max(first, COLLECTION_THRESHOLD), *others)
+    try:
+        yield
+    finally:
+        gc.set_threshold(first, *others)
 
 
 def _visit_all(search: Search, jobs: int, on_progress: ProgressCallback | None) -> ExplorationResult:

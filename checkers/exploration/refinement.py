@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from ...histories.errors import UsageError
 from ...specs.protocols.protocol import Immutable
-from ...specs.protocols.rules import Action, Rules
+from ...specs.protocols.rules import Action, Rules, SpecStep
 from ...specs.protocols.values import format_value
 from .run import Behavior
 from .slips import PASSED_ON, CheckedCalls, Slip, check_initial_states, checked
@@ -56,8 +56,12 @@ def with_refinement_check(rules: Rules) -> Rules:
         @wraps(action.rule)
         def rule(state: Any, *chosen: Any) -> Any:
             after = action.rule(state, *chosen)
-            if after is None or view(after) in allowed(view(state)):
-                return after
+            try:
+                if after is None or view(after) in allowed(view(state)):
+                    return after
+            except Slip as slip:
+                slip.state, slip.step = state, SpecStep(action.name, chosen)
+                raise
             return Foreign(view(state), view(after))
 
         return replace(action, rule=rule)

@@ -7,12 +7,13 @@ from types import GeneratorType
 from typing import Any, Final, TypeAlias
 
 from ...histories.errors import UpheldError, UsageError
-from .audit import Auditor, MutableStates, Suspicion, next_sample
+from .audit import Auditor, MutableStates, Suspicion
 from .fingerprint import check_fingerprintable, fingerprint
 from .result import DEADLOCK, DeadlockMode, ExplorationResult
 from .run import Behavior, NotReproducible, reconstruct_run
 from .slips import PASSED_ON, Slip
 from .tally import Tally
+from .unrolled import unrolled_successors
 
 __all__ = ["NewStep", "ProgressCallback", "Search"]
 
@@ -67,6 +68,7 @@ class Search:
         self.depth = 1
         self.state = self.rules.initial
         self._expanded = self._sample = 0
+        self._successors = unrolled_successors(self.rules)
         self._unreviewed: list[Any] = []
         self._deadlock: Any = _NONE
 
@@ -95,7 +97,7 @@ class Search:
     def expand(self, level: Sequence[Any], steps: list[NewStep] | None = None) -> list[Any]:
         """Return the new successors of the states in `level`. A worker also passes a list for the steps to them."""
         seen, key, checks, tally, auditor = self.seen, self.key, self.checks, self.tally, self.auditor
-        successors, within, fired, due = self.rules.successors, self.rules.within, tally.fired, tally.due
+        successors, within, fired, due = self._successors, self.rules.within, tally.fired, tally.due
         found = seen if steps is None else {}  # writing to `seen` would make a worker copy it
         next_level, states_max, first = [], self.states_max, self._expanded
         for number, state in enumerate(level, first):
@@ -182,7 +184,7 @@ class Search:
 
     def _audit(self, state: Any, number: int) -> Iterable[tuple[int, Any, Any]]:
         """Return the steps from a state of the auditor's sample, and report progress now and then."""
-        self._sample = next_sample(number)
+        self._sample = self.auditor.next_sample(number)
         if self.on_progress is not None and not number % PROGRESS_INTERVAL:
             self.on_progress(len(self.seen), self.depth)
         return self.auditor.expand(state, number)

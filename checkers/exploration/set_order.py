@@ -13,13 +13,17 @@ from dataclasses import is_dataclass
 from functools import partial
 from operator import is_
 from types import MethodType
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Final
 
 import msgspec
 
 from ...specs.protocols.values import fields_of, in_order
+from .snapshots import parts_reader
 
-__all__ = ["Ascending", "Descending", "reorder", "reorder_owner"]
+__all__ = ["Ascending", "Descending", "Reordering"]
+
+COPIES_MAX: Final = 1 << 12
+_PLAIN: Final = frozenset({int, bool, str, type(None)})
 
 
 class Ascending(frozenset[Any]):
@@ -30,7 +34,7 @@ class Ascending(frozenset[Any]):
 
     def __iter__(self) -> Iterator[Any]:
         plain = list(frozenset.__iter__(self))
-        return iter(in_order(plain)[:: self.STEP] if _needs_order(plain) else plain)
+        return iter(in_order(plain)[:: self.STEP] if len(plain) > 1 and _needs_order(plain) else plain)
 
 
 class Descending(Ascending):
@@ -52,43 +56,64 @@ for _name in ("__or__", "__and__", "__sub__", "__xor__", "union", "intersection"
     setattr(Ascending, _name, _keeping_order(_name))
 
 
-def reorder(value: Any, order: type[Ascending]) -> Any:
-    """Return a value that equals `value`, and whose frozen sets are of the class `order`."""
-    if type(value) is frozenset:
-        return order(value)
-    if isinstance(value, tuple):
-        items = [reorder(each, order) for each in value]
-        return value if all(map(is_, items, value)) else tuple.__new__(type(value), items)
-    if not isinstance(value, msgspec.Struct) and (isinstance(value, type) or not is_dataclass(value)):
-        return value
-    changed = {name: new for name, old in (fields_of(value) or {}).items() if (new := reorder(old, order)) is not old}
-    if not changed:
-        return value
-    if isinstance(value, msgspec.Struct):
-        return msgspec.structs.replace(value, **changed)
-    record = copy.copy(value)
-    for name, each in changed.items():
-        object.__setattr__(record, name, each)
-    return record
+class Reordering:
+    """Makes copies of states and rules whose sets iterate in one order."""
 
+    def __init__(self, order: type[Ascending]) -> None:
+        self._order = order
+        self._copies: dict[int, tuple[Any, Any]] = {}  # by `id`, because states share most of their parts
 
-def reorder_owner(rule: Callable[..., Any], order: type[Ascending]) -> Callable[..., Any]:
-    """Return `rule` as a method of a copy of its object, whose sets are of the class `order`."""
-    if not isinstance(rule, MethodType) or isinstance(rule.__self__, type) or not hasattr(rule.__self__, "__dict__"):
-        return rule
-    owner = rule.__self__
-    members = {name: each for scope in (*reversed(type(owner).__mro__), owner) for name, each in vars(scope).items()}
-    sets = {name: order(each) for name, each in members.items() if type(each) in {set, frozenset}}
-    if not sets:
-        return rule
-    twin = copy.copy(owner)
-    vars(twin).update(sets)
-    return partial(rule.__func__, twin)
+    def state(self, value: Any) -> Any:
+        """Return a value that equals `value`. It is the same object if no set in it needs an order."""
+        if type(value) in _PLAIN:
+            return value
+        if (known := self._copies.get(id(value))) is None:
+            if len(self._copies) > COPIES_MAX:
+                self._copies.clear()
+            known = self._copies[id(value)] = value, self._copy(value)
+        return known[1]
+
+    def rule(self, rule: Callable[..., Any]) -> Callable[..., Any]:
+        """Return `rule` as a method of a copy of its object, or unchanged if no attribute needs an order."""
+        owner = getattr(rule, "__self__", None)
+        if not isinstance(rule, MethodType) or isinstance(owner, type) or not hasattr(owner, "__dict__"):
+            return rule
+        members = {name: each for scope in (*type(owner).__mro__[-2::-1], owner) for name, each in vars(scope).items()}
+        sets = {name: each for name, each in members.items() if type(each) in {set, frozenset} and _needs_order(each)}
+        if not sets:
+            return rule
+        twin = copy.copy(owner)
+        vars(twin).update({name: self._order(each) for name, each in sets.items()})
+        return partial(rule.__func__, twin)
+
+    def _copy(self, value: Any) -> Any:
+        if type(value) is frozenset:
+            return self._order(value) if _needs_order(value) else value
+        read = parts_reader(type(value))
+        parts = list(read(value)) if read else []
+        copies = list(map(self.state, parts))
+        if all(map(is_, copies, parts)):
+            return value
+        if isinstance(value, tuple):
+            return tuple.__new__(type(value), copies)
+        fields = dict(zip(fields_of(value) or (), copies, strict=False))
+        if isinstance(value, msgspec.Struct):
+            return msgspec.structs.replace(value, **fields)
+        record = copy.copy(value)
+        for name, each in fields.items():
+            object.__setattr__(record, name, each)
+        return record
 
 
 def _needs_order(values: Any) -> bool:
     """Return whether the hash of one of the values may differ between processes."""
-    return not all(
-        isinstance(each, int | float) or (isinstance(each, tuple | frozenset) and not _needs_order(each))
-        for each in values
-    )
+    for value in values:
+        if isinstance(value, tuple | frozenset):
+            if _needs_order(frozenset.__iter__(value) if isinstance(value, frozenset) else value):
+                return True
+        elif is_dataclass(value):
+            if _needs_order((fields_of(value) or {}).values()):
+                return True
+        elif not isinstance(value, int | float):
+            return True
+    return False

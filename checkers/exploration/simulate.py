@@ -19,7 +19,7 @@ from typing import Any, Final
 from ...histories.errors import UsageError
 from ...specs.protocols.rules import Rules, SpecStep
 from ..time_limit import TimeUp, time_limit
-from .audit import Auditor, MutableStates, next_sample
+from .audit import Auditor, MutableStates
 from .result import DEADLOCK, DeadlockMode, ExplorationResult, deadlock_mode
 from .run import Behavior, find_run
 from .shorten import shorten
@@ -186,7 +186,7 @@ class _Simulator:
         number = self._visited
         self._visited, self._longest = number + 1, max(self._longest, len(self.states))
         if number >= self._sample:
-            self._sample = next_sample(number)
+            self._sample = self._auditor.next_sample(number)
             self._auditor.expand(state, number)
             if self._on_progress is not None and not number % PROGRESS_INTERVAL:
                 self._on_progress(number, self._runs)

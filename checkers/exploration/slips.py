@@ -226,10 +226,7 @@ class CheckedCalls:
             snapshot = self._snapshot_of(state)
             try:
                 result = rule(state, *chosen)
-            except Slip as inner:  # of the refinement mapping or the abstraction
-                inner.state, inner.step = state, SpecStep(action, chosen) if action else None
-                raise
-            except PASSED_ON:
+            except (*PASSED_ON, Slip):  # a rule may call a checked rule
                 raise
             except (Exception, SystemExit) as error:
                 snapshot.undo_changes()

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Final
 
 from ...specs.protocols.rules import Rules
 from .audit import Auditor
 
 __all__ = ["Tally"]
+
+FIRST_STEPS: Final = 2
+SPACING: Final = 3
+"""An action's first steps are all audited. After that, the gaps between audited steps grow by this factor."""
 
 
 @dataclass
@@ -39,7 +43,7 @@ class Tally:
         count = self.fired[action]
         if action in self.changing or successor != state:
             self.changing.add(action)
-            self.due[action] = 2 * count
+            self.due[action] = count + 1 if count < FIRST_STEPS else SPACING * count
         elif count > 1:
             return
         auditor.check_action(action, chosen, state, successor)

@@ -61,7 +61,7 @@ SPEC = Specification(name="lamp", protocol=Lamp)
 def test_what_holds_in_all_states_is_upheld(upheld: Callable[..., Any]) -> None:
     result = upheld("spec", "explore", "two-phase", "--bounds", "managers=4", "--liveness", "--refinement")
     assert result.status == 0
-    assert [line.split()[:2] for line in result.out.splitlines()] == [["✓", "upheld"]] * 3
+    assert [line.split()[:2] for line in result.out.splitlines() if line[0] != " "] == [["✓", "upheld"]] * 3
     assert "managers=4  model checking, by visiting all 1,568 states" in result.out
     assert "managers=4, liveness property 'decided'  model checking, by searching" in result.out
 
@@ -124,7 +124,7 @@ BROKEN = {
     ): "build states from tuples",
     LOCK.replace(
         "return State(put(state.inside, process, True))", "return state.outside"
-    ): "line 16, in enter: AttributeError",
+    ): "line 16: the action enter raised AttributeError",
 }
 
 
@@ -135,7 +135,7 @@ def test_a_specification_that_is_broken_is_told_in_a_sentence(content: str, uphe
     result = upheld("spec", "explore", name)
     assert result.status == 2
     assert BROKEN[content] in result.err
-    assert len(result.err.splitlines()) == 1
+    assert len(result.err.partition("The run that leads there:")[0].splitlines()) == 1
     assert upheld("spec", "show", name).status == 2
 
 

@@ -191,7 +191,7 @@ def test_an_action_that_was_never_possible_is_told() -> None:
     rules = rules_of(Shy({0: {"a": 0}}))
     verdict = invariant_verdict(rules, explore(rules))
     assert isinstance(verdict, Upheld)
-    assert verdict.notes == ("never was never enabled",)
+    assert verdict.notes == ("go never changed the state", "never was never enabled")
 
 
 def test_a_story_says_what_each_step_changed() -> None:
