@@ -14,17 +14,20 @@ from contextlib import suppress
 from dataclasses import fields, is_dataclass
 from enum import Enum
 from functools import cached_property, lru_cache
+from inspect import getattr_static
 from itertools import chain
 from numbers import Number
 from pathlib import PurePath
 from types import FunctionType, MemberDescriptorType, MethodType, ModuleType
-from typing import Any, Final
+from typing import Any, Final, TypeVar, cast
 
 import msgspec
 
 from ...specs.protocols.values import fields_of
 
 __all__ = ["Snapshot", "has_mutable_part", "identity_class", "parts_reader"]
+
+F = TypeVar("F", bound=Callable[..., Any])
 
 _ATOMS: Final = (Number, str, bytes, Enum, type, FunctionType, MethodType, ModuleType, PurePath)
 _CONTAINERS: Final = (list, deque, bytearray, set, dict)
@@ -34,11 +37,16 @@ _CACHE_NAME: Final = re.compile(r"_.*(hash|cache|memo(?!r))")
 _MISSING: Final = object()
 
 
+def _cached(function: F) -> F:
+    """Cache a function of classes. This keeps its signature, because mypy does not accept a class as `Hashable`."""
+    return cast("F", lru_cache(maxsize=1 << 10)(function))
+
+
 def _no_parts(_value: Any) -> tuple[()]:
     return ()
 
 
-@lru_cache(maxsize=1 << 10)
+@_cached
 def parts_reader(kind: type) -> Callable[[Any], Iterable[Any]] | None:
     """Return the function that lists the parts of an immutable value of this class, or None if the class is mutable."""
     if issubclass(kind, _ATOMS):
@@ -82,7 +90,7 @@ def identity_class(value: Any, other: Any) -> type | None:
     """Return the class of a part of `value` that `other` lacks and that is equal only to itself, or None."""
     shared = {id(part) for part in _walk(other)}
     new = (type(part) for part in _walk(value) if id(part) not in shared and not isinstance(part, Enum | type | None))
-    return next((kind for kind in new if kind.__eq__ is object.__eq__), None)
+    return next((kind for kind in new if getattr_static(kind, "__eq__") is vars(object)["__eq__"]), None)
 
 
 class Snapshot:
@@ -148,12 +156,12 @@ def _contents(part: Any) -> tuple[list[Any], dict[str, Any]]:
     return list(items), {name: getattr(part, name, _MISSING) for name in names if not _is_cache(kind, name)}
 
 
-@lru_cache(maxsize=1 << 10)
+@_cached
 def _is_cache(kind: type, name: str) -> bool:
     return bool(_CACHE_NAME.match(name)) or isinstance(getattr(kind, name, None), cached_property)
 
 
-@lru_cache(maxsize=1 << 10)
+@_cached
 def _slots(kind: type) -> tuple[str, ...]:
     members = (each for base in kind.__mro__ if "__slots__" in vars(base) for each in vars(base).items())
     return tuple(name for name, member in members if isinstance(member, MemberDescriptorType))
