@@ -42,7 +42,7 @@ from .slips import (
 )
 from .snapshots import Snapshot, has_mutable_part
 
-__all__ = ["Auditor", "MutableStates", "Suspicion"]
+__all__ = ["Auditor", "MutableStates", "Suspicion", "unexplained"]
 
 FIRST_CALLS: Final = 1500
 """The first states are all in the sample, until expanding them has taken about this many calls."""
@@ -207,11 +207,7 @@ class Auditor:
                     rules.is_final(state)
         except Slip as slip:
             return slip.after(shown)
-        if isinstance(error, Slip):
-            return error.after(run)
-        if isinstance(error, Suspicion | NotReproducible):
-            return rule_error("the protocol", _CHANGED_RESULTS, run)
-        return rule_error("the protocol", format_raised(error), run, location=location_of(None, error))
+        return error.after(run) if isinstance(error, Slip) else unexplained(error, run)
 
     def _watch_mutation(self) -> None:
         self.rules = checked(self._plain, repeats=0)
@@ -286,6 +282,13 @@ class Auditor:
     def _slip(self, index: int, problem: str, state: Any, step: SpecStep) -> Slip:
         action = self._plain.actions[index]
         return Slip(f"the action {action.name}", problem, location_of(action.rule), state, step)
+
+
+def unexplained(error: BaseException, run: Behavior | None) -> UsageError:
+    """Return the error for an exception that no rule raises again."""
+    if isinstance(error, Suspicion | NotReproducible):
+        return rule_error("the protocol", _CHANGED_RESULTS, run)
+    return rule_error("the protocol", format_raised(error), run, location=location_of(None, error))
 
 
 def _call_predicates(rules: Rules, state: Any, *, symmetric: bool) -> bool:

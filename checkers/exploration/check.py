@@ -15,8 +15,10 @@ from .graph import build_graph
 from .itf import to_itf
 from .liveness import find_lasso
 from .refinement import with_refinement_check
+from .result import DEADLOCK_DESCRIPTION
+from .run import Behavior
 from .simulate import Simulation, simulate
-from .verdicts import CHECKER, explain_deadlock, invariant_verdict, liveness_verdict, with_remarks
+from .verdicts import CHECKER, invariant_verdict, liveness_verdict, with_remarks
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -56,15 +58,13 @@ class PropertyResult:
         about: `invariants`, `refinement`, or the name of a liveness property.
         verdict: The verdict.
         run: A counterexample in the Informal Trace Format, or None.
-        deadlock: A run to a deadlock in the same format, whether or not it refutes, or None.
-        details: The explanation of a deadlock that does not refute.
+        deadlock: A run to a deadlock, whether or not it refutes, or None.
     """
 
     about: str
     verdict: Verdict
     run: dict[str, Any] | None = None
-    deadlock: dict[str, Any] | None = None
-    details: tuple[str, ...] = ()
+    deadlock: Behavior | None = None
 
 
 NOT_SAFE: Final = "liveness is checked only if the invariants are upheld"
@@ -90,7 +90,7 @@ def check(rules: Rules, options: CheckOptions, on_progress: ProgressCallback | N
         rules, refining, options, on_progress, is_safe=is_empty or isinstance(safety.verdict, Upheld)
     )
     if has_others and is_empty:
-        safety = replace(next(others), deadlock=safety.deadlock, details=safety.details)
+        safety = replace(next(others), deadlock=safety.deadlock)
         skipped[:0] = remarks_on(explored)
     if isinstance(safety.verdict, Refuted):
         skipped = [each._replace(note="") for each in skipped]
@@ -133,16 +133,12 @@ def _search(rules: Rules, options: CheckOptions, on_progress: ProgressCallback |
 
 
 def _result(about: str, rules: Rules, explored: ExplorationResult, options: CheckOptions) -> PropertyResult:
-    deadlock = to_itf(explored.deadlock_run, about="no action is enabled") if explored.deadlock_run else None
-    violation = to_itf(explored.run, about=f"{explored.broken} does not hold") if explored.run else None
+    description = DEADLOCK_DESCRIPTION if explored.is_deadlocked else f"{explored.broken} does not hold"
     return PropertyResult(
         about=about,
         verdict=invariant_verdict(rules, explored, accept=options.accept),
-        run=deadlock if explored.is_deadlocked else violation,
-        deadlock=deadlock,
-        details=explain_deadlock(rules, explored.deadlock_run)
-        if explored.deadlock_run and not explored.is_deadlocked
-        else (),
+        run=to_itf(explored.run, about=description) if explored.run else None,
+        deadlock=explored.deadlock_run,
     )
 
 

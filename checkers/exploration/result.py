@@ -9,10 +9,13 @@ from typing import Final, Literal, TypeAlias
 from ...specs.protocols.rules import Rules
 from .run import Behavior
 
-__all__ = ["DEADLOCK", "DeadlockMode", "ExplorationResult", "deadlock_mode"]
+__all__ = ["DEADLOCK", "DEADLOCK_DESCRIPTION", "DeadlockMode", "ExplorationResult", "deadlock_mode"]
 
 DEADLOCK: Final = "deadlock"
 """The value of `ExplorationResult.broken` for a deadlock."""
+
+DEADLOCK_DESCRIPTION: Final = "no action is enabled"
+"""The description of an exported run to a deadlock."""
 
 DeadlockMode: TypeAlias = Literal["refute", "report", "allow"]
 

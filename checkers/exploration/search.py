@@ -7,7 +7,7 @@ from types import GeneratorType
 from typing import Any, Final, TypeAlias
 
 from ...histories.errors import UpheldError, UsageError
-from .audit import Auditor, MutableStates, Suspicion
+from .audit import Auditor, MutableStates, Suspicion, unexplained
 from .fingerprint import check_fingerprintable, fingerprint
 from .result import DEADLOCK, DeadlockMode, ExplorationResult
 from .run import Behavior, NotReproducible, reconstruct_run
@@ -214,20 +214,34 @@ class Search:
         """Return the error to report for an exception, with the run that leads to it."""
         if isinstance(error, UsageError) and not isinstance(error, Slip):
             return error
-        state = self.state
+        is_known = isinstance(error, Slip) and self._is_known(error.state)
+        run, lost = self._find_run(error.state if isinstance(error, Slip) and is_known else self.state)
+        if isinstance(error, NotReproducible):
+            run, lost = error.args[0], error
+        if lost is not None:
+            try:
+                self.auditor.recheck()  # an earlier step has changed its result, and may be in the sample
+            except Slip as slip:
+                earlier, also_lost = self._find_run(slip.state)
+                return slip.after(None if also_lost else earlier)
+            except PASSED_ON:
+                raise
+            except Exception as raised:  # noqa: BLE001  # it is the user's code
+                lost = raised
+        if run is None:
+            return error if isinstance(error, Slip) else unexplained(error, None)
+        return self.auditor.diagnose(run, lost or error, symmetric=self.symmetric)
+
+    def _find_run(self, state: Any) -> tuple[Behavior | None, BaseException | None]:
+        """Return the run to a state. If it cannot be repeated, return the part that can, if known, and the reason."""
         try:
-            if isinstance(error, Slip) and self._is_known(error.state):
-                state = error.state
-            run = error.args[0] if isinstance(error, NotReproducible) else self._run_to(state)
+            return self._run_to(state), None
         except NotReproducible as lost:
-            run, error = lost.args[0], lost
+            return lost.args[0], lost
         except PASSED_ON:
             raise
-        except Exception:  # noqa: BLE001  # the rules are not deterministic, so only the state can be shown
-            run = Behavior((state,), ())
-        if isinstance(error, Slip) and error.state == state and run.states[-1] != state:
-            return error
-        return self.auditor.diagnose(run, error, symmetric=self.symmetric)
+        except Exception as error:  # noqa: BLE001  # it is the user's code
+            return None, error
 
     def _is_known(self, state: Any) -> bool:
         try:

@@ -167,12 +167,11 @@ def format_raised(error: BaseException) -> str:
 
 
 class CheckedCalls:
-    """A factory of checked rules. They share the snapshot of the last state, which most calls receive again."""
+    """A factory of checked rules. They share the snapshots of the last two states, which most calls receive again."""
 
     def __init__(self, repeats: int) -> None:
         self._repeats = repeats
-        self._state: Any = None
-        self._snapshot = Snapshot(None)
+        self._recent: list[tuple[Any, Snapshot]] = [(None, Snapshot(None))] * 2
 
     def action(self, action: Action) -> Action:
         """Return the action with its rule and computed domains checked."""
@@ -248,9 +247,10 @@ class CheckedCalls:
         return update_wrapper(call, rule)
 
     def _snapshot_of(self, state: Any) -> Snapshot:
-        if state is not self._state:
-            self._state, self._snapshot = state, Snapshot(state)
-        return self._snapshot
+        last, earlier = self._recent
+        if state is not last[0]:
+            self._recent = [earlier if state is earlier[0] else (state, Snapshot(state)), last]
+        return self._recent[0][1]
 
 
 def format_difference(result: Any, again: Any) -> str:

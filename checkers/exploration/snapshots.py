@@ -17,6 +17,7 @@ from functools import cached_property, lru_cache
 from inspect import getattr_static
 from itertools import chain
 from numbers import Number
+from operator import is_
 from pathlib import PurePath
 from types import FunctionType, MemberDescriptorType, MethodType, ModuleType
 from typing import Any, Final, TypeVar, cast
@@ -117,7 +118,9 @@ class Snapshot:
                         _reset(record, name, before)
         for part, (items, attributes) in self._saved:
             items_now, attributes_now = _contents(part)
-            if len(items) != len(items_now) or not all(map(_is_same, items, items_now)):
+            if len(items) != len(items_now) or not (
+                all(map(is_, items, items_now)) or all(map(_is_same, items, items_now))
+            ):
                 first = first or f"a {type(part).__name__}"
                 _refill(part, items)
             for name in attributes | attributes_now:

@@ -135,7 +135,7 @@ def explore(
         _check_accepted(options.accept, rules)
         for result in check(rules, options, on_progress):
             results.append(result)
-            output.show(partial(_render_property, subject, result, details=details))
+            output.show(partial(_render_property, subject, rules, result, details=details))
     _write_counterexample(itf, results)
     header = {"protocol": specification.name, "variant": mutant, "bounds": all_bounds}
     return _finish(output, header | ({"simulation": asdict(simulation)} if simulation else {}), results)
@@ -150,8 +150,10 @@ def _check_accepted(names: Iterable[str], rules: Rules) -> None:
         one_of("--accept", name, (ACCEPT_ALL, UNVISITED, *(action.name for action in rules.actions)))
 
 
-def _render_property(subject: str, result: PropertyResult, *, details: bool) -> RenderableType:
-    from ...checkers.verdict import describe
+def _render_property(subject: str, rules: Rules, result: PropertyResult, *, details: bool) -> RenderableType:
+    from ...checkers.exploration.result import DEADLOCK
+    from ...checkers.exploration.verdicts import explain_deadlock
+    from ...checkers.verdict import Refuted, describe
     from ...reports.coverage import render_coverage
     from ...reports.text import Passage, indented
     from ...reports.verdicts import render_verdict
@@ -161,7 +163,11 @@ def _render_property(subject: str, result: PropertyResult, *, details: bool) -> 
     verdict = {**describe(result.verdict), "checker": "model checking"}
     prominent = [entry.to_json() for entry in result.verdict.coverage if entry.treatment in {"unchecked", "accepted"}]
     summary = render_verdict(subject + label, verdict | {"coverage": {"entries": prominent}})  # notes name the others
-    return Passage(summary, indented(result.details), render_coverage(verdict, details=True)) if details else summary
+    if not details:
+        return summary
+    is_shown = isinstance(result.verdict, Refuted) and result.verdict.anomaly.kind == DEADLOCK
+    deadlock = explain_deadlock(rules, result.deadlock) if result.deadlock and not is_shown else ()
+    return Passage(summary, indented(deadlock), render_coverage(verdict, details=True))
 
 
 def _write_counterexample(path: Path | None, results: list[PropertyResult]) -> None:
@@ -176,12 +182,18 @@ def _write_counterexample(path: Path | None, results: list[PropertyResult]) -> N
 
 
 def _finish(output: Output, header: dict[str, Any], results: list[PropertyResult]) -> Status:
-    from ...checkers.verdict import describe, most_severe_name, verdict_name
+    from ...checkers.verdict import most_severe_name, verdict_name
 
     outcomes = [verdict_name(result.verdict) for result in results]
-    verdicts = [
-        {"about": result.about, **describe(result.verdict), "run": result.run, "deadlock": result.deadlock}
-        for result in results
-    ]
-    output.emit_json({**header, "verdict": most_severe_name(outcomes), "verdicts": verdicts})
+    if output.json:
+        output.emit_json({**header, "verdict": most_severe_name(outcomes), "verdicts": list(map(_to_json, results))})
     return most_severe(map(status_of, outcomes))
+
+
+def _to_json(result: PropertyResult) -> dict[str, Any]:
+    from ...checkers.exploration.itf import to_itf
+    from ...checkers.exploration.result import DEADLOCK_DESCRIPTION
+    from ...checkers.verdict import describe
+
+    deadlock = result.deadlock and to_itf(result.deadlock, about=DEADLOCK_DESCRIPTION)
+    return {"about": result.about, **describe(result.verdict), "run": result.run, "deadlock": deadlock}

@@ -117,7 +117,7 @@ def test_every_initial_state_must_refine_one_of_the_abstraction(starts: list[int
 
 
 def test_a_simulation_repeats_and_shortens_its_counterexample() -> None:
-    rules = rules_of(specification("two-phase").build("commits-early", {"managers": 8}))
+    rules = rules_of(specification("two-phase").build("commits-early", {"managers": 4}))
     result, shortest = simulate(rules, Simulation(seed=3)), explore(rules).run
     assert result == simulate(rules, Simulation(seed=3))
     assert isinstance(invariant_verdict(rules, result), Refuted)

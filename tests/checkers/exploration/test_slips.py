@@ -233,6 +233,13 @@ def test_an_action_that_tires_is_found_at_the_end() -> None:
         explore(Rules(initial=rules.initial, actions=actions, invariants=rules.invariants))
 
 
+def test_an_action_is_named_although_its_run_cannot_be_repeated() -> None:
+    calls = count()
+    rules = counter(add=lambda _, state, amount: State(state.n + amount) if next(calls) < 12 else None)
+    with pytest.raises(UsageError, match=r"(?s)add is not deterministic.*add\(1\)  <- fails"):
+        explore(rules)
+
+
 def test_a_canonical_form_of_none_would_merge_all_states() -> None:
     with pytest.raises(UsageError, match="the method canonical returned None"):
         explore(counter(canonical=lambda *_: None), symmetric=True)
