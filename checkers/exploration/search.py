@@ -7,12 +7,13 @@ from types import GeneratorType
 from typing import Any, Final, TypeAlias
 
 from ...histories.errors import UpheldError, UsageError
-from .audit import Auditor, MutableStates, Suspicion, next_sample
+from .audit import Auditor, MutableStates, Suspicion, unexplained
 from .fingerprint import check_fingerprintable, fingerprint
 from .result import DEADLOCK, DeadlockMode, ExplorationResult
 from .run import Behavior, NotReproducible, reconstruct_run
 from .slips import PASSED_ON, Slip
 from .tally import Tally
+from .unrolled import unrolled_successors
 
 __all__ = ["NewStep", "ProgressCallback", "Search"]
 
@@ -67,6 +68,7 @@ class Search:
         self.depth = 1
         self.state = self.rules.initial
         self._expanded = self._sample = 0
+        self._successors = unrolled_successors(self.rules)
         self._unreviewed: list[Any] = []
         self._deadlock: Any = _NONE
 
@@ -95,7 +97,7 @@ class Search:
     def expand(self, level: Sequence[Any], steps: list[NewStep] | None = None) -> list[Any]:
         """Return the new successors of the states in `level`. A worker also passes a list for the steps to them."""
         seen, key, checks, tally, auditor = self.seen, self.key, self.checks, self.tally, self.auditor
-        successors, within, fired, due = self.rules.successors, self.rules.within, tally.fired, tally.due
+        successors, within, fired, due = self._successors, self.rules.within, tally.fired, tally.due
         found = seen if steps is None else {}  # writing to `seen` would make a worker copy it
         next_level, states_max, first = [], self.states_max, self._expanded
         for number, state in enumerate(level, first):
@@ -182,7 +184,7 @@ class Search:
 
     def _audit(self, state: Any, number: int) -> Iterable[tuple[int, Any, Any]]:
         """Return the steps from a state of the auditor's sample, and report progress now and then."""
-        self._sample = next_sample(number)
+        self._sample = self.auditor.next_sample(number)
         if self.on_progress is not None and not number % PROGRESS_INTERVAL:
             self.on_progress(len(self.seen), self.depth)
         return self.auditor.expand(state, number)
@@ -212,20 +214,34 @@ class Search:
         """Return the error to report for an exception, with the run that leads to it."""
         if isinstance(error, UsageError) and not isinstance(error, Slip):
             return error
-        state = self.state
+        is_known = isinstance(error, Slip) and self._is_known(error.state)
+        run, lost = self._find_run(error.state if isinstance(error, Slip) and is_known else self.state)
+        if isinstance(error, NotReproducible):
+            run, lost = error.args[0], error
+        if lost is not None:
+            try:
+                self.auditor.recheck()  # an earlier step has changed its result, and may be in the sample
+            except Slip as slip:
+                earlier, also_lost = self._find_run(slip.state)
+                return slip.after(None if also_lost else earlier)
+            except PASSED_ON:
+                raise
+            except Exception as raised:  # noqa: BLE001  # it is the user's code
+                lost = raised
+        if run is None:
+            return error if isinstance(error, Slip) else unexplained(error, None)
+        return self.auditor.diagnose(run, lost or error, symmetric=self.symmetric)
+
+    def _find_run(self, state: Any) -> tuple[Behavior | None, BaseException | None]:
+        """Return the run to a state. If it cannot be repeated, return the part that can, if known, and the reason."""
         try:
-            if isinstance(error, Slip) and self._is_known(error.state):
-                state = error.state
-            run = error.args[0] if isinstance(error, NotReproducible) else self._run_to(state)
+            return self._run_to(state), None
         except NotReproducible as lost:
-            run, error = lost.args[0], lost
+            return lost.args[0], lost
         except PASSED_ON:
             raise
-        except Exception:  # noqa: BLE001  # the rules are not deterministic, so only the state can be shown
-            run = Behavior((state,), ())
-        if isinstance(error, Slip) and error.state == state and run.states[-1] != state:
-            return error
-        return self.auditor.diagnose(run, error, symmetric=self.symmetric)
+        except Exception as error:  # noqa: BLE001  # it is the user's code
+            return None, error
 
     def _is_known(self, state: Any) -> bool:
         try:
