@@ -8,34 +8,46 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import lru_cache
+from itertools import product
 from types import CodeType
 from typing import Any
 
 from ...specs.protocols.rules import Rules
+from ...specs.protocols.values import in_order
 
 __all__ = ["unrolled_successors"]
 
 
 def unrolled_successors(rules: Rules) -> Callable[[Any], Iterator[tuple[int, Any, Any]]]:
     """Return a function that yields the same as `rules.successors`."""
-    names: dict[str, Any] = {"__name__": __name__}
+    names: dict[str, Any] = {"__name__": __name__, "in_order": in_order, "product": product}
     for index, action in enumerate(rules.actions):
-        names |= {f"rule{index}": action.rule, f"fixed{index}": action.fixed, f"choices{index}": action.choices}
-    shapes = tuple((len(action.domains), action.fixed is not None) for action in rules.actions)
+        names |= {f"rule{index}": action.rule, f"fixed{index}": action.fixed}
+        names |= {f"domain{index}_{position}": domain for position, domain in enumerate(action.domains)}
+    shapes = tuple(tuple(map(callable, action.domains)) for action in rules.actions)
     exec(_compile(shapes), names)  # noqa: S102  # the source depends only on numbers
     successors: Callable[[Any], Iterator[tuple[int, Any, Any]]] = names["successors"]
     return successors
 
 
 @lru_cache(maxsize=1 << 6)
-def _compile(shapes: tuple[tuple[int, bool], ...]) -> CodeType:
-    """Compile the function for actions with these numbers of parameters, and with fixed or computed choices."""
+def _compile(shapes: tuple[tuple[bool, ...], ...]) -> CodeType:
+    """Compile the function, given for each parameter of each action whether its domain depends on the state."""
     lines = ["def successors(state):"]
-    for index, (arity, is_fixed) in enumerate(shapes):
-        arguments = "chosen" if arity == 1 else ", ".join(f"chosen[{position}]" for position in range(arity))
+    for index, shape in enumerate(shapes):
+        arguments = "chosen" if len(shape) == 1 else ", ".join(f"chosen[{position}]" for position in range(len(shape)))
         lines += [
-            f"    for chosen in {f'fixed{index}' if is_fixed else f'choices{index}(state)'}:",
+            f"    for chosen in {_choices_source(index, shape)}:",
             f"        if (successor := rule{index}(state, {arguments})) is not None:",
             f"            yield {index}, chosen, successor",
         ]
     return compile("\n".join([*lines, "    yield from ()"]), "<successors>", "exec")
+
+
+def _choices_source(index: int, shape: tuple[bool, ...]) -> str:
+    """Return an expression that gives the same choices as `Action.choices`."""
+    if not any(shape):
+        return f"fixed{index}"
+    sort = "(found if type(found := {}(state)) is list and not found else in_order(found))"
+    domains = [(sort if is_computed else "{}").format(f"domain{index}_{at}") for at, is_computed in enumerate(shape)]
+    return domains[0] if len(domains) == 1 else f"product({', '.join(domains)})"

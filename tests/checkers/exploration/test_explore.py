@@ -19,9 +19,11 @@ from upheld.checkers.exploration import explore, invariant_verdict
 from upheld.checkers.exploration.changes import changes
 from upheld.checkers.exploration.itf import to_itf
 from upheld.checkers.exploration.run import is_a_run
+from upheld.checkers.exploration.unrolled import unrolled_successors
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 from upheld.histories.errors import UsageError
 from upheld.specs.protocols import Immutable, Rules, action, invariant, put, replace, rules_of
+from upheld.specs.protocols.registry import PROTOCOL_MODULES, specification
 from upheld.specs.protocols.two_phase import Prepared, State, TwoPhase
 from upheld.specs.protocols.values import format_value
 
@@ -312,3 +314,13 @@ def test_symmetry_reduction_accepts_the_former_name_of_canonical() -> None:
 
     assert explore(rules_of(TwoPhase()), symmetric=True).states < 288
     assert explore(rules_of(WithFormerName()), symmetric=True).states == 288
+
+
+@pytest.mark.parametrize("name", PROTOCOL_MODULES)
+def test_the_unrolled_loop_takes_the_same_steps(name: str) -> None:
+    rules = rules_of(specification(name).build())
+    successors, states = unrolled_successors(rules), [rules.initial]
+    for index in range(30):
+        steps = list(rules.successors(state := states[-1 - index % min(3, len(states))]))
+        assert list(successors(state)) == steps
+        states += [after for _, _, after in steps if after not in states]
