@@ -105,8 +105,8 @@ def states_reached(protocol: Any, reached: Collection[str]) -> StatesReached:
     def is_reached(state: Any) -> bool:
         return _format_outline(outline(state)) in reached
 
-    explore(replace(rules, invariants={"noted": record_outline}), states_max=NEAR_STATES_MAX)
-    run = explore(replace(rules, invariants={"reached": is_reached}), states_max=NEAR_STATES_MAX).run
+    explore(replace(rules, invariants={"noted": record_outline}), states_max=NEAR_STATES_MAX, deadlock=False)
+    run = explore(replace(rules, invariants={"reached": is_reached}), states_max=NEAR_STATES_MAX, deadlock=False).run
     return StatesReached(
         protocol=type(protocol).__name__,
         reached=len(reached),
