@@ -100,7 +100,12 @@ class ProtocolDescription:
             ("Invariants", [(each["invariant"], each["what"]) for each in fields["invariants"]]),
             ("Liveness properties", [(each["formula"], each["what"]) for each in fields["goals"]]),
             (f"Initial states ({fields['initial_states']:,})", [(line, "") for line in self._initial_lines()]),
-            ("Final states", [] if fields["final_states"] is None else [("is_final", fields["final_states"])]),
+            (
+                "Final states",
+                []
+                if fields["final_states"] is None
+                else [(getattr(self.rules.is_final, "__name__", ""), fields["final_states"])],
+            ),
             ("Mutants", [(name, summary_line(each)) for name, each in self.specification.broken.items()]),
         ):
             if rows:

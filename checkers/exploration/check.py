@@ -6,8 +6,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
-from ...specs.protocols.rules import Rules
-from ..verdict import Refuted, Upheld, Verdict
+from ...specs.protocols.initial import TooManyInitialStates
+from ...specs.protocols.rules import Rules, rules_of
+from ..time_limit import TimeUp, time_limit
+from ..verdict import Refuted, Undecided, Upheld, Verdict
 from .coverage import remarks_on, remarks_on_skipped
 from .explore import ExplorationResult, ProgressCallback, explore
 from .goals import check_goals, skip_goals
@@ -16,7 +18,7 @@ from .refinement import with_refinement_check
 from .result import DEADLOCK_DESCRIPTION
 from .run import Behavior
 from .simulate import Simulation, simulate
-from .verdicts import invariant_verdict, with_remarks
+from .verdicts import CHECKER, evidence_of, invariant_verdict, with_remarks
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -31,7 +33,7 @@ class CheckOptions:
         states_max: The state limit of each search, or None.
         timeout_s: The time limit of each check in seconds, or None.
         jobs: The number of processes.
-        deadlock: Whether a deadlock refutes. By default it does if the protocol has `is_final`.
+        deadlock: Whether a deadlock refutes. By default it does if the protocol has final states.
         simulation: The random runs to take instead of visiting all states, or None.
         accept: The names of the unchecked coverage entries that the user accepts.
     """
@@ -68,6 +70,23 @@ class PropertyResult:
 NOT_SAFE: Final = "liveness is checked only if the invariants are upheld"
 
 
+def rules_within_limits(protocol: Any, options: CheckOptions) -> Rules | PropertyResult:
+    """Return the rules of a protocol, or an undecided result if listing its initial states reaches a limit."""
+    try:
+        with time_limit(options.timeout_s):
+            return rules_of(protocol, states_max=options.states_max)
+    except TooManyInitialStates:
+        advice = "" if options.simulation else ", or raise --states"
+        reason = f"there are more than {options.states_max:,} initial states; lower --bounds{advice}"
+    except TimeUp:
+        reason = (
+            f"listing the initial states timed out after {options.timeout_s:g} s; lower --bounds, or raise --timeout"
+        )
+    nothing = ExplorationResult(states=0, generated=0, depth=0, fired={}, runs=0 if options.simulation else None)
+    verdict = Undecided(reason, checker=CHECKER, method="listing the initial states", evidence=evidence_of(nothing, 0))
+    return PropertyResult(about="invariants", verdict=verdict)
+
+
 def check(rules: Rules, options: CheckOptions, on_progress: ProgressCallback | None = None) -> Iterator[PropertyResult]:
     """Yield each result as soon as it is known. Liveness is checked only if the invariants hold.
 
@@ -89,7 +108,7 @@ def check(rules: Rules, options: CheckOptions, on_progress: ProgressCallback | N
     )
     if has_others and is_empty:
         safety = replace(next(others), deadlock=safety.deadlock)
-        skipped[:0] = remarks_on(explored)
+        skipped[:0] = remarks_on(rules, explored)
     if isinstance(safety.verdict, Refuted):
         skipped = [each._replace(note="") for each in skipped]
     yield replace(safety, verdict=with_remarks(safety.verdict, skipped, accept=options.accept))

@@ -11,13 +11,21 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from ...histories.coverage import CoverageEntry
-from ...specs.protocols.rules import Rules
+from ...specs.protocols.rules import Omissions, Rules
 from .result import DEADLOCK, ExplorationResult
 
-__all__ = ["UNVISITED", "Remark", "counted", "remarks_on", "remarks_on_skipped"]
+__all__ = ["UNUSED_INITIAL_STATES", "UNVISITED", "Remark", "counted", "remarks_on", "remarks_on_skipped"]
 
 UNVISITED: Final = "unvisited"
 """The name of the entry for the states that a simulation did not reach."""
+
+UNUSED_INITIAL_STATES: Final = CoverageEntry(
+    kind="state",
+    name="initial_states",
+    treatment="ignored",
+    reason="runs start only from initial(), not from initial_states",
+    remedy="to use initial_states(), remove initial() or set `initial = None` in the class",
+)
 
 NAMED_GOALS_MAX: Final = 4
 
@@ -29,8 +37,9 @@ class Remark(NamedTuple):
     note: str = ""
 
 
-def remarks_on(explored: ExplorationResult) -> Iterator[Remark]:
-    """Yield the remarks on the actions, the bounds and the deadlocks of a search."""
+def remarks_on(rules: Rules, explored: ExplorationResult) -> Iterator[Remark]:
+    """Yield the remarks on the actions, the bounds and the deadlocks of a search, and on what the rules omit."""
+    yield from _on_omissions(rules.omissions, explored)
     if explored.runs is not None and explored.run is None:
         reason = f"{counted(explored.runs, 'random run')} of up to {counted(max(explored.depth - 1, 0), 'step')} may have missed some states"
         remedy = "raise --runs and --depth, or lower --bounds and omit --simulate"
@@ -77,6 +86,32 @@ def _skipped(name: str, reason: str, remedy: str) -> CoverageEntry:
     return CoverageEntry(kind="property", name=name, treatment="ignored", reason=reason, remedy=remedy)
 
 
+def _on_omissions(omissions: Omissions, explored: ExplorationResult) -> Iterator[Remark]:
+    def remark(entry: CoverageEntry) -> Remark:
+        return Remark(entry, f"{entry.reason}; {entry.remedy}")
+
+    if omissions.has_unused_initial_states:
+        yield remark(UNUSED_INITIAL_STATES)
+    if (outside := omissions.initial_outside) and explored.run is None:
+        reason = f"no run starts from {counted(outside, 'initial state')} for which `within` is false"
+        remedy = "check `within`, or raise --bounds"
+        yield remark(
+            CoverageEntry(
+                kind="state",
+                name="initial-out-of-bounds",
+                treatment="ignored",
+                reason=reason,
+                count=outside,
+                remedy=remedy,
+            )
+        )
+    for name, domain in omissions.empty_invariants.items():
+        reason = f"the invariant {name} was not checked, because its domain {domain!r} is empty"
+        yield remark(_skipped(name, reason, "raise --bounds"))
+    if omissions.has_unmarked_is_final and explored.deadlocks and explored.deadlock_mode != "allow":
+        yield remark(_skipped("is_final", "is_final does not declare final states", "mark it with @final_states"))
+
+
 def _on_action(explored: ExplorationResult, name: str, steps: int) -> Remark:
     if steps and name not in explored.stuttering:
         return Remark(CoverageEntry(kind="action", name=name, treatment="checked", count=steps))
@@ -106,7 +141,7 @@ def _on_deadlocks(explored: ExplorationResult) -> Remark:
     if explored.deadlock_mode == "refute" or explored.deadlock_run is None:
         return Remark(entry)
     steps = counted(len(explored.deadlock_run.steps), "step")
-    remedy = "pass --deadlock to refute it, or declare final states with is_final(state)"
+    remedy = "pass --deadlock to refute it, or declare final states with @final_states"
     is_allowed = explored.deadlock_mode == "allow"
     entry = CoverageEntry(
         kind="state",
@@ -116,5 +151,5 @@ def _on_deadlocks(explored: ExplorationResult) -> Remark:
         count=explored.deadlocks,
         remedy="" if is_allowed else remedy,
     )
-    note = f"deadlock after {steps} (--details shows the run); {remedy}"
+    note = f"a state after {steps} has no enabled action; --deadlock refutes that"
     return Remark(entry, "" if is_allowed or explored.run else note)

@@ -24,7 +24,7 @@ from .audit import Auditor, MutableStates
 from .forks import forked
 from .result import ExplorationResult, deadlock_mode
 from .search import NewStep, ProgressCallback, Search
-from .slips import PASSED_ON
+from .slips import PASSED_ON, watching
 from .tally import Tally
 
 __all__ = ["ExplorationResult", "ProgressCallback", "explore"]
@@ -58,7 +58,7 @@ def explore(
         timeout_s: Stop after this many seconds.
         on_progress: A progress callback, called with the number of states and the depth.
         jobs: The number of processes.
-        deadlock: Whether a deadlock is a counterexample. By default it is if the protocol has `is_final`.
+        deadlock: Whether a deadlock is a counterexample. By default it is if the protocol has final states.
 
     Returns:
         The statistics of the search, and a counterexample if it found one.
@@ -79,7 +79,7 @@ def explore(
     )
     search = start()
     try:
-        with _rare_collections(), time_limit(timeout_s):
+        with watching(rules), _rare_collections(), time_limit(timeout_s):
             try:
                 return _visit_all(search, jobs, on_progress)
             except MutableStates:

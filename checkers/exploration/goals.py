@@ -18,7 +18,7 @@ from .itf import to_itf
 from .lasso import Lasso, first_unmet, is_counterexample
 from .liveness import GoalSearch
 from .run import Behavior, format_run
-from .slips import NONDETERMINISM_ADVICE, rule_error
+from .slips import NONDETERMINISM_ADVICE, rule_error, watching
 from .verdicts import CHECKER
 
 _NO_FAIRNESS: Final = (
@@ -58,7 +58,7 @@ def check_goals(rules: Rules, *, states_max: int | None = None, timeout_s: float
         return
     for goal in rules.goals:
         try:
-            with time_limit(timeout_s):
+            with watching(rules), time_limit(timeout_s):
                 result = _check_goal(rules, cycles, goal)
         except TimeUp:
             result = _skipped(goal, _timed_out(timeout_s))
@@ -95,7 +95,10 @@ def _check_goal(rules: Rules, cycles: FairCycles, goal: Goal) -> GoalResult:
         return _undecided(goal, verdict, entry, is_vacuous=True)
     if escape := search.escape():
         reason = "no fair run within the bounds violates it, but a run leaves the bounds before it is decided"
-        remedy = "raise --bounds, or put the limit in the actions' conditions instead of 'within'"
+        remedy = (
+            "make the model finite without 'within', by letting the actions stop or wrap around at the limit; higher "
+            "--bounds help only if the states stop growing by themselves"
+        )
         return _undecided(
             goal, verdict, _unchecked(goal, reason, remedy), _format_escape(escape, show_initial=show_initial)
         )

@@ -38,6 +38,12 @@ class Foreign(Immutable):
     after: Any
 
 
+class ForeignStart(Foreign):
+    """The error state that replaces an initial `state` whose view is not an initial state of the abstraction."""
+
+    state: Any
+
+
 def with_refinement_check(rules: Rules) -> Rules:
     """Return rules whose only invariant is that the protocol refines its abstraction.
 
@@ -68,7 +74,7 @@ def with_refinement_check(rules: Rules) -> Rules:
 
     def start(state: Any) -> Any:
         try:
-            return state if view(state) in abstract_starts else Foreign(None, view(state))
+            return state if view(state) in abstract_starts else ForeignStart(None, view(state), state)
         except Slip as slip:
             raise slip.after(Behavior((state,), ())) from slip
 

@@ -21,7 +21,7 @@ DeadlockMode: TypeAlias = Literal["refute", "report", "allow"]
 
 
 def deadlock_mode(rules: Rules, *, deadlock: bool | None) -> DeadlockMode:
-    """Return what a deadlock means, given the user's choice. Without one, it refutes if the protocol has `is_final`."""
+    """Return what a deadlock means, given the user's choice. Without one, it refutes if the protocol has final states."""
     if deadlock is None:
         return "report" if rules.is_final is None else "refute"
     return "refute" if deadlock else "allow"

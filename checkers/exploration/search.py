@@ -77,6 +77,8 @@ class Search:
         level, within = [], self.rules.within
         for state in self.rules.initial_states:
             self.state = state
+            if self.would_exceed_limit(0):
+                raise _StateLimit
             if (key := self._key_of(state)) in self.seen:
                 continue
             if not all(self._is_true(holds, state) for holds in self.checks):

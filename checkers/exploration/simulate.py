@@ -23,7 +23,7 @@ from .audit import Auditor, MutableStates
 from .result import DEADLOCK, DeadlockMode, ExplorationResult, deadlock_mode
 from .run import Behavior, find_run
 from .shorten import shorten
-from .slips import PASSED_ON, Slip, checked, showing_run
+from .slips import PASSED_ON, Slip, checked, showing_run, watching
 from .tally import Tally
 
 __all__ = ["Simulation", "simulate"]
@@ -68,7 +68,7 @@ def simulate(
         simulation: The number and depth of the runs, and the seed.
         timeout_s: Stop after this many seconds.
         on_progress: A progress callback, called with the numbers of states and of runs.
-        deadlock: Whether a deadlock is a counterexample. By default it is if the protocol has `is_final`.
+        deadlock: Whether a deadlock is a counterexample. By default it is if the protocol has final states.
 
     Returns:
         The statistics of the simulation, and a shortened counterexample if it found one.
@@ -82,7 +82,7 @@ def simulate(
     simulator = _Simulator(auditor, simulation, mode, on_progress)
     cut_short = ""
     try:
-        with time_limit(timeout_s):
+        with watching(rules), time_limit(timeout_s):
             try:
                 simulator.take_runs()
             except MutableStates:

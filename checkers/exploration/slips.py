@@ -15,7 +15,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import replace
 from functools import partial, update_wrapper
 from pathlib import Path
@@ -26,11 +26,12 @@ from typing import Any, Final
 from ...histories.errors import UsageError
 from ...specs.protocols.rules import Action, Rules, SpecStep
 from ..time_limit import TimeUp
+from .iterators import IteratorReused, watching_iterators
 from .returns import code_of, describe_result, hash_problem, state_problem, truth_problem
 from .run import Behavior, find_run, format_run, without_addresses
 from .snapshots import Snapshot, identity_class
 
-__all__ = ["Slip", "check_initial_states", "checked", "location_of", "rule_error", "showing_run"]
+__all__ = ["Slip", "check_initial_states", "checked", "location_of", "rule_error", "showing_run", "watching"]
 
 PASSED_ON: Final = (TimeUp, MemoryError)
 """The exceptions that are not the fault of the rule that they interrupt."""
@@ -117,7 +118,8 @@ def checked(rules: Rules, *, repeats: int = 1) -> Rules:
         },
         goals=goals,
         within=rules.within and calls.predicate("the state constraint within", rules.within),
-        is_final=rules.is_final and calls.predicate("the method is_final", rules.is_final),
+        is_final=rules.is_final
+        and calls.predicate(f"the method {getattr(rules.is_final, '__name__', 'is_final')}", rules.is_final),
         unnamed=rules.unnamed and calls.function("the method canonical", rules.unnamed),
         view=rules.view and calls.function("the method view", rules.view),
     )
@@ -126,7 +128,7 @@ def checked(rules: Rules, *, repeats: int = 1) -> Rules:
 def check_initial_states(rules: Rules) -> None:
     """Raise `UsageError` if an initial state is evidently not a state."""
     protocol = protocol_of(rules)
-    name = "initial_states" if hasattr(protocol, "initial_states") else "initial"
+    name = "initial" if callable(getattr(protocol, "initial", None)) else "initial_states"
     for state in rules.initial_states:
         if isinstance(state, list | set | Iterator):
             advice = "return one immutable state from initial(), or several from initial_states()"
@@ -145,6 +147,11 @@ def protocol_of(rules: Rules) -> Any:
     return getattr(rule, "__self__", None)
 
 
+def watching(rules: Rules) -> AbstractContextManager[None]:
+    """Return a context in which a rule of the protocol or its abstraction raises if it reuses an iterator."""
+    return watching_iterators(protocol_of(rules), rules.abstraction and protocol_of(rules.abstraction))
+
+
 def location_of(rule: Any, error: BaseException | None = None) -> str:
     """Return `file, line N` for the user's line that raised `error`, or else for the rule. Return "" if it is unknown."""
     code = code_of(rule)
@@ -160,6 +167,8 @@ def location_of(rule: Any, error: BaseException | None = None) -> str:
 
 def format_raised(error: BaseException) -> str:
     """Return the problem of a rule that raised `error`."""
+    if isinstance(error, IteratorReused):
+        return str(error)
     advice = "; build states from tuples, frozensets and Immutable classes" if "unhashable" in str(error) else ""
     if isinstance(error, AttributeError) and any(each in str(error) for each in ("immutable", "cannot assign", "set ")):
         advice = "; a state cannot be changed in place, so return replace(state, ...)"

@@ -8,9 +8,11 @@ from dataclasses import replace
 from typing import Any, Final
 
 from ...specs.protocols.rules import Rules
+from ...specs.protocols.values import format_value
 from ..coverage import add_entries
 from ..verdict import Anomaly, Verdict, conclude
 from .coverage import Remark, counted, remarks_on
+from .refinement import ForeignStart
 from .result import ExplorationResult
 from .run import Behavior, format_run
 
@@ -22,25 +24,29 @@ def invariant_verdict(rules: Rules, explored: ExplorationResult, *, accept: Coll
 
     A simulation without a counterexample is undecided, unless `accept` names what it did not reach.
     """
-    evidence = {
-        "states": explored.states,
-        "generated": explored.generated,
-        "depth": explored.depth,
-        "fired": dict(explored.fired),
-        "initial_states": len(rules.initial_states),
-        "cut_off": explored.cut_off,
-        "deadlocks": explored.deadlocks,
-        **({} if explored.runs is None else {"runs": explored.runs}),
-    }
     verdict = conclude(
         _anomaly(rules, explored),
         undecided_reason=explored.cut_short,
         vacuous=_vacuous_reason(rules, explored),
         checker=CHECKER,
         method=_method(explored),
-        evidence=evidence,
+        evidence=evidence_of(explored, len(rules.initial_states)),
     )
-    return with_remarks(verdict, remarks_on(explored), accept=accept)
+    return with_remarks(verdict, remarks_on(rules, explored), accept=accept)
+
+
+def evidence_of(explored: ExplorationResult, initial_states: int) -> dict[str, Any]:
+    """Return the counts of a search, as the evidence of its verdict."""
+    return {
+        "states": explored.states,
+        "generated": explored.generated,
+        "depth": explored.depth,
+        "fired": dict(explored.fired),
+        "initial_states": initial_states,
+        "cut_off": explored.cut_off,
+        "deadlocks": explored.deadlocks,
+        **({} if explored.runs is None else {"runs": explored.runs}),
+    }
 
 
 def with_remarks(verdict: Verdict, remarks: Iterable[Remark], *, accept: Collection[str] = ()) -> Verdict:
@@ -62,6 +68,10 @@ def _anomaly(rules: Rules, explored: ExplorationResult) -> Anomaly | None:
         return None
     if explored.is_deadlocked:
         return Anomaly(kind=explored.broken, explanation=explain_deadlock(rules, explored.run))
+    if isinstance(start := explored.run.states[0], ForeignStart):
+        head = f"The view of an initial state is {format_value(start.after)}, which is not an initial state of the abstraction."
+        lines = format_run(Behavior((start.state,), ()), show_initial=True)
+        return Anomaly(kind=explored.broken, explanation=(head, *lines))
     rule = _describe(explored.broken, rules.invariants[explored.broken])
     head = f"After {_count_steps(len(explored.run.steps))} an invariant is violated: {rule}"
     return Anomaly(kind=_kebab(explored.broken), explanation=(head, *_format_counterexample(rules, explored.run)))
@@ -79,6 +89,8 @@ def _method(explored: ExplorationResult) -> str:
 
 def _vacuous_reason(rules: Rules, explored: ExplorationResult) -> str:
     if not rules.invariants and explored.deadlock_mode != "refute":
+        if rules.omissions.empty_invariants:
+            return "every invariant has an empty domain, so nothing was checked; raise --bounds"
         options = ["--deadlock", *["--liveness"] * bool(rules.goals), *["--refinement"] * bool(rules.abstraction)]
         return f"the protocol has no invariants; mark one with @invariant, or pass {' or '.join(options)}"
     if any(explored.fired.values()):

@@ -75,7 +75,7 @@ def explore(
         bool, Option("--refinement", help="Also check that the protocol refines its abstraction.")
     ] = False,
     deadlock: Annotated[
-        bool, Option("--deadlock", help="Refute a deadlock. This is the default if the protocol has is_final.")
+        bool, Option("--deadlock", help="Refute a deadlock. This is the default if the protocol has @final_states.")
     ] = False,
     no_deadlock: Annotated[bool, Option("--no-deadlock", help="Allow deadlocks.")] = False,
     symmetry: Annotated[bool, Option("--symmetry", help="Apply symmetry reduction.")] = False,
@@ -95,8 +95,7 @@ def explore(
 
     Visits all states within the bounds, and prints a shortest counterexample if one violates an invariant.
     """
-    from ...checkers.exploration.check import CheckOptions, check
-    from ...specs.protocols import rules_of
+    from ...checkers.exploration.check import CheckOptions, PropertyResult, check, rules_within_limits
 
     if deadlock and no_deadlock:
         raise UsageError("--deadlock and --no-deadlock contradict each other; omit one")
@@ -131,11 +130,15 @@ def explore(
         def on_progress(count: int, stage: int) -> None:
             line.text = f"exploring {subject}: {count:,} states, {'run' if simulation else 'depth'} {stage:,}"
 
-        rules = rules_of(specification.build(mutant, all_bounds))
-        _check_accepted(options.accept, rules)
-        for result in check(rules, options, on_progress):
-            results.append(result)
-            output.show(partial(_render_property, subject, rules, result, details=details))
+        rules = rules_within_limits(specification.build(mutant, all_bounds), options)
+        if isinstance(rules, PropertyResult):
+            results.append(rules)
+            output.show(partial(_render_property, subject, None, rules, details=details))
+        else:
+            _check_accepted(options.accept, rules)
+            for result in check(rules, options, on_progress):
+                results.append(result)
+                output.show(partial(_render_property, subject, rules, result, details=details))
     _write_counterexample(itf, results)
     header = {"protocol": specification.name, "variant": mutant, "bounds": all_bounds}
     return _finish(output, header | ({"simulation": asdict(simulation)} if simulation else {}), results)
@@ -150,7 +153,7 @@ def _check_accepted(names: Iterable[str], rules: Rules) -> None:
         one_of("--accept", name, (ACCEPT_ALL, UNVISITED, *(action.name for action in rules.actions)))
 
 
-def _render_property(subject: str, rules: Rules, result: PropertyResult, *, details: bool) -> RenderableType:
+def _render_property(subject: str, rules: Rules | None, result: PropertyResult, *, details: bool) -> RenderableType:
     from ...checkers.exploration.result import DEADLOCK
     from ...checkers.exploration.verdicts import explain_deadlock
     from ...checkers.verdict import Refuted, describe
@@ -166,7 +169,7 @@ def _render_property(subject: str, rules: Rules, result: PropertyResult, *, deta
     if not details:
         return summary
     is_shown = isinstance(result.verdict, Refuted) and result.verdict.anomaly.kind == DEADLOCK
-    deadlock = explain_deadlock(rules, result.deadlock) if result.deadlock and not is_shown else ()
+    deadlock = explain_deadlock(rules, result.deadlock) if rules and result.deadlock and not is_shown else ()
     return Passage(summary, indented(deadlock), render_coverage(verdict, details=True))
 
 

@@ -15,6 +15,7 @@ from types import FunctionType
 from typing import Any, Final, Literal, NamedTuple, TypeAlias
 
 from ...histories.errors import UsageError
+from .source import check_source
 
 Fairness: TypeAlias = Literal["", "weak", "strong"]
 GoalKind: TypeAlias = Literal["eventually", "eventually_once", "eventually_always"]
@@ -29,7 +30,9 @@ FAIRNESS: Final = "__upheld_fairness__"
 _MARKED: Final = "__upheld_marked__"
 """The attribute of a class that lists the functions that were marked in its body."""
 
-_DECORATORS: Final = frozenset({"action", "invariant", "eventually", "eventually_once", "eventually_always"})
+_DECORATORS: Final = frozenset(
+    {"action", "invariant", "eventually", "final_states", "eventually_once", "eventually_always"}
+)
 
 
 class Mark(NamedTuple):
@@ -42,7 +45,7 @@ class Mark(NamedTuple):
         after: The name of the trigger of a liveness property, or "".
     """
 
-    decorator: Literal["action", "invariant"] | GoalKind
+    decorator: Literal["action", "invariant", "final_states"] | GoalKind
     choices: tuple[str | type, ...] = ()
     fairness: Fairness = ""
     after: str = ""
@@ -129,6 +132,7 @@ def mark_of(member: Any) -> Mark | None:
 
 
 def _check_class_body(base: type) -> None:
+    check_source(base, {*_DECORATORS, "weak_fairness", "strong_fairness"})
     members = [function_of(member) for member in vars(base).values()]
     reachable = {id(each) for member in members if mark_of(member) for each in _wrapped_by(member)}
     for function in vars(base).get(_MARKED, ()):

@@ -67,6 +67,28 @@ def invariants_of(protocol: Any, marks: Mapping[str, Mark]) -> dict[str, Predica
     return invariants
 
 
+def empty_invariants(protocol: Any, marks: Mapping[str, Mark]) -> dict[str, str]:
+    """Return the name of an empty domain for each invariant that has one, and therefore checks nothing."""
+    return {
+        name: str(choice)
+        for name, mark in marks.items()
+        if mark.decorator == "invariant"
+        for choice, domain in zip(mark.choices, domains_of(protocol, name, mark), strict=True)
+        if domain == ()
+    }
+
+
+def final_states_of(protocol: Any, marks: Mapping[str, Mark]) -> Predicate | None:
+    """Return the method that is marked with `final_states`, or None."""
+    names = [name for name, mark in marks.items() if mark.decorator == "final_states"]
+    if len(names) > 1 or any(marks[name].choices for name in names):
+        raise UsageError(
+            f"{type(protocol).__name__} has @final_states on {' and '.join(names)}; mark one method, which takes only "
+            "the state"
+        )
+    return rule_method(protocol, names[0], marks[names[0]]) if names else None
+
+
 def goals_of(protocol: Any, marks: Mapping[str, Mark]) -> tuple[Goal, ...]:
     """Return the liveness properties."""
     return tuple(goal for name, mark in marks.items() for goal in _goals(protocol, name, mark))
@@ -74,7 +96,7 @@ def goals_of(protocol: Any, marks: Mapping[str, Mark]) -> tuple[Goal, ...]:
 
 def _goals(protocol: Any, name: str, mark: Mark) -> Iterator[Goal]:
     kind = mark.decorator
-    if kind == "action" or kind == "invariant":  # noqa: PLR1714  # narrows the type
+    if kind == "action" or kind == "invariant" or kind == "final_states":  # noqa: PLR1714  # narrows the type
         return
     where = f"{type(protocol).__name__}.{name}"
     rule, domains = rule_method(protocol, name, mark), domains_of(protocol, name, mark)

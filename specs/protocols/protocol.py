@@ -23,8 +23,8 @@ state, or None if it is not enabled. Actions must be deterministic, so that a ru
 
 A protocol may also define these members:
 
-- `initial_states()` instead of `initial()`: all initial states, in any collection or from a generator.
-- `is_final(state) -> bool`: whether a run may end in this state. Any other state without a step is a deadlock.
+- `initial_states()` instead of `initial()`: all initial states, in any collection or from a generator. If there are
+  both, `initial()` is used; a subclass switches with `initial = None`.
 - `within(state) -> bool`: a state constraint, like TLC's CONSTRAINT. A state for which it is false must still satisfy
   the invariants, but is neither counted nor expanded.
 - `canonical(state)`: a canonical form for symmetry reduction. It must be equal for states that differ only by a
@@ -52,6 +52,7 @@ __all__ = [
     "eventually",
     "eventually_always",
     "eventually_once",
+    "final_states",
     "invariant",
     "put",
     "replace",
@@ -94,6 +95,15 @@ def invariant(rule: Any = None, *choices: Any) -> Any:
     With domains, as in `@invariant("processes")`, the method has a parameter for each and must hold for every choice.
     """
     return _decorate(Mark("invariant", choices if rule is None else (rule, *choices)))
+
+
+@overload
+def final_states() -> Callable[[F], F]: ...
+@overload
+def final_states(rule: F, /) -> F: ...
+def final_states(*rule: Any) -> Any:
+    """Mark the state predicate that says where a run may end. Any other state without a step is a counterexample."""
+    return _decorate(Mark("final_states", rule))
 
 
 @overload
@@ -177,7 +187,7 @@ def _decorate(mark: Mark) -> Any:
     match mark.choices:
         case (rule,) if _is_method(rule) and not (mark.fairness or mark.after):
             is_domain = getattr(rule, "__name__", "") == "<lambda>" or is_already_defined(rule)
-            if mark.decorator == "invariant" or not is_domain:
+            if mark.decorator in {"invariant", "final_states"} or not is_domain:
                 return _decorate(mark._replace(choices=()))(rule)
 
     def decorator(rule: F) -> F:

@@ -265,4 +265,5 @@ SPEC: Final = Specification(
     name="raft-members",
     protocol=RaftMembers,
     broken={"leads-unelected": LeadsUnelected, "commits-what-it-lacks": CommitsWhatItLacks},
+    minimums={"founders": 1, "terms": 1},
 )

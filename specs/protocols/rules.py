@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import product
 from typing import Any
@@ -11,10 +11,10 @@ from typing import Any
 from ...histories.errors import UsageError
 from ..renamed import member_name
 from .fairness import FairnessCondition, fairness_conditions
-from .initial import initial_method, initial_states_of
+from .initial import has_unused_initial_states, initial_method, initial_states_of
 from .marks import Fairness, Mark, mark_of, marks_of
 from .methods import action_method, domains_of, optional_method, ordered_choices
-from .properties import Goal, goals_of, invariants_of
+from .properties import Goal, empty_invariants, final_states_of, goals_of, invariants_of
 from .steps import SpecStep, step
 
 __all__ = ["Action", "Goal", "Rules", "SpecStep", "canonical_of", "rules_of", "step"]
@@ -51,6 +51,23 @@ class Action:
 
 
 @dataclass(frozen=True, kw_only=True)
+class Omissions:
+    """The parts of a protocol that have no effect, although its author may expect one.
+
+    Attributes:
+        initial_outside: The number of initial states that violate the state constraint.
+        empty_invariants: The name of an empty domain, by invariant.
+        has_unused_initial_states: Whether there is an `initial_states` beside `initial`.
+        has_unmarked_is_final: Whether there is a method `is_final`, but none with `@final_states`.
+    """
+
+    initial_outside: int = 0
+    empty_invariants: Mapping[str, str] = field(default_factory=dict)
+    has_unused_initial_states: bool = False
+    has_unmarked_is_final: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
 class Rules:
     """The compiled form of a protocol, as `rules_of` returns it.
 
@@ -66,7 +83,8 @@ class Rules:
         unnamed: The protocol's `canonical` method, for symmetry reduction, or None.
         abstraction: The protocol that this one refines, or None.
         view: The refinement mapping to states of the abstraction, or None.
-        is_final: The protocol's `is_final` method, which is true of states in which a run may end, or None.
+        is_final: The method with `@final_states`, which is true of states in which a run may end, or None.
+        omissions: The parts of the protocol that have no effect.
     """
 
     initial: Any
@@ -80,6 +98,7 @@ class Rules:
     abstraction: Rules | None = None
     view: Callable[[Any], Any] | None = None
     is_final: Callable[[Any], bool] | None = None
+    omissions: Omissions = field(default_factory=Omissions)
 
     @cached_property
     def initial_states(self) -> tuple[Any, ...]:
@@ -113,11 +132,12 @@ class Rules:
             yield self.actions[index].with_choice(chosen), successor
 
 
-def rules_of(protocol: Any) -> Rules:
+def rules_of(protocol: Any, *, states_max: int | None = None) -> Rules:
     """Compile a protocol instance to `Rules`.
 
     Raises:
         UsageError: The object is not a protocol, or one of its rules, domains or initial states is malformed.
+        TooManyInitialStates: There are more than `states_max` initial states.
     """
     if isinstance(protocol, type):
         raise UsageError(f"expected an instance of a protocol, got the class; write {protocol.__name__}()")
@@ -131,10 +151,11 @@ def rules_of(protocol: Any) -> Rules:
     if not actions:
         raise UsageError(f"{name} has no action; mark at least one method with @action")
     within = optional_method(protocol, "within")
-    initial, *other_initial = initial_states_of(protocol, source, within)
+    inside, outside = initial_states_of(protocol, source, within, states_max)
+    is_final = final_states_of(protocol, marks.rules)
     return Rules(
-        initial=initial,
-        other_initial=tuple(other_initial),
+        initial=inside[0],
+        other_initial=(*inside[1:], *outside),
         actions=actions,
         invariants=invariants_of(protocol, marks.rules),
         goals=goals_of(protocol, marks.rules),
@@ -143,7 +164,13 @@ def rules_of(protocol: Any) -> Rules:
         unnamed=canonical_of(protocol),
         abstraction=rules_of(protocol.abstraction) if hasattr(protocol, "abstraction") else None,
         view=getattr(protocol, "view", None),
-        is_final=optional_method(protocol, "is_final"),
+        is_final=is_final,
+        omissions=Omissions(
+            initial_outside=len(outside),
+            empty_invariants=empty_invariants(protocol, marks.rules),
+            has_unused_initial_states=has_unused_initial_states(protocol, source),
+            has_unmarked_is_final=is_final is None and callable(getattr(protocol, "is_final", None)),
+        ),
     )
 
 

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 COUNTDOWN = """
-from upheld.specs.protocols import Specification, action, eventually, invariant
+from upheld.specs.protocols import Specification, action, eventually, final_states, invariant
 
 class Countdown:
     def initial_states(self):
@@ -24,7 +24,18 @@ SPEC = Specification(name="countdown", protocol=Countdown)
 """
 INVARIANT = "    @invariant\n    def natural(self, state): return state >= 0\n"
 GOAL = "    @eventually()\n    def over(self, state): return state == 0\n"
-FINAL = "    def is_final(self, state): return state == {}\n"
+FINAL = "    @final_states\n    def is_final(self, state): return state == {}\n"
+HELPER = "    def is_final(self, state): return state == 1\n"
+INITIAL = "    def initial(self): return 1\n"
+EMPTY = "    nobody = ()\n    @invariant('nobody')\n    def each(self, state, one): return False\n"
+ENDLESS = "    def initial_states(self): return __import__('itertools').count()\n"
+ABSTRACT = """    class Abstract:
+        def initial(self): return 2
+        @action
+        def down(self, state): return state - 1
+    abstraction = Abstract()
+    def view(self, state): return state * state - 2
+"""
 IDLE = "    @action()\n    def idle(self, state): return state\n"
 UP = "    @action()\n    def up(self, state): return state + 1\n    def within(self, state): return state < 4\n"
 
@@ -38,18 +49,31 @@ def write(members: str) -> str:
 @pytest.mark.parametrize(
     ("members", "options", "status", "text"),
     [
-        pytest.param(INVARIANT, "", 0, "note: deadlock after 2 steps", id="deadlock is named"),
+        pytest.param(
+            INVARIANT, "", 0, "note: a state after 2 steps has no enabled action; --deadlock", id="deadlock is named"
+        ),
         pytest.param(INVARIANT, "--details", 0, "   0  initial state: 2\n", id="details show its run"),
         pytest.param("", "--deadlock", 1, "After 2 steps there is a deadlock", id="option refutes"),
         pytest.param(FINAL.format(1), "", 1, "and the state is not final", id="is_final refutes"),
         pytest.param(FINAL.format(0), "", 0, "all 4 states", id="only a deadlock check"),
         pytest.param(INVARIANT + FINAL.format(1), "--no-deadlock", 0, "all 4 states", id="turned off"),
+        pytest.param(INVARIANT + HELPER, "", 0, "mark it with @final_states", id="unmarked is_final"),
+        pytest.param(INVARIANT + "    is_final = (1,)\n", "", 0, "all 4 states", id="attribute is_final"),
+        pytest.param(INVARIANT + INITIAL, "", 0, "runs start only from initial()", id="both kinds of start"),
+        pytest.param(
+            INVARIANT + "    def within(self, state): return state < 3\n", "", 0, "from 1 initial", id="start outside"
+        ),
+        pytest.param(EMPTY, "", 3, "every invariant has an empty domain", id="only an empty domain"),
+        pytest.param(INVARIANT + EMPTY, "", 0, "its domain 'nobody' is empty", id="one empty domain"),
+        pytest.param(INVARIANT + ENDLESS, "--states 9", 3, "more than 9 initial states", id="too many starts"),
+        pytest.param(INVARIANT + ENDLESS, "--timeout 0.02s", 3, "initial states timed out", id="slow starts"),
+        pytest.param(ABSTRACT, "--refinement", 1, "view of an initial state is 7", id="foreign start"),
         pytest.param(IDLE, "--deadlock", 0, "idle never changed the state", id="stuttering is a step"),
         pytest.param(UP, "--deadlock", 0, "1 step led to states outside the bounds", id="bounds"),
         pytest.param(INVARIANT + GOAL, "", 0, "liveness was not checked (over); pass --liveness", id="skipped goal"),
         pytest.param(GOAL, "", 3, "or pass --deadlock or --liveness", id="nothing to check"),
-        pytest.param(GOAL, "--liveness", 0, "note: deadlock after", id="only a goal"),
-        pytest.param(INVARIANT, "--states 1", 3, "--simulate", id="state limit"),
+        pytest.param(GOAL, "--liveness", 0, "has no enabled action", id="only a goal"),
+        pytest.param(INVARIANT, "--states 2", 3, "--simulate", id="state limit"),
         pytest.param(INVARIANT, "--simulate --runs 9", 3, "9 random runs of up to 3 steps", id="simulation"),
         pytest.param(INVARIANT, "--simulate --runs 9 --accept unvisited", 0, "accepted without", id="accepted"),
         pytest.param("", "--simulate --deadlock", 1, "there is a deadlock", id="simulated deadlock"),

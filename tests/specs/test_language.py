@@ -94,13 +94,14 @@ MISTAKES = {
     "def initial(self): State()": "returned None",
     "def initial(self, state): return state": "without parameters",
     "@action\ndef initial(self): return 0": "is not a rule",
-    "def initial_states(self): return []": "returned no state",
-    "def initial_states(self): return State()": "must return a collection of states",
-    "def initial_states(self): return 'idle'": "must return a collection of states",
-    "def initial_states(self): return [State(), State({1})]": "cannot be hashed",
-    "def initial(self): return 0\ndef initial_states(self): return [0]": "defines both",
-    "def initial_states(self): return [1, 2]\ndef within(self, state): return False": "every initial state",
-    "def is_final(self): return True": "is_final must be a plain method",
+    "initial = None\ndef initial_states(self): return []": "returned no state",
+    "initial = None\ndef initial_states(self): return State()": "must return a collection of states",
+    "initial = None\ndef initial_states(self): return 'idle'": "must return a collection of states",
+    "initial = None\ndef initial_states(self): return [State(), State({1})]": "cannot be hashed",
+    "initial = None\ndef initial_states(self): yield 1; return 2": "'return' discards 2",
+    "initial = None\ndef initial_states(self): return [1, 2]\ndef within(self, state): return False": "every initial state",
+    "@final_states\ndef is_final(self): return True": "must take 'self' and the state",
+    f"@final_states('nodes')\n{WITH_CHOICE}": "mark one method, which takes only the state",
     "nodes = ('ann')": "is the string 'ann'; write ('ann',)",
     "nodes = 'n1'": "is the string 'n1'",
     "nodes = 3": "use range(3)",
@@ -185,7 +186,9 @@ def test_a_domain_keeps_its_order_and_a_set_is_sorted(domain: str, expected: lis
 
 
 def test_initial_states_are_distinct_and_sorted_with_those_outside_the_bounds_last() -> None:
-    rules = compiled("def initial_states(self): yield from 'dbadc'\ndef within(self, state): return state != 'a'")
+    rules = compiled(
+        "initial = None\ndef initial_states(self): yield from 'dbadc'\ndef within(self, state): return state != 'a'"
+    )
     assert rules.initial_states == ("b", "c", "d", "a")
 
 

@@ -10,7 +10,7 @@ import pytest
 from upheld.checkers.exploration import Simulation, explore, invariant_verdict, simulate, with_refinement_check
 from upheld.checkers.exploration.run import is_a_run
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
-from upheld.specs.protocols import action, invariant, rules_of
+from upheld.specs.protocols import action, final_states, invariant, rules_of
 from upheld.specs.protocols.registry import specification
 
 pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threaded")
@@ -41,6 +41,7 @@ class RandomGraph:
     def within(self, state: int) -> bool:
         return state not in self.outside
 
+    @final_states
     def is_final(self, state: int) -> bool:
         return state in self.final
 

@@ -143,6 +143,7 @@ class Queue:
     def serve(self, state, process):
         return put(state, process, "served") if process == 0 and state[process] == "waiting" else None
 
+    @final_states
     def is_final(self, state):
         "Process 0 has no request."
         return "waiting" not in state[:1]

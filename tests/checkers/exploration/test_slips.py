@@ -18,7 +18,7 @@ from upheld.checkers.exploration import Simulation, explore, simulate, with_refi
 from upheld.checkers.exploration.result import ExplorationResult
 from upheld.checkers.exploration.slips import checked, showing_run
 from upheld.histories.errors import UsageError
-from upheld.specs.protocols import Immutable, Rules, action, invariant, replace, rules_of
+from upheld.specs.protocols import Immutable, Rules, action, final_states, invariant, replace, rules_of
 
 pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threaded")
 
@@ -120,7 +120,7 @@ SLIPS: dict[str, tuple[Callable[[], Rules], str]] = {
     "array": (lambda: judging(lambda _: np.array([1, 2]) > 1), "neither true nor false"),
     "None": (lambda: judging(lambda _: None), "sane returned None"),
     "within": (lambda: counter(within=forgetful), "within returned None"),
-    "is_final": (lambda: counter(is_final=lambda *_: iter(())), "is_final returned a tuple_iterator"),
+    "is_final": (lambda: counter(ends=final_states(lambda *_: iter(()))), "returned a tuple_iterator"),
     "nested list": (lambda: stepping(lambda state: state.extra.items.append(1), Box), "add changed a list"),
     "attribute": (lambda: stepping(lambda state: setattr(state.extra, "value", 1), Cell), "add changed Cell.value"),
     "field outside the hash": (lambda: stepping(lambda state: state.extra.log.append(1), Frozen), "add changed a list"),

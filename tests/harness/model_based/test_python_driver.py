@@ -181,6 +181,8 @@ def test_an_unreported_variable_is_undecided_unless_it_is_ignored() -> None:
 
 def test_a_driver_is_told_which_initial_state_to_start_in() -> None:
     class Several(Adding):
+        initial = None
+
         def initial_states(self) -> list[State]:
             return [State(0), State(5)]
 
