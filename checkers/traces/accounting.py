@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
-from difflib import SequenceMatcher
 from itertools import chain, islice
 from typing import Any, Final
 
 from ...histories.coverage import CoverageEntry
 from .errors import PASSED_ON, MappingError
+from .lines import Place
 from .prepared import PreparedLog
 from .relation import Relation, Steps
+from .samples import Skipped
+from .slips import Slips, is_similar
 from .validator import Validator, count_actions, run_of_trail, unlink
 
 PROBES_MAX: Final = 20_000
@@ -24,9 +26,6 @@ PROBED_EVENTS_MAX: Final = 16
 DOMAIN_CHECKS_MAX: Final = 1_000
 """The number of steps at the start of a run whose arguments are looked up in their domains."""
 
-SIMILARITY_MIN: Final = 0.8
-"""The similarity from which one field name is taken for a misspelling of another."""
-
 
 @dataclass
 class Tally:
@@ -37,6 +36,7 @@ class Tally:
         stutters: The number of events that were no step.
         dropped: The number of lines less the number of events that `read` made of them.
         outside: By action, a step with an argument that is not in its domain.
+        unread: The first line that `read` did not reach, or None.
     """
 
     events: int = 0
@@ -47,6 +47,8 @@ class Tally:
     stutters: int = 0
     dropped: int = 0
     outside: dict[str, str] = field(default_factory=dict)
+    unread: Place | None = None
+    slips: Slips = field(default_factory=Slips)
 
     def add(self, validator: Validator, logs: Iterable[PreparedLog]) -> None:
         """Count the events that `validator` accepted from `logs`."""
@@ -57,7 +59,10 @@ class Tally:
         self.expected |= validator.expected
         self.logged |= validator.logged
         self.stutters += steps.count(())
-        self.dropped += sum(log.lines_dropped for log in logs)
+        for log in logs:
+            self.dropped += log.lines_dropped
+            self.unread = self.unread or log.unread
+        self.slips.add(validator, steps)
         self.outside = dict(_outside_domains(validator.relation, initial, steps)) | self.outside
 
     @property
@@ -67,8 +72,8 @@ class Tally:
 
     def notes(self) -> Iterator[str]:
         """Yield the caveats that are shown without `--details`."""
-        unused = [name for name, count in self.actions.items() if not count]
-        if unused and self.actions.total():
+        unused = [name for name, count in self.actions.items() if not count and name not in self.slips.skips]
+        if unused and self.actions.total() and not self.unread:
             yield f"the log has no {', '.join(unused)}"
         if self.absent and self.compared:
             yield f"expected, but in no event and so never compared: {', '.join(self.absent)}"
@@ -78,6 +83,7 @@ class Tally:
                 f"{_counted(self.stutters, 'event')} without a step" if self.stutters else "",
             )
             yield ", ".join(filter(None, counts))
+        yield from self.slips.notes()
         if self.outside:
             yield f"allowed although an argument is outside its @action domain: {', '.join(self.outside.values())}"
 
@@ -101,11 +107,16 @@ class Tally:
         ):
             if count:
                 yield CoverageEntry(kind="line", name=name, treatment="interpreted", reason=reason, count=count)
+        if self.unread:
+            reason = f"the mapping's read ended before {self.unread}, so the rest was not validated"
+            remedy = "have it read all lines, and use `continue` to drop one"
+            yield CoverageEntry(kind="line", name="unread", treatment="unchecked", reason=reason, remedy=remedy)
+        yield from self.slips.entries()
 
     def _absent_entry(self, name: str) -> CoverageEntry:
         """Return the entry of an expected field that never occurred. It is unchecked if it looks misspelled."""
         reason = "expected by the mapping, but in no event"
-        similar = [each for each in sorted(map(str, self.logged - self.expected)) if _is_similar(name, each)]
+        similar = [each for each in sorted(map(str, self.logged - self.expected)) if is_similar(name, each)]
         if not similar:
             return CoverageEntry(kind="field", name=name, treatment="ignored", reason=reason)
         remedy = f"if it is the log's {similar[0]!r}, use that name in expected_fields"
@@ -117,6 +128,8 @@ def vacuous_reason(validator: Validator, steps: Sequence[Steps], logs: Iterable[
     if not validator.events:
         dropped = sum(log.lines_dropped for log in logs)
         return "the log has no events" + (f"; the mapping's read dropped {_counted(dropped, 'line')}" * bool(dropped))
+    if not any(steps) and any(isinstance(each, Skipped) for each in steps):
+        return "every event was accepted as no step, because the mapping's steps yields [] besides the steps it offers"
     if not any(steps):
         return "no event is a step of the protocol; have the mapping's steps yield step(ACTION, ...) for some"
     if validator.compared:
@@ -157,7 +170,7 @@ def _depends_on_order(validator: Validator, steps: Sequence[Steps]) -> bool:
 
 def _outside_domains(relation: Relation, state: Any, steps: Sequence[Steps]) -> Iterator[tuple[str, str]]:
     """Yield the early steps with an argument outside its domain. A domain may be a mere bound, so they are allowed."""
-    if type(relation.mapping).__module__.startswith(f"{__name__.partition('.')[0]}.specs."):
+    if relation.is_built_in:
         return  # the built-in protocols have all their guards in their actions
     found: set[str] = set()
     for step in islice(chain.from_iterable(steps), DOMAIN_CHECKS_MAX):
@@ -173,13 +186,6 @@ def _outside_domains(relation: Relation, state: Any, steps: Sequence[Steps]) -> 
         if is_outside:
             found.add(step.action)
             yield step.action, str(step)
-
-
-def _is_similar(one: str, other: str) -> bool:
-    one, other = ("".join(filter(str.isalnum, name.lower())) for name in (one, other))
-    if [*filter(str.isdigit, one)] != [*filter(str.isdigit, other)]:
-        return False
-    return sorted(one) == sorted(other) or SequenceMatcher(None, one, other).ratio() >= SIMILARITY_MIN
 
 
 def _counted(count: int, noun: str) -> str:

@@ -130,10 +130,10 @@ class _Search:
     def _try(self, node: _Node) -> list[tuple[Any, Trail]]:
         """Return the states after the node's event, and leave the node's unlogged steps for later."""
         self._enqueue(node, is_tried=True)
-        states = {
-            after: (node.trail, node.unlogged + steps)
-            for after, steps, _ in self.relation.matches(node.entry.event, node.state)
-        }
+        states: dict[Any, Trail] = {}
+        for after, steps, _ in self.relation.matches(node.entry.event, node.state):
+            if not (self.relation.has_skips and after in states):
+                states[after] = node.trail, node.unlogged + steps
         return [(state, trail) for state, trail in states.items() if not self.relation.violated_invariant(state)]
 
     def _expand(self, node: _Node) -> list[tuple[Any, Trail]]:

@@ -5,19 +5,22 @@ from __future__ import annotations
 from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
 from enum import Enum
-from typing import Any
+from typing import Any, Final
 
 from ...specs.protocols.values import fields_of
+
+PLAIN_TYPES: Final = frozenset({int, float, str, type(None)})
+"""The types of the logged values that agree with every equal value."""
 
 
 def agrees(logged: Any, expected: Any) -> bool:
     """Return whether `logged` is `expected`, or is how JSON writes it.
 
     A tuple is a list, a set is a list in any order, a record is an object, keys are strings, and a member of an
-    enumeration is its value or its name.
+    enumeration is its value or its name. `true` is not the number 1, but 1 is how some languages write True.
     """
     if logged == expected:
-        return True
+        return not _has_boolean_for_number(logged, expected)
     if isinstance(expected, Enum):
         return logged == expected.name or agrees(logged, expected.value)
     if isinstance(logged, Mapping):
@@ -30,6 +33,19 @@ def agrees(logged: Any, expected: Any) -> bool:
     return _same_elements(logged, expected) if isinstance(expected, AbstractSet) else all(map(agrees, logged, expected))
 
 
+def _has_boolean_for_number(logged: Any, expected: Any) -> bool:
+    """Return whether two values are equal only because Python takes a logged boolean for a number."""
+    if type(logged) is bool:
+        return type(expected) is not bool and isinstance(expected, int | float)
+    if isinstance(logged, (list, tuple)):
+        if PLAIN_TYPES.issuperset(map(type, logged)) or not isinstance(expected, (list, tuple)):
+            return False
+        return any(map(_has_boolean_for_number, logged, expected))
+    if type(logged) in PLAIN_TYPES or not (isinstance(logged, Mapping) and isinstance(expected, Mapping)):
+        return False
+    return any(_has_boolean_for_number(value, expected[name]) for name, value in logged.items())
+
+
 def _same_fields(logged: Mapping[Any, Any], expected: Mapping[Any, Any]) -> bool:
     by_name = {str(name): value for name, value in logged.items()}
     return len(logged) == len(expected) and all(
@@ -40,7 +56,7 @@ def _same_fields(logged: Mapping[Any, Any], expected: Mapping[Any, Any]) -> bool
 def _same_elements(logged: list[Any] | tuple[Any, ...], expected: AbstractSet[Any]) -> bool:
     unmatched, compound = set(expected), []
     for each in logged:
-        if isinstance(each, str | int | float) and each in unmatched:
+        if type(each) in PLAIN_TYPES and each in unmatched:
             unmatched.remove(each)
         else:
             compound.append(each)

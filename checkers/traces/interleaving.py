@@ -3,12 +3,13 @@
 The protocol itself determines most of the order, since a message cannot be received before it is sent. Vector clocks
 and a bound on the clock skew restrict it further; see `orders`.
 
-The search is depth first, and merges interleavings that reach the same positions and the same states.
+The search is depth first, and merges interleavings that reach the same positions and the same states. An event
+that is no step in any state commutes with all others, so it is consumed as soon as the order allows.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -17,8 +18,9 @@ from .backtracking import LongestRun, search_with_backtracking
 from .clocks import GetClock
 from .lines import Event
 from .mapping import TraceMapping, get_time, get_vector_clock, is_independent
-from .orders import PartialOrder
+from .orders import PartialOrder, Positions
 from .prepared import Entry, PreparedLog, as_prepared
+from .probes import is_inert
 from .progress import Progress
 from .validate import try_entry, without_collection
 from .validator import Validator, limit_reason, new_validator
@@ -80,8 +82,21 @@ def find_interleaving(
 def _longest(start: Validator, order: PartialOrder, progress: Progress) -> LongestRun:
     """Return the first complete interleaving, or else the longest partial one."""
     best, undecided_reason, seen = LongestRun(start, order.start), "", set[Any]()
-    path = [(best, iter(order.candidates(order.start)))]
     backtracks = not is_independent(start.mapping)
+    is_reduced = backtracks and not order.has_window and start.relation.unlogged_steps is None
+    inert: dict[int, bool] = {}
+
+    def choices(positions: Positions) -> Iterator[tuple[Entry, Positions]]:
+        candidates = order.candidates(positions)
+        if is_reduced and len(candidates) > 1:
+            for entry, following in candidates:
+                if id(entry) not in inert:
+                    inert[id(entry)] = is_inert(start.relation, entry.event)
+                if inert[id(entry)]:
+                    return iter([(entry, following)])
+        return iter(candidates)
+
+    path = [(best, choices(order.start))]
     for _ in range(search_limit("interleavings") + order.total * len(order.start)):
         if not path or best.validator.events == order.total:
             break
@@ -101,7 +116,7 @@ def _longest(start: Validator, order: PartialOrder, progress: Progress) -> Longe
         elif (key := (positions, frozenset(validator.states))) not in seen:
             seen.add(key)
             extended = LongestRun(validator, positions, (current.order, entry))
-            path.append((extended, iter(order.candidates(positions))))
+            path.append((extended, choices(positions)))
             best = extended if validator.events > best.validator.events else best
     else:
         undecided_reason = limit_reason("interleavings")

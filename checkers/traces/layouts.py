@@ -21,6 +21,8 @@ from .lines import Event, Line
 Decode: TypeAlias = Callable[[bytes], Event | None]
 """Returns the event for the text of an object, or None to omit it."""
 
+TEXT_HINT: Final = "Write one JSON object per line, or read a text log with --pattern"
+
 _BETWEEN: Final = re.compile(r"(?:[\s,\0\x1a\x1e\ufeff]|(?:#|//)[^\n]*)*")
 """What may separate objects: white space, commas, comments, padding and the marks of concatenated files."""
 
@@ -66,6 +68,7 @@ def objects_in(source: Source, decode: Decode) -> Iterator[Line]:
 
 def _remaining_objects(source: Source, line: bytes, decode: Decode) -> Iterator[Line]:
     first = number = source.number
+    record = b"{"
     try:
         text = re.sub(r"\r\n?", "\n", decode_lines([line, *source], first))
         opening = text.partition("\n")[0]
@@ -74,6 +77,8 @@ def _remaining_objects(source: Source, line: bytes, decode: Decode) -> Iterator[
             if (event := decode(record)) is not None:
                 yield number, event, record
     except MalformedHistory as problem:
+        if not record.startswith(b"{"):
+            raise MalformedHistory(problem.problem, path=source.path, line=number, hint=TEXT_HINT) from problem
         raise problem.located(path=source.path, line=number) from problem
 
 

@@ -7,6 +7,8 @@ from array import array
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, Final, NamedTuple, TypeAlias
 
+from ...histories.errors import MalformedHistory
+
 Event: TypeAlias = Mapping[str, Any]
 """A line of a log."""
 
@@ -68,6 +70,14 @@ class Lines(Iterable[Event]):
                 self.records.append(record)
             self.last = event
             yield event
+
+    def next_place(self) -> Place | None:
+        """Consume one more line and return its place, or None at the end of the log."""
+        try:
+            line = next(self.source, None)
+        except MalformedHistory as problem:
+            return Place(self.path, (problem.line or self.numbers[-1] + 1,), unit=self.unit)
+        return None if line is None else Place(self.path, line[:1], unit=self.unit)
 
     def read_again(self, start: int, end: int) -> Iterator[Event]:
         """Return new copies of the events with these indices."""

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
+from re import Pattern
 
 from ...histories.io.sources import DEFAULT_LIMITS, STANDARD_INPUT, Limits, open_source
 from .layouts import objects_in, parse_object
 from .lines import Event, Line, Lines
 from .note_events import notes, saved_event
+from .patterns import matches_in
 
-__all__ = ["events_in", "notes"]
+__all__ = ["events_in", "notes", "text_events_in"]
 
 
 def events_in(path: str, limits: Limits = DEFAULT_LIMITS) -> Lines:
@@ -28,3 +31,13 @@ def events_in(path: str, limits: Limits = DEFAULT_LIMITS) -> Lines:
             yield from objects_in(source, decode)
 
     return Lines(STANDARD_INPUT if path == "-" else path, read(), decode)
+
+
+def text_events_in(path: str, pattern: Pattern[str], unmatched: list[int], limits: Limits = DEFAULT_LIMITS) -> Lines:
+    """Return the matches of `pattern` in a text file as events. Iterating them adds the other lines to `unmatched`."""
+
+    def read() -> Iterator[Line]:
+        with open_source(path, limits) as source:
+            yield from matches_in(source, pattern, unmatched)
+
+    return Lines(STANDARD_INPUT if path == "-" else path, read(), json.loads)

@@ -57,6 +57,7 @@ class PartialOrder:
 
     Attributes:
         total: The number of events.
+        has_window: Whether times restrict the order.
     """
 
     def __init__(
@@ -76,6 +77,7 @@ class PartialOrder:
             self._stamps = [[stamp for _, stamp in chain] for chain in chains]
         self._times = [[_time_of(entry, time) if time else 0.0 for entry in chain] for chain in self._chains]
         self._window_s = float("inf") if window_s is None else window_s
+        self.has_window = window_s is not None
         self.start: Positions = (0,) * len(self._chains)
         self.total = sum(map(len, self._chains))
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import Iterable, Iterator
-from typing import NamedTuple
+from operator import length_hint
+from typing import Any, NamedTuple
 
 from ...histories.errors import MalformedHistory, UsageError
 from .errors import PASSED_ON, definition_of, located_error
@@ -22,17 +23,21 @@ class PreparedLog(Iterator[Event]):
 
     Attributes:
         entries: The events so far, if `keep_events` was called.
+        unread: The first line that `read` left unread when it ended, or None.
     """
 
     def __init__(self, events: Iterable[Event], lines: Lines | None = None, read: Read | None = None) -> None:
         self.lines, self._read, self._takes_list = lines, read, isinstance(events, list)
         self.entries: list[Entry] = []
+        self.unread: Place | None = None
+        self._lines_left = 0
         self._consumed = array("q")  # the lines read before each event; negative if the event is the last of them
         if lines is None or read is None:
             self._events = iter(events)
             return
+        self._input = _WatchedList(events) if self._takes_list else events
         try:
-            prepared = read(events)
+            prepared = read(self._input)
         except Exception as error:  # noqa: BLE001  # the user's code may raise anything
             raise blame_line(error, self._read_again, lines)  # noqa: B904  # the cause is set
         if not isinstance(prepared, Iterable):
@@ -59,7 +64,9 @@ class PreparedLog(Iterator[Event]):
     @property
     def lines_dropped(self) -> int:
         """The number of lines so far, less the number of events that `read` made of them."""
-        return max(len(self.lines.numbers) - len(self._consumed), 0) if self.lines and self._read else 0
+        return (
+            max(len(self.lines.numbers) - self._lines_left - len(self._consumed), 0) if self.lines and self._read else 0
+        )
 
     def place(self, index: int, event: Event | None = None) -> Place | None:
         """Return the place of the event at `index`, or None if it is unknown.
@@ -89,6 +96,32 @@ class PreparedLog(Iterator[Event]):
                 yield event
         except Exception as error:  # noqa: BLE001  # the user's code may raise anything
             raise blame_line(error, self._read_again, lines)  # noqa: B904  # the cause is set
+        if isinstance(self._input, _WatchedList):
+            left = min(self._input.count_unread(), len(numbers))
+            self.unread, self._lines_left = lines.place(-left) if left else None, left
+        else:
+            self.unread = lines.next_place()
+
+
+class _WatchedList(list[Event]):
+    """A list that can tell how far it was iterated."""
+
+    def __init__(self, events: Iterable[Event]) -> None:
+        super().__init__(events)
+        self._iterators: list[Iterator[Event]] = []
+        self._is_indexed = False
+
+    def __iter__(self) -> Iterator[Event]:
+        self._iterators.append(super().__iter__())
+        return self._iterators[-1]
+
+    def __getitem__(self, index: Any) -> Any:
+        self._is_indexed = True
+        return super().__getitem__(index)
+
+    def count_unread(self) -> int:
+        """Return the number of elements that no iteration reached, or 0 if they may have been read in another way."""
+        return 0 if self._is_indexed else min(map(length_hint, self._iterators), default=0)
 
 
 class Entry(NamedTuple):

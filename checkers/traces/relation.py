@@ -12,12 +12,16 @@ from ...histories.errors import UsageError, no_such
 from ...specs.protocols.rules import Action, SpecStep, rules_of
 from ..exploration.returns import truth_problem
 from .errors import FAILED_STEP, definition_of
-from .fields import agrees
+from .fields import PLAIN_TYPES, agrees
 from .growing_set import growing_set_of
 from .lines import Event
 from .mapping import TraceMapping, get_expected_fields, get_unlogged_steps, missing_members
+from .samples import Samples, skipped
 
 Steps: TypeAlias = tuple[SpecStep, ...]
+
+Match: TypeAlias = tuple[Any, Steps, Mapping[str, Any]]
+"""A state that an event can lead to, with the steps and the expected fields."""
 
 
 class Relation:
@@ -27,6 +31,9 @@ class Relation:
         rules: The compiled protocol.
         initial_states: Its initial states.
         unlogged_steps: The mapping's method of that name, or None.
+        is_built_in: Whether the mapping is one of upheld's, which are not examined for mistakes.
+        samples: Some of the matches so far, or None if the mapping is built in.
+        has_skips: Whether the mapping has offered both a step and no step for an event; see `Skipped`.
     """
 
     def __init__(self, mapping: TraceMapping) -> None:
@@ -36,6 +43,9 @@ class Relation:
         self.initial_states = tuple(map(_with_growing_set, self.rules.initial_states))
         self.unlogged_steps = get_unlogged_steps(mapping)
         self.actions = {action.name: action for action in self.rules.actions}
+        self.is_built_in = type(mapping).__module__.startswith(f"{__name__.partition('.')[0]}.specs.")
+        self.samples = None if self.is_built_in else Samples()
+        self.has_skips = False
         self._expected_fields = get_expected_fields(mapping)
         self._rules = {action.name: (action.rule, _message_parameters(action)) for action in self.rules.actions}
 
@@ -46,16 +56,32 @@ class Relation:
             return [(each,) for each in self._steps_in(found, self.mapping.steps)]
         return [(each,) if type(each) is SpecStep else self._steps_in(each, self.mapping.steps) for each in found]
 
-    def matches(self, event: Event, state: Any) -> list[tuple[Any, Steps, Mapping[str, Any]]]:
-        """Return each state that `event` can lead to, with the steps and the expected fields."""
-        matches = []
-        for steps in self.interpretations(event, state):
+    def matches(self, event: Event, state: Any) -> list[Match]:
+        """Return the matches of `event` in `state`, and sample them."""
+        if self.samples is None or type(event) is not dict:
+            return self.find_matches(event, state)
+        logged = event.copy()
+        matches = self.find_matches(event, state)
+        if matches:
+            _, steps, expected = matches[0]
+            self.samples.add(logged, event, state, steps[-1].action if steps else "", expected)
+        return matches
+
+    def find_matches(self, event: Event, state: Any) -> list[Match]:
+        """Return the matches of `event` in `state`. One that skips an offered step comes last."""
+        matches, interpretations = [], self.interpretations(event, state)
+        if len(interpretations) > 1 and not self.is_built_in and any(interpretations) and not all(interpretations):
+            offered = list(filter(None, interpretations))
+            interpretations, self.has_skips = [*offered, skipped(event, offered[0][-1].action)], True
+        for steps in interpretations:
             after = self.apply(state, steps)
             if after is not None:
                 expected = self.expected_fields(event, after)
                 for name, value in expected.items():
-                    if name in event and event[name] != value and not agrees(event[name], value):
-                        break
+                    if name in event:
+                        logged = event[name]
+                        if (logged != value or type(logged) not in PLAIN_TYPES) and not agrees(logged, value):
+                            break
                 else:
                     matches.append((after, steps, expected))
         return matches

@@ -105,7 +105,8 @@ class Validator:
             matches: _Matches = {}
             for state, trail in self.states.items():
                 for after, steps, expected in self.relation.matches(event, state):
-                    matches[after] = (trail, steps), expected
+                    if not (self.relation.has_skips and after in matches):  # the first trail skips latest
+                        matches[after] = (trail, steps), expected
             if (self.is_thorough or not matches) and (limit := self._insert_unlogged(event, matches)):
                 return self._stop_at_limit(event, limit)
             return self._advance(event, matches)
@@ -141,7 +142,7 @@ class Validator:
                     seen.add(successor)
                     layer[successor] = trail, (*unlogged, each)
                     for after, steps, expected in self.relation.matches(event, successor):
-                        matches.setdefault(after, ((trail, (*unlogged, each, *steps)), expected))
+                        matches.setdefault(after, ((trail, (*unlogged, each) + steps), expected))  # noqa: RUF005  # keeps `Skipped`
             steps_left -= 1
         return ""
 
@@ -177,7 +178,8 @@ def limit_reason(limit: str) -> str:
         "unlogged-steps": f"more than {value} consecutive unlogged steps may have been taken;",
         "unlogged-states": f"unlogged steps lead to more than {value} states; yield fewer from unlogged_steps, or",
         "trace-states": f"the protocol may be in more than {value} states; log more, or",
-        "interleavings": f"there are more than {value} interleavings of the events;",
+        "interleavings": f"there are more than {value} interleavings of the events; set `independent = True` in the "
+        "mapping if no event can disable a concurrent one, or",
     }[limit]
     return f"{problem} raise --limit {limit}=N"
 

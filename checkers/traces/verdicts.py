@@ -65,7 +65,7 @@ def run_verdict(result: Validator | InterleavingResult, paths: Iterable[str] = (
         if len(validator.relation.initial_states) > 1:
             evidence["initial"] = format_value(validator.rules.initial_states[unlink(validator.trail)[0] or 0])
         verdict = conclude(vacuous=vacuous_reason(validator, steps, logs), evidence=evidence, **basis)
-        return replace(verdict, witness=steps) if isinstance(verdict, Upheld) else verdict
+        return replace(verdict, witness=tuple(map(tuple, steps))) if isinstance(verdict, Upheld) else verdict
     evidence["places"] = [place.to_json() for place in places if place]
     return conclude(None if reason else anomaly, undecided_reason=reason, evidence=evidence, **basis)
 

@@ -37,6 +37,10 @@ def trace(
             help=f"Trace mapping: a Python file or module that exports MAP, or one of {', '.join(MAPPING_MODULES)}.",
         ),
     ],
+    pattern: Annotated[
+        str | None,
+        Option(metavar="REGEX", help="Read text logs: each match is an event, and each named group a field."),
+    ] = None,
     vector_clock: Annotated[
         str | None, Option(metavar="FIELD", help="Order the events by the vector clocks in this field, such as pkt.vc.")
     ] = None,
@@ -49,7 +53,7 @@ def trace(
     ] = 0,
     timeout: Annotated[str | None, Option(metavar="DURATION", help="Time limit, such as 90s.")] = None,
     accept: Annotated[
-        str, Option("--accept", metavar="NAME,...|all", help="Decide although these expected fields never occur.")
+        str, Option("--accept", metavar="NAME,...|all", help="Decide although these fields or lines were not checked.")
     ] = "",
     details: Annotated[bool, Option("--details", help="Show which actions, fields and lines were checked.")] = False,
     limit: LimitOption = None,
@@ -75,6 +79,7 @@ def trace(
             list(dict.fromkeys(logs)),
             window_s=None if window_ns is None else window_ns / 1e9,
             vector_clock=vector_clock,
+            pattern=pattern,
             mutations=mutations,
             accept=[name.strip() for name in accept.split(",")],
             timeout_s=parse_seconds(timeout, "--timeout"),

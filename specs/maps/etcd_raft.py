@@ -130,6 +130,13 @@ def logged_steps(event: Mapping[str, Any], state: State, node: Node) -> list[Spe
     match event["name"]:
         case "InitState":
             logs = stored_logs(state, node, event["log"])
+            origin = state.origin
+            if not logs and not node.disks and origin and origin.config.voters and event["commit"] == event["log"]:
+                raise UsageError(
+                    f"node {name} starts with a snapshot at index {event['log']}, but the first node with one at index "
+                    f"{origin.log.last}; initial snapshots at different indexes are not supported, so give the "
+                    "founders the same snapshot and a joining node empty storage"
+                )
             if not node.disks and (not logs or event["commit"] < event["log"]):
                 raise UsageError(f"node {name} starts with entries from before the trace; {FROM_THE_START}")
             return [step("start", name, log, event["commit"]) for log in logs or [Log(event["log"])]]
