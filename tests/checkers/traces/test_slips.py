@@ -131,7 +131,7 @@ def test_mistake_is_undecided_until_accepted(members: dict[str, Any], events: li
             id="read indexes a list",
         ),
         pytest.param({}, log("open1 close9", close="counter"), "count in close", id="another field in one action"),
-        pytest.param({"steps": converting}, [{"did": "open", "count": "1"}], "", id="field converted"),
+        pytest.param({"steps": converting}, [{"did": "open", "count": "1"}], "has no close", id="field converted"),
         pytest.param(
             {"expected_fields": lambda event, state: {**event, "count": state[1]}},
             [{**event, "at": 5} for event in VALID],
@@ -151,7 +151,7 @@ def test_look_alike_is_upheld(members: dict[str, Any], events: list[Any], note: 
     [(True, 1, False), ([0, [False]], [0, [0]], False), ({"a": True}, {"a": 1.0}, False), ([True], {1}, False),
      (1, True, True), ([True], {True}, True), ({"a": [True]}, {"a": [True]}, True)],
 )  # fmt: skip
-def test_boolean_is_no_number(logged: Any, expected: Any, is_same: bool) -> None:
+def test_boolean_is_no_number(logged: Any, expected: Any, *, is_same: bool) -> None:
     assert agrees(logged, expected) == is_same
     verdict = checked(mapping(expected_fields=lambda _event, _state: {"x": expected}), [{"did": "open", "x": logged}])
     assert isinstance(verdict, Upheld if is_same else Refuted)
