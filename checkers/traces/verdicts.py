@@ -9,6 +9,7 @@ from typing import Any, Final
 
 from ...specs.protocols.values import format_value
 from ..coverage import add_entries
+from ..exploration.coverage import UNUSED_INITIAL_STATES
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
 from .accounting import Tally, vacuous_reason
 from .errors import located_error
@@ -57,6 +58,8 @@ def run_verdict(result: Validator | InterleavingResult, paths: Iterable[str] = (
         "model": type(validator.mapping.protocol).__name__,
         "method": f"validating {validator.events:,} event{'s' * (validator.events != 1)}",
     }
+    if validator.rules.omissions.has_unused_initial_states:
+        basis["notes"] = (f"{UNUSED_INITIAL_STATES.reason}; {UNUSED_INITIAL_STATES.remedy}",)
     if isinstance(result, InterleavingResult) and result.blocked:
         anomaly, reason, places = _explain_blocked(result, list(paths))
     elif validator.stop_reason:
