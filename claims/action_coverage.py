@@ -1,4 +1,4 @@
-"""The coverage of a specification's actions by the runs or schedules of a `Refines` claim."""
+"""The coverage of a specification's actions and a mapping's fields by the runs or schedules of a `Refines` claim."""
 
 from __future__ import annotations
 
@@ -31,3 +31,15 @@ def action_entries(claim: Claim, steps: Mapping[str, int]) -> Iterator[CoverageE
                 reason="no run took this action of the specification",
                 remedy="check the notes, the trace mapping, the workload and the faults",
             )
+
+
+def field_entries(compared: Mapping[str, int]) -> Iterator[CoverageEntry]:
+    """Yield an entry for each field that a trace mapping expected, but whose count of comparisons is 0."""
+    for name in sorted(name for name, count in compared.items() if not count):
+        yield CoverageEntry(
+            kind="field",
+            name=name,
+            treatment="ignored",
+            reason="expected by the trace mapping, but compared in no run",
+            remedy="use the same name in the note and in expected_fields",
+        )

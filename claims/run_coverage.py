@@ -11,7 +11,7 @@ from ..harness.campaigns.campaign import Campaign, RunCount
 from ..harness.modules import display_path
 from ..harness.simulator.node_errors import NodeError
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
-from .action_coverage import action_entries
+from .action_coverage import action_entries, field_entries
 from .claim import Claim, Trials
 from .registry import Registry
 
@@ -55,7 +55,7 @@ class RunAccount:
             *self._unresolved_entries(),
         ]
         errors = [(error, count.runs, count.seed) for error, count in self.campaign.errors.values()]
-        actions = () if tally.failures else action_entries(self.claim, tally.steps)
+        actions = () if tally.failures else (*action_entries(self.claim, tally.steps), *field_entries(tally.fields))
         runs = (each for each in entries if each.count)
         return Coverage((*runs, *self._fault_entries(), *actions, *error_entries(errors)))
 

@@ -57,6 +57,8 @@ class _Wait:
 class SequentialNode:
     """A node whose message handlers are coroutines.
 
+    Internal names start with `_upheld_`, so that they do not collide with those of a subclass.
+
     Attributes:
         context: The context that the node was constructed with.
         out: The outbox of the current handler call.
@@ -70,11 +72,11 @@ class SequentialNode:
 
     def __init__(self, context: Context) -> None:
         self.context = context
-        self._waiting: dict[str, Task] = {}
-        self._spawned: dict[str, Callable[[], Task]] = {}
-        self._gathering: dict[str, str] = {}
+        self._upheld_waiting: dict[str, Task] = {}
+        self._upheld_spawned: dict[str, Callable[[], Task]] = {}
+        self._upheld_gathering: dict[str, str] = {}
         # Each incarnation starts from a random ID, so that a late reply to an earlier one matches no current call.
-        self._number = context.rng.below(1 << 32) << 20
+        self._upheld_number = context.rng.below(1 << 32) << 20
 
     # --- methods to override
 
@@ -97,7 +99,7 @@ class SequentialNode:
         Failures are returned, not raised: the result is the peer's `Error`, or an `Error` with code TIMEOUT if no reply
         arrives in time.
         """
-        number = self.fresh()
+        number = self._upheld_fresh()
         name = f"call {number}"
         self.out.send(peer, msgspec.structs.replace(request, msg_id=number))
         self.out.set_timer(name, self.call_timeout_ns if timeout_ns is None else timeout_ns)
@@ -110,7 +112,7 @@ class SequentialNode:
         After more than one attempt, an error reply is converted to TIMEOUT, because another attempt may have taken
         effect.
         """
-        number = self.fresh()
+        number = self._upheld_fresh()
         name = f"call {number}"
         request = msgspec.structs.replace(request, msg_id=number)
         reply: Reply | None = None
@@ -132,9 +134,9 @@ class SequentialNode:
         Waits until all peers have replied, `enough` of them have replied without an error, or the timeout expires.
         Peers that have not replied by then are missing from the result.
         """
-        name, peer_by_id = f"gather {self.fresh()}", {self.fresh(): peer for peer in requests}
+        name, peer_by_id = f"gather {self._upheld_fresh()}", {self._upheld_fresh(): peer for peer in requests}
         for number, peer in peer_by_id.items():
-            self._gathering[f"call {number}"] = name
+            self._upheld_gathering[f"call {number}"] = name
             self.out.send(peer, msgspec.structs.replace(requests[peer], msg_id=number))
         self.out.set_timer(name, self.call_timeout_ns if timeout_ns is None else timeout_ns)
         replies: dict[NodeId, Reply] = {}
@@ -147,7 +149,7 @@ class SequentialNode:
         else:
             self.out.cancel_timer(name)
         for number in peer_by_id:
-            self._gathering.pop(f"call {number}", None)
+            self._upheld_gathering.pop(f"call {number}", None)
         return replies
 
     async def majority(self, request: Request, *, timeout_ns: int | None = None) -> dict[NodeId, Reply] | None:
@@ -164,54 +166,57 @@ class SequentialNode:
 
     async def sleep(self, delay_ns: int) -> None:
         """Wait for `delay_ns` on the node's monotonic clock."""
-        name = f"sleep {self.fresh()}"
+        name = f"sleep {self._upheld_fresh()}"
         self.out.set_timer(name, delay_ns)
         await _Wait(name)
 
     def spawn(self, function: Callable[..., Task], *arguments: Any) -> None:
         """Start a concurrent task after a short random delay, like `go function(arguments)` in Go."""
-        name = f"spawn {self.fresh()}"
-        self._spawned[name] = lambda: function(*arguments)
+        name = f"spawn {self._upheld_fresh()}"
+        self._upheld_spawned[name] = lambda: function(*arguments)
         self.out.set_timer(name, self.context.rng.below(self.spawn_delay_ns))
 
     def fresh(self) -> int:
         """Return a number that this node has not used before, even in an earlier incarnation."""
-        self._number += 1
-        return self._number
+        return self._upheld_fresh()
+
+    def _upheld_fresh(self) -> int:
+        self._upheld_number += 1
+        return self._upheld_number
 
     # --- the Node interface
 
     def on_start(self, out: Outbox, /) -> None:
         """Start the task `start()`."""
         self.out = out
-        self._run(self.start())
+        self._upheld_run(self.start())
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
         """Resume the task that waits for a reply, if any, or start a task to handle any other message."""
         self.out = out
         if not isinstance(message, Reply):
-            self._run(self.handle(sender, message))
+            self._upheld_run(self.handle(sender, message))
             return
         name = f"call {message.in_reply_to}"
-        if name in self._waiting:
+        if name in self._upheld_waiting:
             out.cancel_timer(name)
-            self._run(self._waiting.pop(name), message)
-        elif self._gathering.get(name) in self._waiting:
-            self._run(self._waiting.pop(self._gathering.pop(name)), message)
+            self._upheld_run(self._upheld_waiting.pop(name), message)
+        elif self._upheld_gathering.get(name) in self._upheld_waiting:
+            self._upheld_run(self._upheld_waiting.pop(self._upheld_gathering.pop(name)), message)
 
     def on_timer(self, name: str, out: Outbox, /) -> None:
         """Resume the task that waits for this timer, or start the spawned task that it belongs to."""
         self.out = out
-        spawned = self._spawned.pop(name, None)
-        self._run(spawned() if spawned else self._waiting.pop(name))
+        spawned = self._upheld_spawned.pop(name, None)
+        self._upheld_run(spawned() if spawned else self._upheld_waiting.pop(name))
 
-    def _run(self, task: Task, value: Any = None) -> None:
+    def _upheld_run(self, task: Task, value: Any = None) -> None:
         """Run `task` until it waits or finishes."""
         try:
             wait = task.send(value)
         except StopIteration:
             return
-        self._waiting[wait.name] = task
+        self._upheld_waiting[wait.name] = task
 
 
 class SequentialClient(SequentialNode):
@@ -237,9 +242,9 @@ class SequentialClient(SequentialNode):
     def on_invoke(self, invocation: Invocation, out: ClientOutbox, /) -> None:
         """Start a task that performs and completes the operation."""
         self.out = out
-        self._run(self._complete(invocation, out))
+        self._upheld_run(self._upheld_complete(invocation, out))
 
-    async def _complete(self, invocation: Invocation, out: ClientOutbox) -> None:
+    async def _upheld_complete(self, invocation: Invocation, out: ClientOutbox) -> None:
         outcome, result = await self.perform(invocation)
         out.complete(outcome, result)
 
@@ -268,7 +273,7 @@ class Lock:
         if not self._held:
             self._held = True
             return
-        name = f"lock {self._node.fresh()}"
+        name = f"lock {self._node._upheld_fresh()}"  # noqa: SLF001  # private to this module
         self._queue.append(name)
         await _Wait(name)
 

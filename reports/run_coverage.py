@@ -26,12 +26,12 @@ def first_screen_lines(rows: Sequence[ClaimResult], *, names_systems: bool = Fal
 
 
 def untaken_action_lines(rows: Iterable[ClaimResult]) -> list[str]:
-    """Return a line for each claim whose specification has actions that no run took."""
-    untaken = ((row, [each.name for each in _entries(row, "action") if each.treatment != "checked"]) for row in rows)
+    """Return lines for each claim with actions that no run took, or with expected fields that no run compared."""
     return [
-        f"not tested by {row.id}: no run took the {'action' if len(names) == 1 else 'actions'} {', '.join(names)}"
-        for row, names in untaken
-        if names
+        f"not tested by {row.id}: no run {verb} the {kind}{'s' * (len(names) > 1)} {', '.join(names)}"
+        for row in rows
+        for kind, verb in (("action", "took"), ("field", "compared"))
+        if (names := [each.name for each in _entries(row, kind) if each.treatment != "checked"])
     ]
 
 

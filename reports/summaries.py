@@ -58,6 +58,7 @@ NAMED_MAX: Final = 12
 """Maximum number of further refuted or undecided claims that are named."""
 
 SHOW_HINT: Final = "next: `upheld show latest` draws the run"
+UNSAVED_HINT: Final = "no run was saved (--no-shrink saves none)"
 DETAILS_HINT: Final = "; --details lists every claim"
 
 
@@ -71,6 +72,8 @@ def render_run(result: SystemResult, *, has_details: bool = False) -> Renderable
     undecided = [row for row in result.claims if row.verdict == "undecided"]
     if first := leading_refutation(result.claims):
         others = [row for row in result.claims if row.verdict == "refuted" and row is not first]
+        is_saved = any(row.plan or any(each.plan for each in row.failures) for row in result.claims)
+        hint = SHOW_HINT if is_saved else UNSAVED_HINT
         return Group(
             _head(first, result),
             indented([f"Claim: {first.statement}"]),
@@ -78,7 +81,7 @@ def render_run(result: SystemResult, *, has_details: bool = False) -> Renderable
             *_failure_kinds(first),
             *_render_other_refutations(sorted(others, key=failure_rank)),
             *(Text(plain(line), "yellow") for line in first_screen_lines(result.claims)),
-            Text(SHOW_HINT + ("\n" if has_details else DETAILS_HINT), style="dim"),
+            Text(hint + ("\n" if has_details else DETAILS_HINT), style="dim"),
         )
     runs = f"{counted(sum(group.runs for group in result.groups), 'run')}"
     if undecided:

@@ -37,7 +37,7 @@ def note_lines(trace: Trace) -> Lines:
     """Return `notes(trace)`, numbered like the lines of the saved trace."""
     numbers = chain([1], (number for number, note in enumerate(trace, 2) if not note.is_transport))
     return Lines(
-        "trace", ((number, event, event) for number, event in zip(numbers, notes(trace), strict=True)), dict, "record"
+        "trace", ((number, event, event) for number, event in zip(numbers, notes(trace), strict=True)), dict, "line"
     )
 
 

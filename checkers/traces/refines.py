@@ -10,7 +10,7 @@ from typing import Final
 from ...histories.errors import UsageError, occasion_of, set_occasion
 from ...histories.evidence import Evidence
 from ...histories.trace import Note, Trace
-from ..verdict import AllOf, Refuted, RunChecker, Verdict
+from ..verdict import AllOf, Refuted, RunChecker, Undecided, Verdict
 from .lines import Event, format_event
 from .mapping import TraceMapping, get_run_of, open_log
 from .note_events import HEADER, note_event, note_lines
@@ -46,16 +46,25 @@ class Refines:
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Validate the trace. If the mapping has `run_of`, validate each of its runs separately."""
-        events = note_lines(evidence.trace)
         with reading():
+            events = note_lines(evidence.trace)
             if get_run_of(self.mapping) is not None:
-                return check_each_run(self.mapping, {"trace": events})
+                return _without_accept_advice(check_each_run(self.mapping, {"trace": events}))
             validator = validate(*open_log(self.mapping, events))
             require_header_step(validator)
             verdict = trace_verdict(validator)
-        if not isinstance(verdict, Refuted):
-            return verdict
-        return replace(verdict, anomaly=replace(verdict.anomaly, facts=_rejected_notes(validator, evidence.trace)))
+            if not isinstance(verdict, Refuted):
+                return _without_accept_advice(verdict)
+            return replace(verdict, anomaly=replace(verdict.anomaly, facts=_rejected_notes(validator, evidence.trace)))
+
+
+def _without_accept_advice(verdict: Verdict) -> Verdict:
+    """Remove the advice to pass --accept, which the commands that test claims do not have."""
+    if not isinstance(verdict, Undecided):
+        return verdict
+    return replace(
+        verdict, reason="\n".join(line for line in verdict.reason.split("\n") if "pass --accept " not in line)
+    )
 
 
 @contextmanager
@@ -98,6 +107,12 @@ def mappings_of(checker: RunChecker) -> list[TraceMapping]:
     if isinstance(checker, AllOf):
         return [mapping for each in checker.checkers for mapping in mappings_of(each)]
     return [checker.mapping] if isinstance(checker, Refines) else []
+
+
+def fields_compared(verdict: Verdict) -> dict[str, int]:
+    """Return how often each field that the mapping expected was compared, if `verdict` is that of a `Refines` checker."""
+    entries = (each for each in verdict.coverage if each.kind == "field") if verdict.checker == CHECKER else ()
+    return dict(sorted((each.name, each.count if each.treatment == "checked" else 0) for each in entries))
 
 
 def steps_taken(verdict: Verdict) -> dict[str, int]:

@@ -114,14 +114,15 @@ def save_counterexample(problem: SearchProblem, schedule: tuple[Move, ...], stor
     """Save the run of a failing schedule, and return the results of the claims that it refutes.
 
     Raises:
+        UsageError: A checker cannot decide the schedule as a whole.
         NondeterministicRun: The schedule refutes no claim when it is run again.
     """
     run, skipped = ExhaustiveWorld(problem.system).run(replace(problem.plan, schedule=schedule))
-    refuted = {
-        each.id: verdict
-        for each in problem.claims
-        if isinstance(verdict := check_schedule(each, run.evidence), Refuted)
-    }
+    verdicts = {each.id: check_schedule(each, run.evidence) for each in problem.claims}
+    refuted = {claim: verdict for claim, verdict in verdicts.items() if isinstance(verdict, Refuted)}
+    for claim, verdict in () if skipped or refuted else verdicts.items():
+        if isinstance(verdict, Undecided) and not verdict.is_vacuous:
+            raise UsageError(f"a schedule failed step by step, but {claim} is undecided on all of it: {verdict.reason}")
     if skipped or not refuted:
         raise NondeterministicRun(
             problem.system.name, "a failing schedule did not fail again; do not store state in a module or class"

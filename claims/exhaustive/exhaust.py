@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any, Final
@@ -10,16 +11,18 @@ import msgspec
 
 from ...checkers.traces.refines import mappings_of
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, most_severe_name
+from ...harness.campaigns.checking import count_at_risk
 from ...harness.campaigns.handler_errors import expects_errors
 from ...harness.campaigns.store import Store
 from ...harness.exhaustive.lockstep import LockStep
+from ...harness.exhaustive.observer import CHECKER_RAISED
 from ...harness.exhaustive.replay import evidence_of, run_schedule
 from ...harness.exhaustive.schedule import Move
 from ...harness.exhaustive.search import ScheduleSearch, SearchOptions, search
 from ...harness.plan import plain
 from ...histories.coverage import Coverage
 from ...histories.evidence import Evidence
-from ..action_coverage import action_entries
+from ..action_coverage import action_entries, field_entries
 from ..claim import Claim
 from ..outcomes import result_of_verdict
 from ..results import ClaimResult
@@ -29,6 +32,9 @@ from .stored import SearchedCode, StoredSearch
 
 WITNESSES_MAX: Final = 1000
 """Maximum number of schedules sampled to find one that puts a claim at risk."""
+
+REFINEMENT_WITNESSES: Final = 50
+"""Number of schedules that must uphold a `Refines` claim. One may lack the note that reveals a misspelled field."""
 
 
 class ExhaustResult(msgspec.Struct, frozen=True, kw_only=True):
@@ -154,7 +160,10 @@ def _result(claim: Claim, verdict: Verdict, problem: SearchProblem, explored: Sc
     if not followed or explored.is_refuted or explored.cut_short:
         return result
     steps = dict.fromkeys(sorted(action for each in followed for action in each.actions), 0)
-    return msgspec.structs.replace(result, coverage=Coverage(tuple(action_entries(claim, steps))))
+    fields: Counter[str] = Counter()
+    for each in followed:
+        fields.update(each.fields_compared())
+    return msgspec.structs.replace(result, coverage=Coverage((*action_entries(claim, steps), *field_entries(fields))))
 
 
 def _verdicts(problem: SearchProblem, explored: ScheduleSearch) -> dict[str, Verdict]:
@@ -166,30 +175,39 @@ def _verdicts(problem: SearchProblem, explored: ScheduleSearch) -> dict[str, Ver
         return dict.fromkeys(
             problem.plan.claims, Undecided(explored.cut_short or "the search stopped at a violation of another claim")
         )
-    verdicts: dict[str, Verdict] = {
-        name: Undecided(reason) for name, reason in explored.space.undecided_reasons.items()
-    }
-    vacuous_reasons: dict[str, str] = {}
-    for evidence in _sample_schedules(problem, explored):
-        remaining = [claim for claim in problem.claims if claim.id not in verdicts]
-        if not remaining:
-            break
-        for claim in remaining:
-            if claim.antecedent is None or claim.antecedent(evidence):
-                match check_schedule(claim, evidence):
-                    case Upheld():
-                        verdicts[claim.id] = Upheld(method=f"all {explored.states:,} states")
-                    case Refuted():
-                        verdicts[claim.id] = Undecided(
-                            "its checker refutes a complete schedule that it accepted step by step"
-                        )
-                    case Undecided(reason) if mappings_of(trials_of(claim).checker):
-                        vacuous_reasons.setdefault(claim.id, f" ({reason})")
-    vacuous = "no state refutes it, but no schedule was found that puts it at risk{}; raise --bounds"
+    reasons = explored.space.undecided_reasons
     return {
-        name: verdicts.get(name, Undecided(vacuous.format(vacuous_reasons.get(name, "")), is_vacuous=True))
-        for name in problem.plan.claims
+        claim.id: Undecided(reasons[claim.id]) if claim.id in reasons else _sampled_verdict(claim, problem, explored)
+        for claim in problem.claims
     }
+
+
+def _sampled_verdict(claim: Claim, problem: SearchProblem, explored: ScheduleSearch) -> Verdict:
+    """Check complete schedules until enough of them put the claim at risk, or one has unchecked input or an exception."""
+    is_refinement = bool(mappings_of(trials_of(claim).checker))
+    witnesses, vacuous_reason, undecided = 0, "", None
+    for evidence in _sample_schedules(problem, explored):
+        if not count_at_risk(claim.id, claim.antecedent, evidence):
+            continue
+        match verdict := check_schedule(claim, evidence):
+            case Upheld():
+                witnesses += 1
+            case Refuted():
+                return Undecided("its checker refutes a complete schedule that it accepted step by step")
+            case Undecided(reason, is_vacuous=True):
+                vacuous_reason = vacuous_reason or reason
+            case Undecided(reason):
+                if reason.startswith(CHECKER_RAISED) or any(each.treatment == "unchecked" for each in verdict.coverage):
+                    return Undecided(reason)
+                undecided = undecided or Undecided(reason)
+        if witnesses >= (REFINEMENT_WITNESSES if is_refinement else 1):
+            break
+    if witnesses:
+        return Upheld(method=f"all {explored.states:,} states")
+    advice = f" ({vacuous_reason}); correct that, or" if is_refinement and vacuous_reason else ";"
+    return undecided or Undecided(
+        f"no state refutes it, but no schedule was found that puts it at risk{advice} raise --bounds", is_vacuous=True
+    )
 
 
 def _sample_schedules(problem: SearchProblem, explored: ScheduleSearch) -> Iterator[Evidence]:

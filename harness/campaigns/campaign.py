@@ -34,6 +34,14 @@ KILLED: Final = "killed"
 """The outcome of a run that has no result, because it ended its process, hung or ran out of memory."""
 
 
+class HandlerFailed(UsageError):
+    """A handler raised a programming error in the run of `group` with `seed`."""
+
+    def __init__(self, message: str, group: RunGroup, seed: int) -> None:
+        super().__init__(message)
+        self.group, self.seed = group, seed
+
+
 @dataclass
 class RunCount:
     """The number of runs of one kind, with the lowest of their seeds and the reason given for that run."""
@@ -68,6 +76,7 @@ class ClaimTally:
             order.
         took_ns: The longest time from the heal until the claim held, for each conclusive run that measured it.
         steps: How often the runs took each action of the specification, if the checker is `Refines`.
+        fields: How often each field that its trace mapping expected was compared.
     """
 
     runs: int = 0
@@ -83,6 +92,7 @@ class ClaimTally:
     series: list[tuple[str, int]] = field(default_factory=list)
     took_ns: list[int] = field(default_factory=list)
     steps: Counter[str] = field(default_factory=Counter)
+    fields: Counter[str] = field(default_factory=Counter)
 
     def add(self, seed: int, summary: VerdictSummary, result: RunResult) -> None:
         """Count one run. A refutation counts even if the run completed too few operations."""
@@ -95,6 +105,7 @@ class ClaimTally:
             self.series.append(("undecided" if outcome == KILLED else outcome, result.operations))
         self.rechecked += summary.is_rechecked
         self.steps.update(summary.steps)
+        self.fields.update(summary.fields)
         if count := {"vacuous": self.vacuous, "undecided": self.undecided, KILLED: self.killed}.get(outcome):
             count.add(seed, reason)
             self.reasons[reason] += 1
@@ -238,7 +249,7 @@ class Campaign:
 
     def _count(self, seed: int, result: RunResult, lost: str) -> Iterator[tuple[str, str]]:
         if result.fatal_error:
-            raise UsageError(result.fatal_error)
+            raise HandlerFailed(result.fatal_error, self.group, seed)
         self.first_digest = result.digest if self.taken == 1 else self.first_digest
         self.fired.update(result.fired)
         if result.course:

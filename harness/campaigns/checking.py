@@ -6,22 +6,32 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from numbers import Integral
 from traceback import walk_tb
-from typing import Final
+from typing import Final, NoReturn, TypeAlias
 
 import numpy as np
+from msgspec.structs import replace
 
 from ...checkers.runs.notes import milliseconds
 from ...checkers.step_limits import check_with_recheck
 from ...checkers.verdict import Anomaly, Refuted, RunChecker, Undecided, Verdict
-from ...histories.errors import NondeterministicRun, UpheldError, UsageError, occasion_of
+from ...histories.errors import UpheldError, UsageError, occasion_of
 from ...histories.evidence import Evidence
-from ...histories.trace import FACTS, LIFECYCLE, SIMULATOR_KINDS, Note
+from ...histories.trace import FACTS, LIFECYCLE, SIMULATOR_KINDS, Note, Trace
 from ...histories.values import to_json
-from ..guards.user_code import add_context, as_usage_error, find_user_line, format_exception, is_stop, user_location
+from ..guards.user_code import add_context, as_usage_error, find_user_line, format_exception, is_stop
+
+Reader: TypeAlias = Callable[[Evidence], object]
+
+CALLING_MODULES: Final = (".campaigns.checking", ".checkers.verdict")
+"""The modules that call a claim's checker. An exception raised there means that it is the wrong kind of object."""
 
 CHECKER_ADVICE: Final = (
     "it is called with the evidence of a run, so wrap a checker of histories in on_history(...) and one of traces in "
-    "on_trace(...); also check that the results and notes have the form that it expects"
+    "on_trace(...)"
+)
+BUILT_IN_ADVICE: Final = (
+    "That is a bug in upheld, unless it was given the wrong input: a trace in place of a history or the reverse, or "
+    "results or notes of another form than it expects"
 )
 MAPPING_ADVICE: Final = (
     "a trace mapping is an object with `protocol`, `steps(event, state)`, which yields step(ACTION, ...) or [], and "
@@ -37,7 +47,7 @@ def apply_checker(claim: str, checker: RunChecker, evidence: Evidence) -> Verdic
         UpheldError: The checker raised an exception or returned no verdict, or a note that it reads is malformed.
     """
     subject = f"the checker of {claim} (seed {evidence.history.header.seed})"
-    with _reading(evidence, subject, CHECKER_ADVICE):
+    with _reading(evidence, checker, subject, CHECKER_ADVICE):
         return check_with_recheck(lambda: require_verdict(checker(evidence)))
 
 
@@ -49,7 +59,9 @@ def count_at_risk(claim: str, antecedent: Callable[[Evidence], int] | None, evid
     """
     if antecedent is None:
         return 1
-    with _reading(evidence, f"the antecedent of {claim} (seed {evidence.history.header.seed})", ANTECEDENT_ADVICE):
+    with _reading(
+        evidence, antecedent, f"the antecedent of {claim} (seed {evidence.history.header.seed})", ANTECEDENT_ADVICE
+    ):
         count: object = antecedent(evidence)
         if not isinstance(count, Integral | np.bool_) or int(count) < 0:
             raise UsageError(f"it returned {count!r:.60}; return how often the claim was at risk, as an int from 0")
@@ -96,31 +108,52 @@ def _is_well_formed(anomaly: object) -> bool:
 
 
 @contextmanager
-def _reading(evidence: Evidence, subject: str, advice: str) -> Iterator[None]:
-    """Report an exception in the block as caused by a malformed note, if there is one, or else by `subject`."""
+def _reading(evidence: Evidence, reader: Reader, subject: str, advice: str) -> Iterator[None]:
+    """Report an exception in the block, which passes `evidence` to `reader`, with its cause."""
     try:
         yield
     except BaseException as error:
         if is_stop(error):
             raise
-        if occasion_of(error):  # it was raised for a trace mapping, which may read any note
-            raise blame_mapping(error, subject) from error
-        if note := _find_malformed_note(error, evidence):
+        is_about_notes = not occasion_of(error)  # a trace mapping may read any note
+        if (
+            is_about_notes
+            and (note := _find_malformed_note(error, evidence))
+            and _is_cause(note, error, reader, evidence)
+        ):
             raise UsageError(f"{subject} cannot read a note: {_describe_note(note, error)}") from error
-        if not isinstance(error, UpheldError):
-            raise as_usage_error(error, subject, advice) from error
+        raise_checker_error(error, subject, advice)
+
+
+def raise_checker_error(error: BaseException, subject: str, advice: str = CHECKER_ADVICE) -> NoReturn:
+    """Raise the error to report because `subject`, such as `the checker of a.b`, raised `error`.
+
+    Trace validation converts the mistakes in a mapping to `UpheldError`. Any other exception in it that passed through
+    none of the user's code is a bug in upheld, and is raised unchanged.
+    """
+    if isinstance(error, UpheldError):
         add_context(error, subject)
-        raise
+        raise error
+    if find_user_line(error):
+        raise as_usage_error(error, subject) from error
+    if occasion_of(error):
+        error.add_note(f"It was raised in {subject}, {occasion_of(error)}.")
+        raise error
+    frame, line = list(walk_tb(error.__traceback__))[-1]
+    module = str(frame.f_globals.get("__name__"))
+    if not module.endswith(CALLING_MODULES):
+        advice = f"it was raised inside upheld ({module}, line {line}). {BUILT_IN_ADVICE}"
+    raise as_usage_error(error, subject, advice) from error
 
 
-def blame_mapping(error: BaseException, subject: str) -> UpheldError:
-    """Return the error to report because `error` was raised while `subject` applied a trace mapping."""
-    if isinstance(error, NondeterministicRun):
-        return error
-    if not isinstance(error, UpheldError):
-        return as_usage_error(error, subject, MAPPING_ADVICE)
-    location = "" if vars(error).get("is_located") else user_location(error)
-    return UsageError(": ".join(filter(None, (location, subject, str(error)))))
+def _is_cause(note: Note, error: BaseException, reader: Reader, evidence: Evidence) -> bool:
+    """Return whether `error` goes away without the notes of this kind and those with the wrong number of facts."""
+    others = (each for each in evidence.trace if each.kind != note.kind and not _is_miscounted(each))
+    try:
+        reader(replace(evidence, trace=Trace(others, nodes=evidence.trace.nodes)))
+    except Exception as again:  # noqa: BLE001  # only its recurrence matters
+        return format_exception(again) != format_exception(error)
+    return True
 
 
 def _find_malformed_note(error: BaseException, evidence: Evidence) -> Note | None:

@@ -76,6 +76,14 @@ def shrink_failure(
     return _save(reproduction, reproduction.minimize(plan, until=until), plan.seed, store)
 
 
+def save_handler_error(group: RunGroup, store: Store, seed: int) -> Path:
+    """Save the run of a seed in which a handler raised a programming error, without verdicts, and return its folder."""
+    plan = group.plan(seed)
+    name = f"{plan.variant}-error-{plan.seed}"
+    plan = store.with_source(msgspec.structs.replace(plan, claims=plan.claims or group.claims), name, group.origin)
+    return store.save(name, group.run(plan, trace="full"), [])
+
+
 def _reproduction(group: RunGroup, claim: str, kind: str) -> Reproduction:
     prop = next(each for each in group.properties if each.claim == claim)
     return Reproduction(group=group, prop=prop, kind=kind)

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from ...checkers.step_limits import RECHECKED
 from ...checkers.traces.reached import Arrival
-from ...checkers.traces.refines import steps_taken
+from ...checkers.traces.refines import fields_compared, steps_taken
 from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict, is_vacuous, verdict_name
 from ...histories.evidence import Evidence
 from ..experiment import EXPERIMENT, experiment_plan
@@ -83,6 +83,7 @@ class VerdictSummary(msgspec.Struct, frozen=True, omit_defaults=True):
         is_vacuous: Whether it is undecided because the run could not have refuted the claim.
         is_rechecked: Whether a step or event limit was reached and raised.
         steps: How often the run took each action of the specification, if the checker is `Refines`.
+        fields: How often each field that its trace mapping expected was compared.
     """
 
     word: str = msgspec.field(name="verdict")
@@ -93,6 +94,7 @@ class VerdictSummary(msgspec.Struct, frozen=True, omit_defaults=True):
     is_vacuous: bool = False
     is_rechecked: bool = False
     steps: dict[str, int] = {}
+    fields: dict[str, int] = {}
 
 
 class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -270,6 +272,7 @@ class RunGroup:
             is_vacuous=is_vacuous(verdict),
             is_rechecked=is_repeated or RECHECKED in verdict.evidence,
             steps=steps_taken(verdict),
+            fields=fields_compared(verdict),
         )
 
     def _describe_shortfall(self, run: Run) -> str:

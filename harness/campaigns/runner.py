@@ -2,26 +2,29 @@
 
 from __future__ import annotations
 
+import shlex
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from pathlib import Path
 from types import TracebackType
 from typing import Any, Final, Self, TypeAlias
 
 import msgspec
 
-from ...histories.errors import UsageError
+from ...histories.errors import UpheldError, UsageError
 from ..modules import display_path, split_origin
 from . import hash_seeds
-from .campaign import Campaign
+from .campaign import Campaign, HandlerFailed
 from .determinism import check_digests
 from .executors import Job, NoWorkers, SeedResult
-from .failures import ShrunkFailure, reproduce_failure, shrink_failure
+from .failures import ShrunkFailure, reproduce_failure, save_handler_error, shrink_failure
 from .options import CampaignProgress, Options
 from .results_file import ResultsFile
 from .run_group import RunGroup, RunResult
-from .store import clear_running
+from .store import Store, clear_running
 
 GROUPS_PER_CHECK: Final = 24
 """Number of groups per determinism check. Each check starts a process, which costs more than one group's runs."""
@@ -72,9 +75,13 @@ class Runner:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> bool:
-        self._executor.cancel()
-        if self.options.store is not None:
-            clear_running(self.options.store)
+        try:
+            if isinstance(error, HandlerFailed) and self.options.store is not None:
+                self._save_handler_error(error, self.options.store)
+        finally:
+            self._executor.cancel()
+            if self.options.store is not None:
+                clear_running(self.options.store)
         self.is_interrupted = isinstance(error, KeyboardInterrupt)
         if self.is_interrupted:
             self.cut_short = "interrupted by the user"
@@ -275,6 +282,21 @@ class Runner:
         self._activities[key] = f"saving a failure of {_subject(group)}"
         self.submit(key, work, seed, announce, is_needed=False, outlasts_limit=True)
         self.finish()
+
+    def _save_handler_error(self, error: HandlerFailed, store: Store) -> None:
+        """Drop all other work, save the run that raised `error`, and add its replay command to the message."""
+
+        def add_replay(folder: Path) -> None:
+            command = shlex.join(["upheld", "replay", display_path(folder)])
+            error.args = (f"{error}\nTo repeat the run: {command}",)
+
+        self._executor.cancel()
+        self._callbacks.clear()
+        self._required_jobs.clear()
+        work = partial(save_handler_error, replace(error.group, store=None), store)
+        self.submit("saving the run", work, error.seed, add_replay, is_needed=False, outlasts_limit=True)
+        with suppress(OSError, UpheldError):  # the handler's error matters more
+            self.finish()
 
     def _announce(self, campaign: Campaign, claim: str, kind: str) -> None:
         """Announce the first sentence of a failure's explanation as soon as it is available."""

@@ -7,6 +7,7 @@ protocol states that are consistent with the events so far.
 from __future__ import annotations
 
 import inspect
+from collections import Counter
 from collections.abc import Hashable, Iterator
 from contextlib import suppress
 from dataclasses import replace
@@ -15,6 +16,7 @@ from itertools import takewhile
 from traceback import walk_stack
 from typing import Any, Final, TypeAlias
 
+from ...checkers.traces.errors import blaming_mapping
 from ...checkers.traces.mapping import Event, TraceMapping, for_first_event, get_for_events, get_read, get_run_of
 from ...checkers.traces.note_events import header_event, note_event
 from ...checkers.traces.refines import reading, require_header_step
@@ -61,8 +63,16 @@ class LockStep:
         return isinstance(observations, Note) and (self._run_of is None or self._run_of_note(observations) is not None)
 
     def _run_of_note(self, note: Note) -> Any:
-        with reading([note_event(note)]) as events:
-            return self._run_of and self._run_of(next(events))
+        event = note_event(note)
+        with reading(), blaming_mapping(event=event):
+            return self._run_of and self._run_of(event)
+
+    def fields_compared(self) -> Counter[str]:
+        """Return a count for each field that the mapping expected. It is 0 if no schedule compared the field."""
+        counts: Counter[str] = Counter()
+        for validator in (each.validator for each in self._validators.values()):
+            counts.update({str(name): validator.compared.get(name, 0) for name in validator.expected})
+        return counts
 
     def advance(self, state: int, observations: tuple[Observation, ...], /) -> int | Halt:
         runs = dict(self._states[state])
@@ -84,8 +94,9 @@ class LockStep:
     def _validator_for(self, first: Note) -> _RunValidator:
         if first not in self._validators:
             header = () if self._run_of else (self._header,)
-            with reading(header or [note_event(first)]) as events:
-                mapping = for_first_event(self._mapping, next(events))
+            event = header[0] if header else note_event(first)
+            with reading(), blaming_mapping(event=event):
+                mapping = for_first_event(self._mapping, event)
                 self._validators[first] = _RunValidator(
                     new_validator(mapping, is_thorough=self.is_thorough), header, self.actions
                 )
@@ -102,12 +113,12 @@ class _RunValidator:
     """
 
     def __init__(self, validator: Validator, header: tuple[Event, ...], actions: set[str]) -> None:
-        self._mapping, self._validator, self._actions = validator.mapping, validator, actions
+        self._mapping, self.validator, self._actions = validator.mapping, validator, actions
         self._events: Numbering[Event] = Numbering()
         self._reader_states: Numbering[tuple[tuple[Event, ...], int]] = Numbering()
         self._reader_states.number(None, (header, 0))
         self._frontiers: Numbering[tuple[Any, ...]] = Numbering()
-        self._intern_frontier(self._validator.rules.initial_states)
+        self._intern_frontier(self.validator.rules.initial_states)
         self._read, self._follow = cache(self._advance_reader), cache(self._follow_one)
 
     def advance(self, position: Position, observations: tuple[Note, ...]) -> Position | Halt:
@@ -128,7 +139,7 @@ class _RunValidator:
         return frontier
 
     def _follow_one(self, frontier: int, event: int) -> int | Halt:
-        validator = replace(self._validator, states=dict.fromkeys(self._frontiers[frontier]))
+        validator = replace(self.validator, states=dict.fromkeys(self._frontiers[frontier]))
         with reading([self._events[event]]) as events:
             validator.follow(next(events))
             require_header_step(validator)
@@ -185,7 +196,9 @@ def _read_until_blocked(
             reader_snapshot = snapshot(variables, without=(stream,))
 
     with reading(past) as all_notes:
-        complete = list(read(all_notes))
+        with blaming_mapping():
+            generator = read(all_notes)  # its signature may be wrong
+        complete = list(generator)
     stream = source()
     with suppress(Exception):  # the real notes raise none, so the filler did; then the reader's state is not merged
         for event in read(stream):

@@ -5,12 +5,15 @@ Their state is part of the search state, so schedules that they distinguish are 
 
 from __future__ import annotations
 
-from typing import NamedTuple, Protocol
+from typing import Final, NamedTuple, Protocol
 
 from ...histories.errors import occasion_of
-from ..campaigns.checking import blame_mapping
+from ..campaigns.checking import raise_checker_error
 from ..simulator.kernel import locate_error
 from .actor import Observation
+
+CHECKER_RAISED: Final = "its checker raised"
+UNTIMED_ADVICE: Final = "if it needs times or a complete run, which a schedule lacks, use `upheld run`"
 
 
 class Halt(NamedTuple):
@@ -34,14 +37,12 @@ class Observer(Protocol):
 def describe_checker_error(error: Exception, claim: str) -> str:
     """Return the reason for an undecided verdict after the checker of `claim` raised `error`.
 
-    A checker may require a timed run, so its exception need not be a mistake. That of a trace mapping is one.
-
-    Raises:
-        UpheldError: It was raised for a trace mapping.
+    A checker may require a timed run, so its exception need not be a mistake. One during trace validation is raised,
+    as it is in a simulated run.
     """
     if occasion_of(error):
-        raise blame_mapping(error, f"the checker of {claim}") from error
-    return f"its checker raised {type(error).__name__}: {error} ({locate_error(error)})"
+        raise_checker_error(error, f"the checker of {claim}")
+    return f"{CHECKER_RAISED} {type(error).__name__}: {error} ({locate_error(error)}); {UNTIMED_ADVICE}"
 
 
 class RestartSearch(Exception):

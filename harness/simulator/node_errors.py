@@ -34,9 +34,11 @@ HINTS: Final[Mapping[str, str]] = {
     "ClientIncarnation.begin": HANDLERS_HINT,
     "SequentialNode.on_start": "define `async def start(self)`",
     "SequentialNode.on_message": "define `async def handle(self, sender, message)`, and call super().__init__(context)",
+    "SequentialNode.handle": "define `async def handle(self, sender, message)`",
+    "SequentialClient.perform": "define `async def perform(self, invocation)`",
     "SequentialNode.on_timer": "a sequential node uses sleep() and spawn(), and sets no timers of its own",
-    "SequentialNode._run": "define handlers with `async def`, await only upheld's calls, and call super().__init__(context)",
-    "SequentialClient._complete": '`async def perform(self, invocation)` must return a pair such as ("ok", value)',
+    "SequentialNode._upheld_run": "define handlers with `async def`, await only upheld's calls, and call super().__init__(context)",
+    "SequentialClient._upheld_complete": '`async def perform(self, invocation)` must return a pair such as ("ok", value)',
 }
 """Advice for an exception that passed through none of the user's code, by the function of upheld that raised it."""
 

@@ -5,10 +5,13 @@ from __future__ import annotations
 import json
 from collections.abc import Callable
 from pathlib import Path
+from types import FunctionType
 from typing import Any
 
 import pytest
 
+from upheld.checkers.linearizability.check import Linearizable
+from upheld.checkers.traces import refines
 from upheld.harness.campaigns.runner import Runner
 
 SOURCE = """
@@ -221,6 +224,8 @@ def test_an_exception_in_an_optional_member_is_the_users_error(call: Call, comma
     [
         pytest.param({"others": "return"}, "yield [] for every event", id="header without a step"),
         pytest.param({"checker": "Refines(Notes)"}, "Refines(Notes())", id="class of the mapping"),
+        pytest.param({"member": "def read(self): yield {}"}, "Notes.read()", id="signature of read"),
+        pytest.param({"member": "def run_of(self): return 1"}, "Notes.run_of()", id="signature of run_of"),
         pytest.param({"step": 'step("ad")'}, "'ad'", id="unknown action"),
         pytest.param({"handler": "self.out.note('a', b={1})"}, f"own.py:{line_of('handler')}", id="no JSON value"),
     ],
@@ -258,3 +263,54 @@ def test_an_expected_exception_is_a_crash(call: Call, command: str) -> None:
 def test_a_claim_about_exceptions_is_refuted_and_replayed(call: Call) -> None:
     parts = {"handler": "len(1)", "checker": "no_exceptions"}
     assert (call("run", **parts).status, call("replay", **parts).status) == (1, 1)
+
+
+def fail(*_: object) -> None:
+    """Stand in for a function of upheld that has a bug."""
+    raise TypeError("planted")
+
+
+@in_run_and_exhaust
+@pytest.mark.parametrize("increment", [1, 2], ids=["correct", "wrong"])
+def test_a_bug_in_refines_is_an_internal_error(call: Call, command: str, increment: int, monkeypatch: Any) -> None:
+    monkeypatch.setattr(refines, "note_lines", FunctionType(fail.__code__, vars(refines)))
+    result = call(command, increment=increment, handler="self.out.note('used')")
+    assert (result.status, "TypeError: planted" in result.err) == (70, True), result.err
+
+
+def test_a_note_is_not_blamed_for_an_unrelated_exception(call: Call, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Linearizable, "check", FunctionType(fail.__code__, vars(refines)))
+    result = call("run", checker="on_history(Linearizable(Register()))", handler="self.out.note('used')")
+    assert all(text in result.err for text in ("TypeError: planted", "inside upheld")), result.err
+
+
+def test_exhaust_names_an_exception_in_another_checker(call: Call) -> None:
+    result = call("exhaust", "--claim", "own.refines", checker="lambda evidence: 1 / 0")
+    assert (result.status, "ZeroDivisionError" in result.out, "raise --bounds" in result.out) == (3, True, False)
+
+
+@in_run_and_exhaust
+def test_a_misspelled_field_is_undecided(call: Call, command: str) -> None:
+    result = call(command, expected='{"cuont": count, "kind": event["kind"], "seen": [count]}')
+    assert (result.status, "field cuont" in result.out, "--accept cuont" in result.out) == (3, True, False)
+
+
+@in_run_and_exhaust
+def test_a_field_that_no_run_compared_is_named(call: Call, command: str) -> None:
+    assert "no run compared the field total" in call(command, expected='{"count": count, "total": count}').out
+
+
+def test_the_run_with_a_programming_error_is_saved(call: Call, upheld: Call) -> None:
+    command = call("run", handler="len(1)").err.partition("To repeat the run: upheld ")[2].split()
+    assert "TypeError" in upheld(*command).err
+    assert upheld("show", "latest").status == 0
+
+
+def test_no_hint_to_show_a_run_that_was_not_saved(call: Call) -> None:
+    result = call("run", "-k", "--no-shrink", increment=2)
+    assert (result.status, "show latest" in result.out) == (1, False)
+
+
+def test_a_node_may_use_ordinary_names(call: Call) -> None:
+    names = "self.fresh = self._run = self._waiting = self._number = self._spawned = None"
+    assert call("run", handler=f"{names}; await self.sleep(1)").status == 0

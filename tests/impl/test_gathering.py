@@ -78,6 +78,6 @@ def test_an_error_is_no_answer_of_a_majority() -> None:
 def test_it_waits_no_longer_than_for_a_call() -> None:
     node, asked = asking("n1")
     answer(node, asked["n3"])
-    (name,) = node._waiting
+    (name,) = node._upheld_waiting
     node.on_timer(name, RecordingOutbox())
     assert node.told == [None]
