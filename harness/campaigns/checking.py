@@ -26,8 +26,8 @@ CALLING_MODULES: Final = (".campaigns.checking", ".checkers.verdict")
 """The modules that call a claim's checker. An exception raised there means that it is the wrong kind of object."""
 
 CHECKER_ADVICE: Final = (
-    "it is called with the evidence of a run, so wrap a checker of histories in on_history(...) and one of traces in "
-    "on_trace(...)"
+    "it is called with the evidence of a run, so wrap a checker of histories in on_history(...), one of traces in "
+    "on_trace(...) and a trace mapping in Refines(...)"
 )
 BUILT_IN_ADVICE: Final = (
     "That is a bug in upheld, unless it was given the wrong input: a trace in place of a history or the reverse, or "

@@ -140,18 +140,21 @@ def test_the_verdict(call: Call, command: str, parts: dict[str, Any], status: in
     assert ("no event is a step" in " ".join(result.out.split())) == (status == 3)
 
 
+@pytest.mark.long
 @in_run_and_exhaust
 @pytest.mark.parametrize("first", [0, 10])
 def test_a_run_may_begin_in_any_initial_state(call: Call, command: str, first: int) -> None:
     assert call(command, *["--details"] * (command == "run"), first=first).status == 0
 
 
+@pytest.mark.long
 @in_run_and_exhaust
 @pytest.mark.parametrize(("seen", "status"), [("[count]", 0), ("(count,)", 0), ("[count, 0]", 1)])
 def test_a_noted_list_or_dictionary_equals_the_specifications(call: Call, command: str, seen: str, status: int) -> None:
     assert call(command, expected=f'{{"seen": {seen}, "by": {{1: "c0"}}}}').status == status
 
 
+@pytest.mark.long
 @in_run_and_exhaust
 def test_an_unlogged_step_may_precede_an_event_that_did_not_need_it(call: Call, command: str) -> None:
     member = 'def unlogged_steps(self, event, count): return [step("add")] * (event["kind"] == "start" and count < 3)'
@@ -164,6 +167,7 @@ def test_a_refutation_names_the_line_of_the_saved_trace(call: Call) -> None:
     assert json.loads(lines.read_text().splitlines()[number - 1])["fields"]["count"] == 2
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("command", COMMANDS)
 def test_an_action_that_no_run_took_is_in_the_coverage(call: Call, command: str) -> None:
     assert "not tested by own.refines: no run took the action reset" in call(command).out
@@ -173,6 +177,7 @@ def test_an_action_that_no_run_took_is_in_the_coverage(call: Call, command: str)
     assert actions == {"add": "checked", "reset": "ignored"}
 
 
+@pytest.mark.long
 def test_the_saved_run_shows_and_validates_the_fields(call: Call, upheld: Call) -> None:
     assert call("run", increment=2).status == 1
     assert "n1 committed (count 2, seen [2]" in upheld("show", "latest").out
@@ -189,7 +194,7 @@ ERRORS = {
 
 
 @pytest.mark.parametrize(
-    "command", ["run", "exhaust", *(pytest.param(each, marks=pytest.mark.long) for each in ("verify", "replay"))]
+    "command", ["exhaust", *(pytest.param(each, marks=pytest.mark.long) for each in ("run", "verify", "replay"))]
 )
 @pytest.mark.parametrize("part", ERRORS)
 def test_an_exception_is_the_users_error(call: Call, command: str, part: str) -> None:
@@ -202,6 +207,7 @@ def test_an_exception_is_the_users_error(call: Call, command: str, part: str) ->
     assert "Traceback" not in result.err
 
 
+@pytest.mark.long
 @in_run_and_exhaust
 @pytest.mark.parametrize(
     "member",
@@ -243,6 +249,7 @@ def test_an_error_leaves_the_workers(call: Call, part: str, options: tuple[str, 
     result = call("run", "--executor", "local", "--jobs", 2, *options, **{part: code})
     assert result.status == 2
     assert all(text in result.err for text in ("own.py", str(line_of(part)), kind, event)), result.err
+    assert ("upheld replay" in result.err) == (part == "handler")
 
 
 def test_exhaust_shows_the_shortest_schedule_that_raises(call: Call) -> None:
@@ -253,6 +260,7 @@ def test_exhaust_shows_the_shortest_schedule_that_raises(call: Call) -> None:
     ]
 
 
+@pytest.mark.long
 @in_run_and_exhaust
 def test_an_expected_exception_is_a_crash(call: Call, command: str) -> None:
     for result in (call(command, handler="raise Halt"), call(command, "--mutant", "broken", file="other.py")):
@@ -260,6 +268,7 @@ def test_an_expected_exception_is_a_crash(call: Call, command: str) -> None:
         assert "Halt" in result.out or "TypeError" in result.out
 
 
+@pytest.mark.long
 def test_a_claim_about_exceptions_is_refuted_and_replayed(call: Call) -> None:
     parts = {"handler": "len(1)", "checker": "no_exceptions"}
     assert (call("run", **parts).status, call("replay", **parts).status) == (1, 1)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from upheld.checkers.traces.logs import notes
@@ -20,4 +22,6 @@ def test_a_run_is_judged_as_its_trace_is(mutants: tuple[str, ...], expected: str
     evidence = run_plan(plan, SYSTEM).evidence
     verdict = Refines(MAP)(evidence)
     assert verdict_name(verdict) == expected
-    assert verdict == check_each_run(MAP, {"trace": notes(evidence.trace)})
+    other = check_each_run(MAP, {"trace": notes(evidence.trace)})
+    place = re.compile(r"\(trace, \w+ \d+\)")  # Refines names the line of the saved trace
+    assert place.sub("", repr(verdict)) == place.sub("", repr(other))
