@@ -5,10 +5,13 @@ from __future__ import annotations
 import json
 from collections.abc import Callable
 from pathlib import Path
+from types import FunctionType
 from typing import Any
 
 import pytest
 
+from upheld.checkers.linearizability.check import Linearizable
+from upheld.checkers.traces import refines
 from upheld.harness.campaigns.runner import Runner
 
 SOURCE = """
@@ -137,18 +140,21 @@ def test_the_verdict(call: Call, command: str, parts: dict[str, Any], status: in
     assert ("no event is a step" in " ".join(result.out.split())) == (status == 3)
 
 
+@pytest.mark.long
 @in_run_and_exhaust
 @pytest.mark.parametrize("first", [0, 10])
 def test_a_run_may_begin_in_any_initial_state(call: Call, command: str, first: int) -> None:
     assert call(command, *["--details"] * (command == "run"), first=first).status == 0
 
 
+@pytest.mark.long
 @in_run_and_exhaust
 @pytest.mark.parametrize(("seen", "status"), [("[count]", 0), ("(count,)", 0), ("[count, 0]", 1)])
 def test_a_noted_list_or_dictionary_equals_the_specifications(call: Call, command: str, seen: str, status: int) -> None:
     assert call(command, expected=f'{{"seen": {seen}, "by": {{1: "c0"}}}}').status == status
 
 
+@pytest.mark.long
 @in_run_and_exhaust
 def test_an_unlogged_step_may_precede_an_event_that_did_not_need_it(call: Call, command: str) -> None:
     member = 'def unlogged_steps(self, event, count): return [step("add")] * (event["kind"] == "start" and count < 3)'
@@ -161,6 +167,7 @@ def test_a_refutation_names_the_line_of_the_saved_trace(call: Call) -> None:
     assert json.loads(lines.read_text().splitlines()[number - 1])["fields"]["count"] == 2
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("command", COMMANDS)
 def test_an_action_that_no_run_took_is_in_the_coverage(call: Call, command: str) -> None:
     assert "not tested by own.refines: no run took the action reset" in call(command).out
@@ -170,6 +177,7 @@ def test_an_action_that_no_run_took_is_in_the_coverage(call: Call, command: str)
     assert actions == {"add": "checked", "reset": "ignored"}
 
 
+@pytest.mark.long
 def test_the_saved_run_shows_and_validates_the_fields(call: Call, upheld: Call) -> None:
     assert call("run", increment=2).status == 1
     assert "n1 committed (count 2, seen [2]" in upheld("show", "latest").out
@@ -186,7 +194,7 @@ ERRORS = {
 
 
 @pytest.mark.parametrize(
-    "command", ["run", "exhaust", *(pytest.param(each, marks=pytest.mark.long) for each in ("verify", "replay"))]
+    "command", ["exhaust", *(pytest.param(each, marks=pytest.mark.long) for each in ("run", "verify", "replay"))]
 )
 @pytest.mark.parametrize("part", ERRORS)
 def test_an_exception_is_the_users_error(call: Call, command: str, part: str) -> None:
@@ -199,6 +207,7 @@ def test_an_exception_is_the_users_error(call: Call, command: str, part: str) ->
     assert "Traceback" not in result.err
 
 
+@pytest.mark.long
 @in_run_and_exhaust
 @pytest.mark.parametrize(
     "member",
@@ -221,6 +230,8 @@ def test_an_exception_in_an_optional_member_is_the_users_error(call: Call, comma
     [
         pytest.param({"others": "return"}, "yield [] for every event", id="header without a step"),
         pytest.param({"checker": "Refines(Notes)"}, "Refines(Notes())", id="class of the mapping"),
+        pytest.param({"member": "def read(self): yield {}"}, "Notes.read()", id="signature of read"),
+        pytest.param({"member": "def run_of(self): return 1"}, "Notes.run_of()", id="signature of run_of"),
         pytest.param({"step": 'step("ad")'}, "'ad'", id="unknown action"),
         pytest.param({"handler": "self.out.note('a', b={1})"}, f"own.py:{line_of('handler')}", id="no JSON value"),
     ],
@@ -238,6 +249,7 @@ def test_an_error_leaves_the_workers(call: Call, part: str, options: tuple[str, 
     result = call("run", "--executor", "local", "--jobs", 2, *options, **{part: code})
     assert result.status == 2
     assert all(text in result.err for text in ("own.py", str(line_of(part)), kind, event)), result.err
+    assert ("upheld replay" in result.err) == (part == "handler")
 
 
 def test_exhaust_shows_the_shortest_schedule_that_raises(call: Call) -> None:
@@ -248,6 +260,7 @@ def test_exhaust_shows_the_shortest_schedule_that_raises(call: Call) -> None:
     ]
 
 
+@pytest.mark.long
 @in_run_and_exhaust
 def test_an_expected_exception_is_a_crash(call: Call, command: str) -> None:
     for result in (call(command, handler="raise Halt"), call(command, "--mutant", "broken", file="other.py")):
@@ -255,6 +268,58 @@ def test_an_expected_exception_is_a_crash(call: Call, command: str) -> None:
         assert "Halt" in result.out or "TypeError" in result.out
 
 
+@pytest.mark.long
 def test_a_claim_about_exceptions_is_refuted_and_replayed(call: Call) -> None:
     parts = {"handler": "len(1)", "checker": "no_exceptions"}
     assert (call("run", **parts).status, call("replay", **parts).status) == (1, 1)
+
+
+def fail(*_: object) -> None:
+    """Stand in for a function of upheld that has a bug."""
+    raise TypeError("planted")
+
+
+@in_run_and_exhaust
+@pytest.mark.parametrize("increment", [1, 2], ids=["correct", "wrong"])
+def test_a_bug_in_refines_is_an_internal_error(call: Call, command: str, increment: int, monkeypatch: Any) -> None:
+    monkeypatch.setattr(refines, "note_lines", FunctionType(fail.__code__, vars(refines)))
+    result = call(command, increment=increment, handler="self.out.note('used')")
+    assert (result.status, "TypeError: planted" in result.err) == (70, True), result.err
+
+
+def test_a_note_is_not_blamed_for_an_unrelated_exception(call: Call, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Linearizable, "check", FunctionType(fail.__code__, vars(refines)))
+    result = call("run", checker="on_history(Linearizable(Register()))", handler="self.out.note('used')")
+    assert all(text in result.err for text in ("TypeError: planted", "inside upheld")), result.err
+
+
+def test_exhaust_names_an_exception_in_another_checker(call: Call) -> None:
+    result = call("exhaust", "--claim", "own.refines", checker="lambda evidence: 1 / 0")
+    assert (result.status, "ZeroDivisionError" in result.out, "raise --bounds" in result.out) == (3, True, False)
+
+
+@in_run_and_exhaust
+def test_a_misspelled_field_is_undecided(call: Call, command: str) -> None:
+    result = call(command, expected='{"cuont": count, "kind": event["kind"], "seen": [count]}')
+    assert (result.status, "field cuont" in result.out, "--accept cuont" in result.out) == (3, True, False)
+
+
+@in_run_and_exhaust
+def test_a_field_that_no_run_compared_is_named(call: Call, command: str) -> None:
+    assert "no run compared the field total" in call(command, expected='{"count": count, "total": count}').out
+
+
+def test_the_run_with_a_programming_error_is_saved(call: Call, upheld: Call) -> None:
+    command = call("run", handler="len(1)").err.partition("To repeat the run: upheld ")[2].split()
+    assert "TypeError" in upheld(*command).err
+    assert upheld("show", "latest").status == 0
+
+
+def test_no_hint_to_show_a_run_that_was_not_saved(call: Call) -> None:
+    result = call("run", "-k", "--no-shrink", increment=2)
+    assert (result.status, "show latest" in result.out) == (1, False)
+
+
+def test_a_node_may_use_ordinary_names(call: Call) -> None:
+    names = "self.fresh = self._run = self._waiting = self._number = self._spawned = None"
+    assert call("run", handler=f"{names}; await self.sleep(1)").status == 0
