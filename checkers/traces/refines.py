@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import Final
@@ -14,9 +15,9 @@ from ..verdict import AllOf, Refuted, RunChecker, Undecided, Verdict
 from .lines import Event, format_event
 from .mapping import TraceMapping, get_run_of, open_log
 from .note_events import HEADER, note_event, note_lines
-from .runs import check_each_run
+from .runs import Settings, check_logs
 from .validate import Validator, validate
-from .verdicts import CHECKER, trace_verdict
+from .verdicts import CHECKER, run_verdict, tally_of, with_tally
 
 __all__ = ["Refines"]
 
@@ -34,37 +35,41 @@ class Refines:
 
     Attributes:
         mapping: The trace mapping from the nodes' notes to the protocol's steps.
+        accept: The names of the unchecked coverage entries that do not make a run undecided, as for `--accept`.
     """
 
     mapping: TraceMapping
+    accept: Collection[str] = ()
 
     def __post_init__(self) -> None:
         if isinstance(self.mapping, type):
             raise UsageError(
                 f"Refines needs an instance of the trace mapping: write Refines({self.mapping.__name__}())"
             )
+        object.__setattr__(self, "accept", (self.accept,) if isinstance(self.accept, str) else tuple(self.accept))
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Validate the trace. If the mapping has `run_of`, validate each of its runs separately."""
         with reading():
             events = note_lines(evidence.trace)
             if get_run_of(self.mapping) is not None:
-                return _without_accept_advice(check_each_run(self.mapping, {"trace": events}))
+                return _with_accept_advice(check_logs(self.mapping, {"trace": events}, Settings(accept=self.accept)))
             validator = validate(*open_log(self.mapping, events))
             require_header_step(validator)
-            verdict = trace_verdict(validator)
+            verdict = with_tally(run_verdict(validator), tally_of(validator), self.accept)
             if not isinstance(verdict, Refuted):
-                return _without_accept_advice(verdict)
+                return _with_accept_advice(verdict)
             return replace(verdict, anomaly=replace(verdict.anomaly, facts=_rejected_notes(validator, evidence.trace)))
 
 
-def _without_accept_advice(verdict: Verdict) -> Verdict:
-    """Remove the advice to pass --accept, which the commands that test claims do not have."""
+def _with_accept_advice(verdict: Verdict) -> Verdict:
+    """Rewrite the advice to pass --accept, because the commands that test claims do not have that option."""
     if not isinstance(verdict, Undecided):
         return verdict
-    return replace(
-        verdict, reason="\n".join(line for line in verdict.reason.split("\n") if "pass --accept " not in line)
+    reason = re.sub(
+        r"pass --accept '?(.*?)'?$", lambda names: f"pass accept={names[1].split(',')} to Refines", verdict.reason
     )
+    return replace(verdict, reason=reason)
 
 
 @contextmanager

@@ -323,3 +323,10 @@ def test_no_hint_to_show_a_run_that_was_not_saved(call: Call) -> None:
 def test_a_node_may_use_ordinary_names(call: Call) -> None:
     names = "self.fresh = self._run = self._waiting = self._number = self._spawned = None"
     assert call("run", handler=f"{names}; await self.sleep(1)").status == 0
+
+
+@in_run_and_exhaust
+def test_refines_accepts_what_its_advice_names(call, command):
+    expected = '{"cuont": count, "seen": [count]}'
+    assert "pass accept=['cuont'] to Refines" in " ".join(call(command, expected=expected).out.split())
+    assert call(command, file="accepted.py", expected=expected, checker='Refines(MAP, accept=["cuont"])').status == 0
