@@ -47,7 +47,8 @@ def spec_test(
     steps: Annotated[int | None, Option(min=1, metavar="N", help="Steps per random behavior. Default: 50.")] = None,
     states: Annotated[int | None, Option(min=1, metavar="N", help="Most states to cover. Default: 1000000.")] = None,
     ignore: Annotated[
-        list[str] | None, Option(metavar="NAME,...", help="Variables that the driver need not report.")
+        list[str] | None,
+        Option(metavar="NAME,...", help="Variables, or parts such as nodes.*.log, that the driver need not report."),
     ] = None,
     accept: Annotated[
         list[str] | None, Option(metavar="NAME,...|all", help="Decide although these parts are not checked.")

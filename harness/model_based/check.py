@@ -65,7 +65,7 @@ def check_implementation(
         states: The greatest number of states that `cover` enumerates.
         timeout_s: The time limit of the test.
         step_timeout_s: The time limit of each step.
-        ignore: The variables that the driver need not report.
+        ignore: The variables, or parts of them such as `nodes.*.log`, that the driver need not report.
         accept: The names of other unchecked coverage entries to accept.
         folder: The directory to which file names are relative, and in which the command runs.
         store: The directory in which to save a failure. If None, nothing is saved.
@@ -119,6 +119,7 @@ def check_implementation(
             folder=folder,
             interface=loaded.interface,
             step_timeout_s=step_timeout_s,
+            accept=_names(accept),
         )
         result = _play(target, lambda connection: run_behaviors(loaded.source, connection, options, on_progress))
     except Exception as error:

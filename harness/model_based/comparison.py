@@ -14,15 +14,15 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
 from numbers import Number
-from typing import Any, Final, NamedTuple
+from typing import Any, NamedTuple
 
 from ...histories.errors import UsageError, no_such
 from ...specs.protocols.values import fields_of
+from .parts import Parts, Place
+from .same_form import is_plainly_equal
 from .value_forms import BUILT_IN, NULL, TAG, VALUE, display, is_collection, is_variant, look_alikes, members_of
 
 __all__ = ["Difference", "differences"]
-
-_PLAIN: Final = frozenset({int, str, bool, type(None)})
 
 
 class Difference(NamedTuple):
@@ -40,8 +40,10 @@ class Difference(NamedTuple):
         return f"{self.path}: {self.problem}"
 
 
-def differences(expected: Mapping[str, Any], reported: Mapping[str, Any]) -> list[Difference]:
+def differences(expected: Mapping[str, Any], reported: Mapping[str, Any], optional: Parts = ()) -> list[Difference]:
     """Return the differences in the variables that are reported. Other variables are not compared.
+
+    The `optional` parts of variables may be missing too.
 
     Raises:
         UsageError: A reported variable is not in the specification, or a value is in a form that cannot be compared.
@@ -51,30 +53,31 @@ def differences(expected: Mapping[str, Any], reported: Mapping[str, Any]) -> lis
         if name not in expected:
             error = no_such("variable", str(name), expected, of="the specification")
             raise UsageError(f"the driver reports {name!r}, but {error}")
-        found += _compare(expected[name], value, name)
+        if not is_plainly_equal(expected[name], value):
+            found += _compare(expected[name], value, Place("", optional).at(name))
     return found
 
 
-def _compare(expected: Any, reported: Any, path: str) -> Iterator[Difference]:
-    if type(expected) is type(reported) and type(expected) in _PLAIN:
-        return iter(()) if expected == reported else _unequal(expected, reported, path)
+def _compare(expected: Any, reported: Any, place: Place) -> Iterator[Difference]:
+    if is_plainly_equal(expected, reported):
+        return iter(())
     if type(expected) not in BUILT_IN and (record := fields_of(expected)) is not None:
-        return _compare_record(expected, record, reported, path)
+        return _compare_record(expected, record, reported, place)
     if isinstance(expected, Mapping):
-        return (_compare_variant if is_variant(expected) else _compare_map)(expected, reported, path)
+        return (_compare_variant if is_variant(expected) else _compare_map)(expected, reported, place)
     if isinstance(expected, tuple | list):
-        return _compare_sequence(expected, reported, path)
+        return _compare_sequence(expected, reported, place)
     if isinstance(expected, AbstractSet):
-        return _compare_set(expected, reported, path)
-    return iter(()) if _is_same_scalar(expected, reported) else _unequal(expected, reported, path)
+        return _compare_set(expected, reported, place)
+    return iter(()) if _is_same_scalar(expected, reported) else _unequal(expected, reported, place)
 
 
-def _matches(expected: Any, reported: Any, path: str) -> bool:
-    return next(_compare(expected, reported, path), None) is None
+def _matches(expected: Any, reported: Any, place: Place) -> bool:
+    return next(_compare(expected, reported, Place(place.path)), None) is None
 
 
-def _unequal(expected: Any, reported: Any, path: str) -> Iterator[Difference]:
-    yield Difference(path, f"expected {display(expected)}, got {display(reported)}")
+def _unequal(expected: Any, reported: Any, place: Place) -> Iterator[Difference]:
+    yield Difference(place.path, f"expected {display(expected)}, got {display(reported)}")
 
 
 def _is_same_scalar(expected: Any, reported: Any) -> bool:
@@ -103,46 +106,51 @@ def _is_name_of(member: Enum, text: Any) -> bool:
     return text.replace("_", "").casefold() == member.name.replace("_", "").casefold()
 
 
-def _compare_record(expected: Any, record: Mapping[str, Any], reported: Any, path: str) -> Iterator[Difference]:
+def _compare_record(expected: Any, record: Mapping[str, Any], reported: Any, place: Place) -> Iterator[Difference]:
     """Compare with a record that has a class. The reported value may name the class in a `tag`."""
     name, others = type(expected).__name__, look_alikes(type(expected))  # type: ignore[arg-type]  # classes can be hashed
     members = members_of(reported)
     if members is None:
         if isinstance(expected, tuple) and isinstance(reported, tuple | list):
-            return _compare_sequence(tuple(expected), reported, path)
-        return iter(()) if not record and _is_same_scalar(name, reported) else _unequal(expected, reported, path)
+            return _compare_sequence(tuple(expected), reported, place)
+        return iter(()) if not record and _is_same_scalar(name, reported) else _unequal(expected, reported, place)
     tag = type(reported).__name__
     if TAG in members and TAG not in record:
         tag, members = members[TAG], {key: value for key, value in members.items() if key != TAG}
         if not _is_same_scalar(name, tag):
-            return _unequal(expected, reported, path)
+            return _unequal(expected, reported, place)
     elif tag in others:
-        return _unequal(expected, reported, path)
-    elif others and tag != name and TAG not in record and members.keys() == record.keys():
+        return _unequal(expected, reported, place)
+    elif others and tag != name and TAG not in record and _has_fields(members, record, place):
         raise UsageError(
-            f"the driver reports {display(reported)} in {path}, which could be {' or '.join(sorted((name, *others)))}; "
+            f"the driver reports {display(reported)} in {place.path}, which could be {' or '.join(sorted((name, *others)))}; "
             f'add the name of the class, as in "{TAG}": "{name}"'
         )
-    return _compare_entries(record, list(members.items()), path)
+    return _compare_entries(record, list(members.items()), place)
 
 
-def _compare_variant(expected: Mapping[str, Any], reported: Any, path: str) -> Iterator[Difference]:
+def _has_fields(members: Mapping[str, Any], record: Mapping[str, Any], place: Place) -> bool:
+    missing = record.keys() - members.keys()
+    return members.keys() <= record.keys() and all(place.at(name).is_optional for name in missing)
+
+
+def _compare_variant(expected: Mapping[str, Any], reported: Any, place: Place) -> Iterator[Difference]:
     tag, value = expected[TAG], expected[VALUE]
     members = members_of(reported)
     if members is not None and members.keys() == expected.keys():
         if not _is_same_scalar(tag, members[TAG]):
-            return _unequal(expected, reported, path)
+            return _unequal(expected, reported, place)
         is_absent = _is_unit(value) and (members[VALUE] is None or members[VALUE] is NULL)
-        return iter(()) if is_absent else _compare(value, members[VALUE], f"{path}.{VALUE}")
+        return iter(()) if is_absent else _compare(value, members[VALUE], place.at(VALUE))
     if members is not None and list(members) == [tag]:  # as Rust's serde writes an enum
-        return _compare(value, members[tag], f"{path}.{VALUE}")
+        return _compare(value, members[tag], place.at(VALUE))
     is_null = reported is None or reported is NULL
     if tag == "Some" and not is_null and not (members and TAG in members and not isinstance(value, Mapping)):
-        return _compare(value, reported, path)
+        return _compare(value, reported, Place(place.path, place.at(VALUE).optional))
     given = members[TAG] if members is not None and list(members) == [TAG] else reported
     if _is_unit(value) and (_is_same_scalar(tag, given) or (tag == "None" and is_null)):
         return iter(())
-    return _unequal(expected, reported, path)
+    return _unequal(expected, reported, place)
 
 
 def _is_unit(value: Any) -> bool:
@@ -150,9 +158,9 @@ def _is_unit(value: Any) -> bool:
     return value is None or (isinstance(value, tuple | Mapping) and not value) or value in ({TAG: "UNIT"}, "U_OF_UNIT")
 
 
-def _compare_map(expected: Mapping[Any, Any], reported: Any, path: str) -> Iterator[Difference]:
+def _compare_map(expected: Mapping[Any, Any], reported: Any, place: Place) -> Iterator[Difference]:
     if (members := {} if reported is NULL else members_of(reported)) is not None:
-        return _compare_entries(expected, list(members.items()), path)
+        return _compare_entries(expected, list(members.items()), place)
     readings: list[list[tuple[Any, Any]]] = []
     if is_collection(reported):
         if all(isinstance(each, tuple | list) and len(each) == 2 for each in reported):
@@ -160,8 +168,8 @@ def _compare_map(expected: Mapping[Any, Any], reported: Any, path: str) -> Itera
         if isinstance(reported, Sequence) and (first := _first_index(expected)) is not None:
             readings.append(list(enumerate(reported, first)))
     if not readings:
-        return _unequal(expected, reported, path)
-    closest = min((list(_compare_entries(expected, each, path)) for each in readings), key=len)
+        return _unequal(expected, reported, place)
+    closest = min((list(_compare_entries(expected, each, place)) for each in readings), key=len)
     return iter(closest)
 
 
@@ -174,23 +182,23 @@ def _first_index(keys: Collection[Any]) -> int | None:
 
 
 def _compare_entries(
-    expected: Mapping[Any, Any], entries: Sequence[tuple[Any, Any]], path: str
+    expected: Mapping[Any, Any], entries: Sequence[tuple[Any, Any]], place: Place
 ) -> Iterator[Difference]:
     def is_same_key(key: Any, given: Any) -> bool:
-        return _matches(key, given, path) or (not isinstance(key, str) and _matches(key, _parse_key(given), path))
+        return _matches(key, given, place) or (not isinstance(key, str) and _matches(key, _parse_key(given), place))
 
     keys, given_keys = list(expected), [key for key, _ in entries]
     is_same_order = keys == given_keys and all(type(key) is str for key in keys)
     partners, extra = (range(len(keys)), []) if is_same_order else _pair(keys, given_keys, is_same_key)
     for key, partner in zip(keys, partners, strict=True):
-        if partner is None:
-            yield Difference(_extend(path, key), f"expected {display(expected[key])}, but it is missing")
-        else:
-            yield from _compare(expected[key], entries[partner][1], _extend(path, key))
+        if partner is not None:
+            yield from _compare(expected[key], entries[partner][1], place.at(key))
+        elif not place.at(key).is_optional:
+            yield Difference(place.at(key).path, f"expected {display(expected[key])}, but it is missing")
     for key, value in (entries[index] for index in extra):
         is_duplicate = any(is_same_key(each, key) for each in keys)
         problem = "the key occurs more than once" if is_duplicate else f"not expected, got {display(value)}"
-        yield Difference(_extend(path, key), problem)
+        yield Difference(place.at(key).path, problem)
 
 
 def _parse_key(key: Any) -> Any:
@@ -201,11 +209,7 @@ def _parse_key(key: Any) -> Any:
         return key
 
 
-def _extend(path: str, key: Any) -> str:
-    return f"{path}.{key}" if isinstance(key, str) and key.isidentifier() else f"{path}[{display(key)}]"
-
-
-def _compare_sequence(expected: Sequence[Any], reported: Any, path: str) -> Iterator[Difference]:
+def _compare_sequence(expected: Sequence[Any], reported: Any, place: Place) -> Iterator[Difference]:
     """Compare with a sequence. It may be given as a map from 0 or 1, because TLC prints a function on 1..n as one."""
     items = [] if reported is NULL else reported
     if isinstance(reported, Mapping):
@@ -214,28 +218,25 @@ def _compare_sequence(expected: Sequence[Any], reported: Any, path: str) -> Iter
             items = [by_index[index] for index in sorted(by_index)]
     is_ordered = is_collection(items) and not isinstance(items, AbstractSet)
     if not is_ordered or len(items) != len(expected):
-        yield from _unequal(expected, reported, path)
+        yield from _unequal(expected, reported, place)
         return
     for index, (wanted, given) in enumerate(zip(expected, items, strict=True)):
-        yield from _compare(wanted, given, f"{path}[{index}]")
+        yield from _compare(wanted, given, place.at(index))
 
 
-def _compare_set(expected: AbstractSet[Any], reported: Any, path: str) -> Iterator[Difference]:
+def _compare_set(expected: AbstractSet[Any], reported: Any, place: Place) -> Iterator[Difference]:
     if reported is not NULL and not is_collection(reported):
-        yield from _unequal(expected, reported, path)
+        yield from _unequal(expected, reported, place)
         return
     wanted, given = list(expected), [] if reported is NULL else list(reported)
-    kinds = {*map(type, wanted), *map(type, given)}
-    if kinds <= {int, str} and len(wanted) == len(given) and expected == set(given):
-        return
-    partners, extra = _pair(wanted, given, lambda one, other: _matches(one, other, path))
+    partners, extra = _pair(wanted, given, lambda one, other: _matches(one, other, place))
     problems = [
         f"{display(each)} is missing" for each, partner in zip(wanted, partners, strict=True) if partner is None
     ]
     for each in (given[index] for index in extra):
-        is_duplicate = any(_matches(element, each, path) for element in wanted)
+        is_duplicate = any(_matches(element, each, place) for element in wanted)
         problems.append(f"{display(each)} {'occurs more than once' if is_duplicate else 'is not expected'}")
-    yield from (Difference(path, problem) for problem in sorted(problems))
+    yield from (Difference(place.path, problem) for problem in sorted(problems))
 
 
 def _pair(

@@ -13,6 +13,7 @@ from ...checkers.verdict import Anomaly, Verdict, conclude
 from ...specs.protocols.values import format_value
 from .comparison import differences
 from .implementation import Implementation
+from .parts import Parts, parse_parts
 from .player import Failure, Played, Player, take
 from .tally import VariableTally, counted
 
@@ -60,14 +61,15 @@ class Counterexample:
 
     Attributes:
         steps: The start, and then each step.
-        ignore: The variables that the implementation did not always report, and need not report in a replay.
+        ignore: The variables that the implementation did not always report, and the parts of variables that
+            were ignored. It need not report them in a replay.
     """
 
     steps: tuple[ExpectedStep, ...]
     ignore: tuple[str, ...] = ()
 
 
-def counterexample_of(played: Played, player: Player) -> Counterexample:
+def counterexample_of(played: Played, player: Player, ignored_parts: Sequence[str]) -> Counterexample:
     """Return the steps of a failed behavior, with the states that were acceptable after each."""
     steps = []
     for index, step in enumerate(played.steps):
@@ -81,21 +83,22 @@ def counterexample_of(played: Played, player: Player) -> Counterexample:
         reports.append(played.failure.reported)
     names = dict.fromkeys(name for step in steps for variables in step.expected for name in variables)
     ignore = tuple(name for name in names if not reports or not all(name in each for each in reports))
-    return Counterexample(tuple(steps), ignore)
+    return Counterexample(tuple(steps), (*ignore, *ignored_parts))
 
 
 def replay(counterexample: Counterexample, implementation: Implementation) -> Verdict:
     """Play a counterexample again. It is upheld if the implementation now takes all of its steps as expected."""
     steps, variables = counterexample.steps, VariableTally()
     anomaly, reason, taken = None, "", 0
+    optional = parse_parts(counterexample.ignore)
     for taken, step in enumerate(steps):
         outcome = take(implementation, step.action, step.arguments, is_start=not taken)
         if isinstance(outcome, Failure):
-            anomaly = explain(steps[: taken + 1], outcome)
+            anomaly = explain(steps[: taken + 1], outcome, optional)
             break
-        matching = [index for index, each in enumerate(step.expected) if not differences(each, outcome)]
+        matching = [index for index, each in enumerate(step.expected) if not differences(each, outcome, optional)]
         if not matching:
-            anomaly = explain(steps[: taken + 1], Failure("mismatch", reported=outcome))
+            anomaly = explain(steps[: taken + 1], Failure("mismatch", reported=outcome), optional)
             break
         variables.add(tuple(step.expected[matching[0]]), tuple(outcome))
         if not set(matching).isdisjoint(step.branches):
@@ -115,14 +118,14 @@ def replay(counterexample: Counterexample, implementation: Implementation) -> Ve
     return add_entries(verdict, variables.entries(counterexample.ignore))
 
 
-def explain(steps: Sequence[ExpectedStep], failure: Failure) -> Anomaly:
+def explain(steps: Sequence[ExpectedStep], failure: Failure, optional: Parts) -> Anomaly:
     """Return the anomaly of a behavior whose last step failed: each step with its changes, and then the failure."""
     last = len(steps) - 1
     what = _FAILURES.get(failure.kind, "the implementation failed")
     if not last and failure.kind == "refused":
         what = "the implementation refused an initial state of the specification"
     lines = [f"At step {last:,} {what}." if last else f"At the start {what}."]
-    states = [_shown_state(step, failure if step is steps[-1] else None) for step in steps]
+    states = [_shown_state(step, failure if step is steps[-1] else None, optional) for step in steps]
     first = max(1, last + 1 - SHOWN_STEPS_MAX)
     lines += _wrapped(f"{0:>4}  {steps[0]}", 8) if steps[0].arguments else []
     lines += [f"      ({counted(first - 1, 'step')} not shown)"] if first > 1 else []
@@ -130,13 +133,17 @@ def explain(steps: Sequence[ExpectedStep], failure: Failure) -> Anomaly:
         lines += _wrapped(f"{number:>4}  {steps[number]}", 8)
         for change in _changes(states[number - 1], states[number]):
             lines += _wrapped(f"{'':10}{change}", 12)
-    return Anomaly(failure.kind, (*lines, *_describe_failure(steps[-1], failure)))
+    return Anomaly(failure.kind, (*lines, *_describe_failure(steps[-1], failure, optional)))
 
 
-def _shown_state(step: ExpectedStep, failure: Failure | None) -> Mapping[str, Any]:
+def _shown_state(step: ExpectedStep, failure: Failure | None, optional: Parts) -> Mapping[str, Any]:
     """Return the state that the behavior followed or, after a mismatch, the one that is closest to the report."""
     followed = [each for index, each in enumerate(step.expected) if index not in step.branches] or step.expected
-    return followed[0] if failure is None else min(followed, key=lambda each: len(differences(each, failure.reported)))
+    return (
+        followed[0]
+        if failure is None
+        else min(followed, key=lambda each: len(differences(each, failure.reported, optional)))
+    )
 
 
 def _changes(before: Any, after: Any, path: str = "") -> Iterator[str]:
@@ -153,10 +160,10 @@ def _changes(before: Any, after: Any, path: str = "") -> Iterator[str]:
             yield from _changes(before[key], after[key], inner)
 
 
-def _describe_failure(step: ExpectedStep, failure: Failure) -> list[str]:
+def _describe_failure(step: ExpectedStep, failure: Failure, optional: Parts) -> list[str]:
     if failure.kind != "mismatch":
         return failure.reason.splitlines()
-    closest = sorted((differences(each, failure.reported) for each in step.expected), key=len)
+    closest = sorted((differences(each, failure.reported, optional) for each in step.expected), key=len)
     alternatives = list(dict.fromkeys(tuple(map(str, each)) for each in closest))
     lines = [f"None of the {len(alternatives):,} acceptable states matches."] if len(alternatives) > 1 else []
     for number, found in enumerate(alternatives[:SHOWN_ALTERNATIVES_MAX], 1):

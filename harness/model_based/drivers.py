@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final
 
+from ...checkers.coverage import add_entries
 from ...checkers.verdict import Refuted, Upheld, Verdict
 from ...histories.errors import UsageError
 from ..modules import display_path
@@ -31,6 +32,7 @@ class Driver:
         folder: The working directory of the command.
         interface: What the specification asks of the driver.
         step_timeout_s: The time limit of each step.
+        accept: The names of the unchecked coverage entries that the user accepts.
     """
 
     factory: Callable[..., Any] | None = None
@@ -39,6 +41,7 @@ class Driver:
     folder: Path
     interface: Interface
     step_timeout_s: float = STEP_TIMEOUT_S
+    accept: tuple[str, ...] = ()
 
     def __post_init__(self) -> None:
         if not 0 < self.step_timeout_s < 1e9:
@@ -52,7 +55,7 @@ class Driver:
     def __str__(self) -> str:
         return shlex.join(self.command) or display_path(self.source) or getattr(self.factory, "__name__", "the driver")
 
-    def run(self, play: Callable[[Implementation], Verdict], *, shows_stderr: bool = False) -> Verdict:
+    def run(self, play: Callable[[Implementation], Verdict], *, is_replay: bool = False) -> Verdict:
         """Return the verdict of `play` on a new connection to the driver, and close that.
 
         Raises:
@@ -65,8 +68,12 @@ class Driver:
         )
         try:
             verdict = play(connection)
-            if shows_stderr and isinstance(connection, ProcessDriver):
+            if is_replay and isinstance(connection, ProcessDriver):
                 verdict = _with_standard_error(verdict, connection)
+            if not isinstance(verdict, Refuted):
+                entries = [each for each in connection.finish() if not (is_replay and each.kind == "method")]
+                notes = (*verdict.notes, *(str(each) for each in entries if each.treatment == "ignored"))
+                verdict = add_entries(replace(verdict, notes=notes), entries, accept=self.accept)
         finally:
             connection.close()
         if isinstance(connection, PythonDriver) and connection.cleanup_failure:

@@ -19,11 +19,13 @@ class Interface:
         arguments: For each action, the lists of argument names that it is known to occur with.
         is_exact: Whether each action uses all of its arguments. Quint, for example, also lists those of other actions.
         has_initial_choice: Whether the initial states differ in their arguments.
+        has_all_actions: Whether the specification has no other actions. Traces may lack some.
     """
 
     arguments: dict[str, tuple[tuple[str, ...], ...]]
     is_exact: bool = False
     has_initial_choice: bool = False
+    has_all_actions: bool = True
 
 
 class StepFailed(Exception):

@@ -10,9 +10,11 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
+from ...histories.errors import UsageError
 from .comparison import differences
 from .graph import ROOT, Graph, States, Step, hashable, unique
 from .implementation import Implementation, StepFailed
+from .parts import Parts
 
 Chooser: TypeAlias = Callable[[States], Step | None]
 """Is given the candidates before each step, and returns the step to take, or None to end the behavior."""
@@ -58,9 +60,15 @@ class Player:
     Attributes:
         graph: The specification.
         before_step: Is called before every step, and may raise an exception to stop.
+        optional: The parts of variables that the implementation need not report.
+        has_seen_change: Whether a report has differed from the state before its step.
     """
 
-    def __init__(self, graph: Graph, implementation: Implementation, before_step: Callable[[], None]) -> None:
+    def __init__(
+        self, graph: Graph, implementation: Implementation, before_step: Callable[[], None], optional: Parts = ()
+    ) -> None:
+        self.optional = optional
+        self.has_seen_change = False
         self.graph = graph
         self.before_step = before_step
         self._implementation = implementation
@@ -83,7 +91,11 @@ class Player:
             self.before_step()
             outcome = take(self._implementation, step.action, step.arguments, is_start=not played.steps)
             if not isinstance(outcome, Failure):
-                states = tuple([each for each in targets if not differences(graph.variables(each), outcome)])
+                if played.steps and not self.has_seen_change:
+                    self.has_seen_change = self._shows_change(states, outcome)
+                states = tuple(
+                    [each for each in targets if not differences(graph.variables(each), outcome, self.optional)]
+                )
                 if states:
                     played.steps.append(step)
                     played.candidates.append(states)
@@ -112,6 +124,12 @@ class Player:
         if len(states) == 1:
             return self.graph.moves(states[0]).get(step, ())
         return unique(target for state in states for target in self.graph.moves(state).get(step, ()))
+
+    def _shows_change(self, before: States, reported: Mapping[str, Any]) -> bool:
+        try:
+            return any(differences(self.graph.variables(each), reported, self.optional) for each in before)
+        except UsageError:  # the report has a form that only the next state allows
+            return True
 
     def _is_enabled_in_all(self, states: States, step: Step) -> bool:
         graph = self.graph

@@ -8,11 +8,12 @@ import os
 import select
 import shlex
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from time import monotonic
+from time import monotonic, sleep
 from typing import IO, Any, Final
 
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ..programs.child import CHUNK, Child, Launch
 from .implementation import StepFailed
@@ -29,7 +30,8 @@ GRACE_S: Final = 0.5
 ANSWER_BYTES_MAX: Final = 1 << 26
 STDERR_BYTES_MAX: Final = 1 << 16
 STDERR_LINES_MAX: Final = 20
-ANSWERS: Final = ("state", "refused", "error", "unsupported")
+_FAILURES: Final = {"refused": "refused", "error": "raised", "unsupported": ""}
+"""The keys of an answer other than `state`, each with the kind of its `StepFailed`."""
 
 
 class _Exited(Exception):
@@ -77,6 +79,17 @@ class _Process(Child):
         with Path(os.devnull).open("wb") as nothing:
             os.dup2(nothing.fileno(), self.input, inheritable=False)
 
+    def wait_for_exit(self, seconds: float) -> str | None:
+        """Discard the output until the process exits. Return how it failed, "" if it did not, or None if it still runs."""
+        assert self._process is not None
+        deadline = monotonic() + seconds
+        while (status := self._process.poll()) is None:
+            if monotonic() >= deadline:
+                return None
+            if self.wait(0.01) and not os.read(self.output, CHUNK):
+                sleep(0.001)
+        return self._describe_exit() if status else ""
+
 
 class ProcessDriver:
     """An `Implementation` that exchanges JSON lines with a process, which it starts when it is needed.
@@ -93,11 +106,14 @@ class ProcessDriver:
         self._log: IO[bytes] | None = None
         self._has_answered = False
         self._has_hung = False
+        self._last_exit = self._failed_exit = ""
+        self._earlier_output: list[str] = []  # of the first behavior that had any, such as the report of a race
 
     def start(self, arguments: Mapping[str, Any], /) -> Mapping[str, Any]:
         """Ask for a new instance, and return its variables."""
         request = {"type": "start", "arguments": to_json(arguments)}
         if self._log is not None:
+            self._earlier_output = self._earlier_output or self.standard_error()
             self._log.truncate(0)
         if self._process is not None:
             try:
@@ -105,12 +121,32 @@ class ProcessDriver:
             except StepFailed as failure:
                 if failure.kind != "exited":  # a process may serve only one behavior
                     raise
+                if self._last_exit:
+                    self._failed_exit = self._failed_exit or f"between two behaviors, {failure.reason}"
         self._launch()
         return self._ask(request, self._timeout_s * STARTUP_FACTOR)
 
     def step(self, action: str, arguments: Mapping[str, Any], /) -> Mapping[str, Any]:
         """Ask for a step, and return the variables after it."""
         return self._ask({"type": "step", "action": action, "arguments": to_json(arguments)}, self._timeout_s)
+
+    def finish(self) -> Iterator[CoverageEntry]:
+        """Let the process exit, and yield an entry if it does not, or if it or an earlier one exits with an error.
+
+        Race detectors and sanitizers report in this way. That of Go waits for a second first.
+        """
+        if self._process is not None:
+            self._process.close_input()
+            end = self._process.wait_for_exit(self._timeout_s)
+            self._kill()
+            if end and not self._failed_exit:
+                output = self.standard_error() or self._earlier_output
+                self._failed_exit = "\n".join([f"at the end of its input, the driver {end}", *output])
+            elif end is None:
+                reason = f"the driver did not exit within {self._timeout_s:g} s of the end of its input, and was killed"
+                yield CoverageEntry(kind="run", name="killed", treatment="ignored", reason=reason)
+        if self._failed_exit:
+            yield CoverageEntry(kind="run", name="exit", treatment="unchecked", reason=self._failed_exit)
 
     def close(self) -> None:
         """Let the process exit, and then kill its process group."""
@@ -172,6 +208,7 @@ class ProcessDriver:
         except _Exited as end:
             if not self._has_answered:
                 raise self._mistake(f"{end} before it answered {text}") from None
+            self._last_exit = self._process.wait_for_exit(0) or ""
             raise self._failure("exited", f"the driver {end}") from None
         if line is None:
             raise self._silence(text, seconds)
@@ -201,22 +238,31 @@ class ProcessDriver:
         try:
             answer = json.loads(line)
             members = answer.items() if isinstance(answer, dict) else ()
-            fields = {name: _mark_nulls(value) for name, value in members if value is not None and value != ""}
+            fields = {name: _mark_nulls(value) for name, value in members if value is not None and value is not False}
         except (ValueError, RecursionError):
             raise self._mistake(
                 f"answered {request} with {_quote(line)}, which is not one line of JSON; "
                 "write everything but the answers to standard error"
             ) from None
-        if fields.get("unsupported"):
-            raise self._mistake(f"does not support {request}: {fields['unsupported']}")
-        for name, kind in (("error", "raised"), ("refused", "refused")):
-            if (reason := fields.get(name)) or (isinstance(answer, dict) and list(answer) == [name]):
-                self._has_answered = True
-                raise self._failure(kind, str(reason) if reason and reason is not True else "no reason was given")
-        if not isinstance(state := fields.get("state"), dict):
+        state = fields.get("state")
+        for name in sorted(
+            fields.keys() & _FAILURES.keys(), key=lambda each: (not fields[each], each != "unsupported", each)
+        ):
+            reason = str(fields[name]) if fields[name] and fields[name] is not True else "no reason was given"
+            if not fields[name] and state is not None:
+                raise self._mistake(
+                    f'answered {request} with a state and an empty "{name}", which may or may not be a failure; '
+                    "give a reason for a failure, and otherwise leave the key out (`omitempty` in Go) or write null"
+                )
+            if name == "unsupported":
+                raise self._mistake(f"does not support {request}: {reason}")
+            self._has_answered = True
+            raise self._failure(_FAILURES[name], reason)
+        if not isinstance(state, dict) or len(fields) > 1:
+            unknown = "".join(f', which has the unknown key "{name}"' for name in sorted(fields.keys() - {"state"})[:1])
             raise self._mistake(
-                f'answered {request} with {_quote(line)}; answer with {{"state": {{...}}}}, which holds the variables, '
-                f"or with one of {', '.join(ANSWERS[1:])}"
+                f'answered {request} with {_quote(line)}{unknown}; answer with {{"state": {{...}}}}, which holds the '
+                f"variables, or with one of {', '.join(_FAILURES)}"
             )
         self._has_answered = True
         return state

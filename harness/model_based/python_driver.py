@@ -17,16 +17,21 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import Awaitable, Callable, Collection, Mapping
+import sys
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
+from traceback import walk_tb
 from typing import Any
 
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ..guards.user_code import format_exception, is_stop, message_of, user_location
 from ..modules import display_path
+from .background import Background
 from .binding import Binding, bind, find_method, spellings
 from .copies import snapshot
 from .implementation import Interface, Refused, StepFailed
 from .time_limit import Interrupted, call_within
+from .unused_methods import unused_methods
 from .value_forms import display, members_of
 
 __all__ = ["PythonDriver"]
@@ -52,11 +57,14 @@ class PythonDriver:
         self._has_failed = False
         self._methods: dict[str, str | None] | None = None
         self._bindings: dict[tuple[str | None, tuple[str, ...]], Binding] = {}
+        self._background = Background()
+        self._unused: list[CoverageEntry] = []
         self.cleanup_failure = ""
 
     def start(self, arguments: Mapping[str, Any], /) -> Mapping[str, Any]:
         """Create a new driver, and return its variables."""
         self.close()
+        self._background.watch_threads()
         key = None, tuple(arguments)
         if key not in self._bindings:
             is_needed = self._interface.has_initial_choice and (
@@ -74,8 +82,15 @@ class PythonDriver:
         assert self._methods is not None, "a behavior begins with `start`"
         binding, name = self._binding(action, tuple(arguments)), self._methods[action]
         first = () if name else (action,)
-        self._call(lambda: binding.call(getattr(self._instance, name or "step"), arguments, *first))
+        result = self._call(lambda: binding.call(getattr(self._instance, name or "step"), arguments, *first))
+        self._refuse_generator(result, name or "step")
         return self._state()
+
+    def finish(self) -> Iterator[CoverageEntry]:
+        """Close the driver, and yield entries for failures in the background and for methods that were never called."""
+        self.close()
+        yield from self._background.entries()
+        yield from self._unused
 
     def close(self) -> None:
         """Call the `close` of the current driver, unless that is the method of an action, and end its event loop."""
@@ -91,6 +106,16 @@ class PythonDriver:
             loop, self._loop = self._loop, None
             if loop is not None:
                 self._clean_up(lambda: self._guard(loop.close))
+            self._background.stop()
+
+    def _refuse_generator(self, result: Any, name: str) -> None:
+        if inspect.isasyncgen(result) or (
+            inspect.isgenerator(result) and inspect.getgeneratorstate(result) == inspect.GEN_CREATED
+        ):
+            raise UsageError(
+                f"{type(self._instance).__name__}.{name} returned a generator, whose code does not run; "
+                "remove `yield` from the method, or iterate over the generator in it"
+            )
 
     def _clean_up(self, cleanup: Callable[[], Any]) -> None:
         had_failed = self._has_failed
@@ -120,6 +145,7 @@ class PythonDriver:
                 f"add {', '.join(wanted)}, or one step(self, action, **arguments) for all actions"
             )
         self._methods = methods
+        self._unused = list(unused_methods(type(instance), methods, has_all_actions=self._interface.has_all_actions))
         self._is_async = self._is_async or _is_async(type(instance))
         for action, signatures in actions.items():
             for names in signatures:
@@ -198,6 +224,7 @@ class PythonDriver:
             if _is_loop_running():
                 raise UsageError("an async driver needs its own event loop; start the test from a function without one")
             self._loop = asyncio.Runner()
+            self._background.watch_loop(self._loop.get_loop())
         return self._guard(run)
 
     def _guard(self, function: Callable[[], Any]) -> Any:
@@ -205,7 +232,9 @@ class PythonDriver:
         try:
             return call_within(self._timeout_s, function)
         except BaseException as error:
-            if is_stop(error) or (isinstance(error, UsageError) and not user_location(error)):
+            if (is_stop(error) and not _is_failed_check(error)) or (
+                isinstance(error, UsageError) and not user_location(error)
+            ):
                 raise
             self._has_failed = True
             raise self._failure(error) from error
@@ -220,6 +249,13 @@ class PythonDriver:
         else:
             kind, text = "raised", format_exception(error)
         return StepFailed(kind, f"{location}: {text}" if location else text)
+
+
+def _is_failed_check(error: BaseException) -> bool:
+    """Return whether `error` comes from `pytest.fail` or `pytest.raises`, and not from the timeout of a test."""
+    return type(error) is getattr(sys.modules.get("_pytest.outcomes"), "Failed", None) and not any(
+        frame.f_globals.get("__name__") == "pytest_timeout" for frame, _ in walk_tb(error.__traceback__)
+    )
 
 
 def _snapshot_of(variables: Mapping[str, Any]) -> dict[str, Any]:

@@ -13,13 +13,16 @@ from msgspec.structs import replace
 from ...checkers.coverage import add_entries
 from ...checkers.verdict import Verdict, conclude
 from ...histories.coverage import CoverageEntry
-from ...histories.errors import UsageError, no_such
+from ...histories.errors import UsageError
 from .behaviors import random_behaviors, recorded_behavior
 from .confirmation import DeadlinePassed, confirm
 from .counterexample import CHECKER, Counterexample, ExpectedStep, counterexample_of, explain, replay
 from .cover import Cover
-from .graph import ROOT, EnumeratedGraph, Graph, Step, TooManyStates
+from .gaps import UNCHANGED, gaps
+from .graph import EnumeratedGraph, Graph, Step, TooManyStates
+from .ignored import ignored_parts
 from .implementation import Implementation
+from .parts import parse_parts
 from .player import Chooser, Played, Player
 from .source import Source
 from .tally import Tally, counted
@@ -27,6 +30,17 @@ from .tally import Tally, counted
 __all__ = ["Counterexample", "ExpectedStep", "Options", "Progress", "Result", "replay", "run_behaviors"]
 
 PROGRESS_INTERVAL_S: Final = 0.1
+
+_NOTED: Final = frozenset(
+    {
+        ("ignored", "action"),
+        ("ignored", "step"),
+        ("ignored", "transition"),
+        ("interpreted", "action"),
+        ("interpreted", "state"),
+    }
+)
+"""The treatments and kinds of the entries that a verdict without a failure shows as notes."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -40,7 +54,7 @@ class Options:
         seed: The seed of the random behaviors.
         states_max: The greatest number of states that `cover` enumerates.
         timeout_s: The time limit of the whole test, or None.
-        ignore: The variables that the implementation need not report.
+        ignore: The variables, or parts of them such as `nodes.*.log`, that the implementation need not report.
         accept: The names of other unchecked coverage entries that do not make the verdict undecided.
         shrink_steps: The approximate number of steps that shrinking may play.
         shrink_timeout_s: The time limit of shrinking.
@@ -134,9 +148,10 @@ class _Test:
         self._graph = Graph(source)
         self._tally = Tally(self._graph)
         self._passed: list[list[Step]] = []
+        self._has_seen_change = False
+        self._ignored_parts = ignored_parts(options.ignore, source)
 
     def run(self) -> Result:
-        self._check_ignored()
         limit = ""
         try:
             if failed := self._play_all():
@@ -154,25 +169,13 @@ class _Test:
             )
         no_step = "" if self._tally.steps else "no step was played; check that an action is enabled in an initial state"
         entries = list(self._entries(is_complete=not limit))
-        skipped = [
-            each for each in entries if each.treatment == "ignored" and each.kind in {"action", "step", "transition"}
-        ]
         verdict = conclude(
             undecided_reason=limit,
             vacuous=no_step or self._tally.variables.vacuous_reason(),
-            notes=tuple(map(str, skipped)),
+            notes=tuple(str(each) for each in entries if (each.treatment, each.kind) in _NOTED),
             **self._about(),
         )
         return Result(add_entries(verdict, entries, accept=self._options.accept))
-
-    def _check_ignored(self) -> None:
-        if self._options.ignore:
-            states = (state for targets in self._graph.moves(ROOT).values() for state in targets)
-            known = dict.fromkeys(name for state in states for name in self._graph.variables(state))
-            known.update((entry.name, None) for entry in self._source.coverage if entry.kind == "variable")
-            for name in sorted(self._options.ignore):
-                if name not in known:
-                    raise no_such("variable", name, known, of="the specification")
 
     def _tick(self) -> None:
         """Report the progress if it is due, and raise `DeadlinePassed` after the deadline."""
@@ -187,10 +190,13 @@ class _Test:
         self._progress = Progress("enumerating", count, None, "states")
         self._tick()
 
+    def _player(self, before_step: Callable[[], None]) -> Player:
+        return Player(self._graph, self._implementation, before_step, parse_parts(self._ignored_parts))
+
     def _play_all(self) -> Played | None:
         """Play the behaviors, and return the first that fails."""
         behaviors = self._behaviors()
-        player = Player(self._graph, self._implementation, self._tick)
+        player = self._player(self._tick)
         for choose in behaviors:
             self._progress = self._playing()
             played = Played()
@@ -203,6 +209,7 @@ class _Test:
             if played.failure is not None:
                 return played
             self._passed.append(played.steps)
+            self._has_seen_change = player.has_seen_change
         return None
 
     def _behaviors(self) -> Iterable[Chooser]:
@@ -225,12 +232,12 @@ class _Test:
         options = self._options
         self._progress, self._next_report = Progress("shrinking"), 0.0
         self._deadline = min(self._deadline, time.monotonic() + options.shrink_timeout_s)
-        player = Player(self._graph, self._implementation, lambda: None)
-        shrinking = Player(self._graph, self._implementation, self._tick)
+        player = self._player(lambda: None)
+        shrinking = self._player(self._tick)
         confirmed = confirm(failed, self._passed, player, shrinking, options.shrink_steps)
         assert confirmed.played.failure is not None
-        counterexample = counterexample_of(confirmed.played, player)
-        anomaly = explain(counterexample.steps, confirmed.played.failure)
+        counterexample = counterexample_of(confirmed.played, player, self._ignored_parts)
+        anomaly = explain(counterexample.steps, confirmed.played.failure, player.optional)
         about = self._about()
         notes = [confirmed.note] if confirmed.note else []
         if self._paths == "recorded":
@@ -244,7 +251,8 @@ class _Test:
         notes += [
             str(each)
             for each in entries
-            if each.treatment == "interpreted" and each.kind == "action" and each.name in played
+            if each.treatment == "interpreted"
+            and (each.kind == "graph" or (each.kind == "action" and each.name in played))
         ]
         if confirmed.undecided_reason:
             reason = "\n".join((confirmed.undecided_reason, *anomaly.explanation))
@@ -274,7 +282,7 @@ class _Test:
         if size is not None:
             covered = f"{'all' if tally.transitions == size[1] else f'{tally.transitions:,} of'} {counted(size[1], 'transition')}"
         behaviors = counted(tally.behaviors, "path" if self._paths == "cover" else f"{self._paths} behavior")
-        method = f"playing {counted(tally.steps, 'step')} in {behaviors}, covering {covered}"
+        method = f"playing {counted(tally.steps, 'step')} in {behaviors}, covering {covered}{' in the traces' * (self._paths == 'recorded')}"
         return {"checker": CHECKER, "method": method, "evidence": evidence}
 
     def _entries(self, *, is_complete: bool) -> Iterator[CoverageEntry]:
@@ -287,26 +295,7 @@ class _Test:
             yield replace(entry, treatment="accepted", remedy="") if is_ignored else entry
         if tally.behaviors:
             yield from tally.entries(is_covered=is_complete and self._paths == "cover")
-        if not is_complete or size is None:
-            return
-        missed, blocked = tally.unplayed_steps() if self._paths == "cover" else (0, 0)
-        if blocked:
-            yield CoverageEntry(
-                kind="step",
-                name="unplayed",
-                treatment="unchecked",
-                count=blocked,
-                reason="the reported variables do not show whether the implementation is in a state that allows it",
-                remedy="report more variables, or give the actions arguments that determine their outcomes",
-            )
-        if missed:
-            reason = "the implementation chose outcomes that did not lead back to its state"
-            yield CoverageEntry(kind="step", name="missed", treatment="ignored", count=missed, reason=reason)
-        if tally.transitions < size[1]:
-            yield CoverageEntry(
-                kind="transition",
-                name="untaken",
-                treatment="ignored",
-                count=size[1] - tally.transitions,
-                reason="the implementation chose other permitted outcomes, or its reports do not tell them apart",
-            )
+        if is_complete:
+            yield from gaps(tally, self._source.coverage, size, is_cover=self._paths == "cover")
+            if tally.steps and not self._has_seen_change and not tally.variables.vacuous_reason():
+                yield UNCHANGED

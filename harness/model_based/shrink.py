@@ -31,6 +31,11 @@ WALK_SLACK_STEPS: Final = 2
 WALK_CHANGES_PER_STEP: Final = 1_000
 """The random walk ends after this many changes for each step of the behavior."""
 
+HISTORY_COST_FACTOR: Final = 10
+HISTORY_STEPS_MIN: Final = 20_000
+"""The phases that try several paths to a state have no natural end, even in a small graph. Together they may use
+`HISTORY_COST_FACTOR` times the steps of the searches that try one path, and at least this many."""
+
 Summary: TypeAlias = Callable[[Run], Hashable]
 """What a search remembers of a path. Of the paths to a state that have equal summaries, it tries only the first."""
 
@@ -78,23 +83,25 @@ class Shrinker:
         """Run all phases. Each may use a share of the remaining steps."""
         self._within(1 / 2, self._edit)
         self._within(1 / 100, self._prove)
-        same_action = self._is_failing_action
-        searches: list[tuple[float, Callable[[], Iterable[Run]]]] = [
-            (1 / 3, lambda: self._search(_nothing, ending=self._is_failing_step)),
-            (1 / 3, lambda: self._search(_nothing, ending=same_action)),
-            (1 / 4, lambda: self._search(_nothing)),
-            (1 / 10, lambda: self._search(_step_counts, ending=same_action, only=set(self._best.steps))),
-            (1 / 10, lambda: self._search(_last_step, ending=same_action)),
-            (1 / 10, lambda: self._search(_action_counts, ending=same_action)),
-        ]
-        for share, search in searches:
-            while not self.result.is_shortest and self._within(share, partial(self._try_each, search())):
-                self._within(1 / 3, self._edit)
+        same_action, before = self._is_failing_action, self._remaining
+        self._search_and_edit(1 / 3, lambda: self._search(_nothing, ending=self._is_failing_step))
+        self._search_and_edit(1 / 3, lambda: self._search(_nothing, ending=same_action))
+        self._search_and_edit(1 / 4, lambda: self._search(_nothing))
+        self._remaining = min(self._remaining, max(HISTORY_STEPS_MIN, HISTORY_COST_FACTOR * (before - self._remaining)))
+        self._search_and_edit(
+            1 / 10, lambda: self._search(_step_counts, ending=same_action, only=set(self._best.steps))
+        )
+        self._search_and_edit(1 / 10, lambda: self._search(_last_step, ending=same_action))
+        self._search_and_edit(1 / 10, lambda: self._search(_action_counts, ending=same_action))
         if not self.result.is_shortest and self._within(2 / 3, self._walk):
             self._within(1 / 3, self._edit)
         self._within(1, self._prove)
         self._allowed = self._remaining = max(self._remaining, 100 * len(self._best.steps))
         self._within(1, partial(self._repeat, self._edits.simpler_arguments))
+
+    def _search_and_edit(self, share: float, search: Callable[[], Iterable[Run]]) -> None:
+        while not self.result.is_shortest and self._within(share, partial(self._try_each, search())):
+            self._within(1 / 3, self._edit)
 
     def _within(self, share: float, phase: Callable[[], object]) -> bool:
         """Run a phase with a share of the remaining steps, and return whether it found a smaller failure."""

@@ -103,7 +103,9 @@ def load_files(kind: SourceKind, given: Sequence[str | Path], folder: Path, labe
     paths = [Path(display_path(folder / each)) for each in given]
     source = load_itf(paths, labels) if kind == "ITF traces" else load_tlc_graph(paths[0], labels)
     title = str(paths[0]) + f" and {len(paths) - 1:,} more" * (len(paths) > 1)
-    interface = Interface(arguments=_argument_names(source), has_initial_choice=_has_choice(source))
+    interface = Interface(
+        arguments=_argument_names(source), has_initial_choice=_has_choice(source), has_all_actions=not source.recorded
+    )
     return Loaded(paths[0].resolve().name.partition(".")[0] or "traces", title, source, interface)
 
 

@@ -9,6 +9,7 @@ from typing import Any
 
 from ...histories.coverage import CoverageEntry
 from .graph import ROOT, Graph, States, Step
+from .parts import split_name
 from .player import Played
 
 
@@ -51,6 +52,10 @@ class VariableTally:
             else:
                 remedy = f"report it from the driver, or pass --ignore {name}"
                 yield CoverageEntry(kind="variable", name=name, treatment="unchecked", reason=reason, remedy=remedy)
+        for name in ignore:
+            if name not in due and len(split_name(name)) > 1:
+                reason = "compared only where it is reported"
+                yield CoverageEntry(kind="variable", name=name, treatment="accepted", reason=reason)
 
 
 @dataclass(slots=True)

@@ -13,6 +13,7 @@ from ...histories.errors import UsageError
 from ...specs.formats.tlc_graph import DUMP_HINT, read_tlc_graph
 from ...specs.formats.values import FrozenMap
 from .labels import DEFAULT_LABEL_OPTIONS, Label, Labeler, LabelOptions, by_position, short_names
+from .partial_graphs import incompleteness
 from .stored_source import StoredSource, differing_variables
 
 _COMMENT: Final = re.compile(r'\\\*[^\n]*|\(\*.*?\*\)|"[^"\n]*"', re.DOTALL)
@@ -27,11 +28,10 @@ def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIO
         MalformedHistory: The file is not a complete graph from TLC.
     """
     graph = read_tlc_graph(path)
-    _refuse_reduction(Path(path))
     states = graph.states
     labeler = Labeler(options, states[0], graph.path)
     source = StoredSource()
-    source.coverage += labeler.coverage()
+    source.coverage += [*_reductions(Path(path)), *labeler.coverage()]
     for index, state in enumerate(states):
         source.add_state(index, labeler.compared(state))
     differing = differing_variables([source.variables(index) for index in graph.initial])
@@ -55,16 +55,14 @@ def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIO
         if not label.action:
             raise UsageError(f"{where}: the edge does not name its action. {DUMP_HINT}")
         source.add_transition(edge.source, label, edge.target)
-    source.coverage += _doubts(source, len(states))
+    source.coverage += [*_without_arguments(source, len(states)), *incompleteness(graph)]
     return source
 
 
-def _doubts(source: StoredSource, state_count: int) -> Iterator[CoverageEntry]:
-    """Yield an entry for each sign that the graph lacks arguments or states. A complete graph may have them too."""
-    final_count = 0
+def _without_arguments(source: StoredSource, state_count: int) -> Iterator[CoverageEntry]:
+    """Yield an entry for each action whose edges may lack their arguments."""
     ambiguous: set[str] = set()
     for transitions in map(source.transitions, range(state_count)):
-        final_count += not transitions
         outcomes = Counter(each.action for each in transitions if not each.arguments)
         ambiguous.update(action for action, count in outcomes.items() if count > 1)
     for action in sorted(ambiguous):
@@ -75,24 +73,26 @@ def _doubts(source: StoredSource, state_count: int) -> Iterator[CoverageEntry]:
             reason="has several outcomes and no arguments in the graph, so any of them is accepted",
             remedy="if it has arguments, pass --labels or --arguments-variable",
         )
-    if final_count:
-        reason = "has no successor in the graph; if TLC stopped at an error, the graph is incomplete"
-        yield CoverageEntry(kind="state", name="final", treatment="interpreted", count=final_count, reason=reason)
 
 
-def _refuse_reduction(path: Path) -> None:
-    """Refuse a graph if every TLC configuration beside it merges states.
+def _reductions(path: Path) -> list[CoverageEntry]:
+    """Return an entry if a TLC configuration beside the graph merges states, and refuse the graph if all do.
 
     An edge of such a graph leads to a representative of the next state, so correct code would be refuted. The graph
     itself does not show this.
     """
     configurations = [each for each in sorted(path.parent.glob("*.cfg")) if each.is_file()] if path.is_file() else []
     try:
-        found = [_REDUCTION.search(_COMMENT.sub(" ", each.read_text(errors="replace"))) for each in configurations]
+        texts = {each.name: _COMMENT.sub(" ", each.read_text(errors="replace")) for each in configurations}
     except OSError:
-        return
-    if found and found[0] and all(found):
+        return []
+    found = [f"{name} has {match[1]}" for name, text in texts.items() if (match := _REDUCTION.search(text))]
+    if not found:
+        return []
+    problem = f"{found[0]}, with which an edge does not lead to the exact next state"
+    if len(found) == len(texts):
         raise UsageError(
-            f"{path}: {configurations[0].name} has {found[0][1]}, with which an edge does not lead to the exact next "
-            "state; dump the graph without it, or move the graph to another directory if it was"
+            f"{path}: {problem}; dump the graph without it, or move the graph to another directory if it was"
         )
+    remedy = "if the graph was dumped with it, dump it again without, because correct code may be refuted"
+    return [CoverageEntry(kind="graph", name=path.name, treatment="interpreted", reason=problem, remedy=remedy)]

@@ -103,6 +103,7 @@ class _Plan(msgspec.Struct, frozen=True, kw_only=True):
     step_timeout_s: float = STEP_TIMEOUT_S
     interface: Interface
     ignore: tuple[str, ...] = ()
+    accept: tuple[str, ...] = ()
     steps: list[_Step]
 
 
@@ -115,7 +116,7 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
     driver: Driver
 
     def run(self, plan: Counterexample, /) -> Verdict:
-        return self.driver.run(partial(replay, plan), shows_stderr=True)
+        return self.driver.run(partial(replay, plan), is_replay=True)
 
     @classmethod
     def save(cls, checked: SpecTestResult, store: Path, name: str, /) -> Path:
@@ -159,6 +160,7 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
             folder=(folder / plan.home).resolve(),
             interface=plan.interface,
             step_timeout_s=plan.step_timeout_s,
+            accept=plan.accept,
         )
         with redirect_stdout(sys.stderr):
             verdict = cls(driver).run(counterexample)
@@ -192,6 +194,7 @@ def _encode_plan(result: SpecTestResult, folder: Path) -> bytes:
         step_timeout_s=driver.step_timeout_s,
         interface=driver.interface,
         ignore=result.counterexample.ignore,
+        accept=driver.accept,
         steps=[
             _Step(step.action, encode(step.arguments), list(map(encode, step.expected)), step.branches)
             for step in result.counterexample.steps

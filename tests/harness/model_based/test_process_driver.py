@@ -35,7 +35,7 @@ def connect(tmp_path: Path) -> Iterator[Connect]:
 
 
 def test_requests_are_plain_json(connect: Connect) -> None:
-    driver = connect("""while read -r line; do echo '{"state": '"$line"', "error": ""}'; done""")
+    driver = connect("""while read -r line; do echo '{"state": '"$line"', "error": null}'; done""")
     assert driver.start({}) == {"type": "start", "arguments": {}}
     arguments = {"set": frozenset({10, 9}), "map": {1: "a"}, "pairs": {(1, 2): True}, "long": "x" * 200_000}
     assert driver.step("send", arguments) == {

@@ -152,7 +152,7 @@ def test_recorded_behaviors_end_where_the_implementation_takes_another_branch() 
     verdict = run_behaviors(table, walker).verdict
     assert isinstance(verdict, Upheld)
     assert walker.runs == [["a"], ["a", "b"]]
-    assert verdict.method == "playing 3 steps in 2 recorded behaviors, covering 2 of 4 transitions"
+    assert verdict.method == "playing 3 steps in 2 recorded behaviors, covering 2 of 4 transitions in the traces"
     refuted = run_behaviors(table, Walker(table, choose=max, refuses=lambda _, run: "b" in run)).verdict
     assert isinstance(refuted, Refuted)
     assert refuted.notes[0] == "found in trace1"
