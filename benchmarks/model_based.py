@@ -17,9 +17,9 @@ from copy import copy
 from typing import Any, Final
 
 from upheld.checkers.exploration import explore
-from upheld.harness.model_based.implementation import StepFailed
-from upheld.harness.model_based.python_source import PythonSource
-from upheld.harness.model_based.run import Options, run_behaviors
+from upheld.harness.model_based.drivers.implementation import StepFailed
+from upheld.harness.model_based.engine.run import Options, run_behaviors
+from upheld.harness.model_based.sources.python_source import PythonSource
 from upheld.specs.protocols import Immutable, Rules, action, put, replace, rules_of
 
 BUGS: Final = {

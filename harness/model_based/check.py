@@ -12,11 +12,11 @@ from typing import Any
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import UpheldError, UsageError
 from ..guards.user_code import as_usage_error, find_user_line
-from .drivers import STEP_TIMEOUT_S, Driver
-from .implementation import Implementation
-from .labels import LabelOptions
+from .drivers.driver import STEP_TIMEOUT_S, Driver
+from .drivers.implementation import Implementation
+from .engine.run import Options, Progress, Result, run_behaviors
 from .references import load_driver, load_member, name_of
-from .run import Options, Progress, Result, run_behaviors
+from .sources.labels import LabelOptions
 from .specifications import SourceKind, kind_of, load_files, load_python
 from .world import ModelBasedWorld, SpecTestResult
 

@@ -12,13 +12,13 @@ from ...histories.errors import UsageError
 from ...specs.protocols import Specification, rules_of
 from ...specs.protocols.registry import PROTOCOL_MODULES, specification
 from ..modules import display_path, is_module
-from .implementation import Interface
-from .itf_source import load_itf
-from .labels import LabelOptions
-from .python_source import PythonSource
+from .drivers.implementation import Interface
 from .references import load_member
-from .source import Source
-from .tlc_source import load_tlc_graph
+from .sources.itf_source import load_itf
+from .sources.labels import LabelOptions
+from .sources.python_source import PythonSource
+from .sources.source import Source
+from .sources.tlc_source import load_tlc_graph
 
 __all__ = ["Loaded", "SourceKind", "kind_of", "load_files", "load_python"]
 

@@ -30,12 +30,12 @@ from ...histories.values import freeze
 from ..campaigns.store import Store, StoredRun
 from ..locations import absolute_source, locate_module, locate_source, relative_source, relative_word
 from ..world import ReplayOptions, World
-from .drivers import STEP_TIMEOUT_S, Driver
-from .implementation import Interface
+from .drivers.driver import STEP_TIMEOUT_S, Driver
+from .drivers.implementation import Interface
+from .engine.run import Counterexample, ExpectedStep, replay
 from .references import load_driver, load_member, name_of
-from .run import Counterexample, ExpectedStep, replay
-from .saved_values import decode_value, encode_value
-from .value_forms import to_json
+from .values.saved_values import decode_value, encode_value
+from .values.value_forms import to_json
 
 __all__ = ["ModelBasedWorld", "SpecTestResult", "list_saved_failures"]
 

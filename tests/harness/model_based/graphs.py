@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from random import Random
 
-from upheld.harness.model_based.implementation import StepFailed
-from upheld.harness.model_based.source import Transition
+from upheld.harness.model_based.drivers.implementation import StepFailed
+from upheld.harness.model_based.sources.source import Transition
 
 
 class Table:

@@ -12,9 +12,9 @@ import numpy as np
 import pytest
 
 from upheld import UsageError
-from upheld.harness.model_based.comparison import differences
-from upheld.harness.model_based.copies import snapshot
-from upheld.harness.model_based.value_forms import NULL, to_json
+from upheld.harness.model_based.drivers.copies import snapshot
+from upheld.harness.model_based.values.comparison import differences
+from upheld.harness.model_based.values.value_forms import NULL, to_json
 from upheld.specs.protocols import Immutable
 from upheld.specs.protocols.two_phase import Abort, Commit, Prepared
 

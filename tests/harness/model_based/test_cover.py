@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 from upheld import Refuted, Undecided, Upheld
-from upheld.harness.model_based.run import Options, run_behaviors
+from upheld.harness.model_based.engine.run import Options, run_behaviors
 
 from .graphs import Table, Walker, random_table
 

@@ -11,9 +11,9 @@ from typing import NamedTuple
 import pytest
 
 from upheld.checkers.exploration.itf import to_itf
-from upheld.harness.model_based.comparison import differences
-from upheld.harness.model_based.itf_source import load_itf
-from upheld.harness.model_based.labels import LabelOptions
+from upheld.harness.model_based.sources.itf_source import load_itf
+from upheld.harness.model_based.sources.labels import LabelOptions
+from upheld.harness.model_based.values.comparison import differences
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.specs.formats.values import FrozenMap
 

@@ -12,8 +12,8 @@ import psutil
 import pytest
 
 from upheld import UsageError
-from upheld.harness.model_based.implementation import StepFailed
-from upheld.harness.model_based.process_driver import ProcessDriver
+from upheld.harness.model_based.drivers.implementation import StepFailed
+from upheld.harness.model_based.drivers.process_driver import ProcessDriver
 
 Connect = Callable[..., ProcessDriver]
 

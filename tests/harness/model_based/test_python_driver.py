@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 
 from upheld import Refuted, Undecided, Upheld, UsageError
-from upheld.harness.model_based.implementation import Interface, StepFailed
-from upheld.harness.model_based.python_driver import PythonDriver
+from upheld.harness.model_based.drivers.implementation import Interface, StepFailed
+from upheld.harness.model_based.drivers.python_driver import PythonDriver
 from upheld.model_based import Refused, check_implementation
 from upheld.specs.formats.values import FrozenMap
 from upheld.specs.protocols import Immutable, action

@@ -7,8 +7,8 @@ from itertools import count
 import pytest
 
 from upheld import Refuted, Undecided, Upheld
-from upheld.harness.model_based.python_source import PythonSource
-from upheld.harness.model_based.run import Options, run_behaviors
+from upheld.harness.model_based.engine.run import Options, run_behaviors
+from upheld.harness.model_based.sources.python_source import PythonSource
 from upheld.histories.errors import UsageError
 from upheld.specs.protocols import Immutable, action, replace, rules_of
 

@@ -11,8 +11,8 @@ from types import SimpleNamespace
 import pytest
 
 from upheld import Refuted, Undecided, Upheld
-from upheld.harness.model_based.python_source import PythonSource
-from upheld.harness.model_based.run import Options, replay, run_behaviors
+from upheld.harness.model_based.engine.run import Options, replay, run_behaviors
+from upheld.harness.model_based.sources.python_source import PythonSource
 from upheld.specs.protocols import rules_of
 
 from .graphs import Table, Walker, random_table

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from upheld.harness.model_based.labels import LabelOptions
-from upheld.harness.model_based.tlc_source import load_tlc_graph
+from upheld.harness.model_based.sources.labels import LabelOptions
+from upheld.harness.model_based.sources.tlc_source import load_tlc_graph
 from upheld.histories.errors import MalformedHistory, UsageError
 
 OLD, NEW = (Path(__file__).parent / "files" / f"values_tlc_{version}.dot" for version in ("2_15", "2026"))

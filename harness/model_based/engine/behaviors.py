@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from random import Random
 
-from ..randomness import stream
+from ...randomness import stream
+from ..sources.source import Transition
 from .graph import Graph, States, Step
 from .player import Chooser
-from .source import Transition
 
 
 def recorded_behavior(graph: Graph, transitions: Sequence[Transition]) -> Chooser:

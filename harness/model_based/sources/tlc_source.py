@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from ...histories.coverage import CoverageEntry
-from ...histories.errors import UsageError
-from ...specs.formats.tlc_graph import DUMP_HINT, read_tlc_graph
-from ...specs.formats.values import FrozenMap
+from ....histories.coverage import CoverageEntry
+from ....histories.errors import UsageError
+from ....specs.formats.tlc_graph import DUMP_HINT, read_tlc_graph
+from ....specs.formats.values import FrozenMap
 from .labels import DEFAULT_LABEL_OPTIONS, Label, Labeler, LabelOptions, by_position, short_names
 from .partial_graphs import incompleteness
 from .stored_source import StoredSource, differing_variables

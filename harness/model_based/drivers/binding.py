@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from inspect import Parameter
 from typing import Any
 
-from ...histories.errors import UsageError
-from ..modules import display_path
+from ....histories.errors import UsageError
+from ...modules import display_path
 from .copies import private_copy
 
 __all__ = ["Binding", "bind", "find_method", "spellings"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from ...histories.coverage import CoverageEntry
+from ....histories.coverage import CoverageEntry
 from .tally import Tally
 
 __all__ = ["UNCHANGED", "gaps"]

@@ -10,7 +10,7 @@ from functools import lru_cache
 from types import SimpleNamespace
 from typing import Any, Final
 
-from .value_forms import members_of
+from ..values.value_forms import members_of
 
 __all__ = ["private_copy", "snapshot"]
 

@@ -20,7 +20,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Final, TypeAlias
 
-from ..randomness import stream
+from ...randomness import stream
 from .edits import Edits, Run
 from .graph import ROOT, Step
 from .player import Played, Player

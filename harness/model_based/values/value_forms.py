@@ -11,8 +11,8 @@ from enum import Enum
 from functools import lru_cache
 from typing import Any, Final
 
-from ...histories.errors import UsageError
-from ...specs.protocols.values import fields_of
+from ....histories.errors import UsageError
+from ....specs.protocols.values import fields_of
 
 __all__ = [
     "BUILT_IN",

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Any, NamedTuple, Protocol
 
-from ...histories.coverage import CoverageEntry
+from ....histories.coverage import CoverageEntry
 
 
 class Transition(NamedTuple):

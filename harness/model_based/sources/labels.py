@@ -13,10 +13,10 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
-from ...histories.coverage import CoverageEntry
-from ...histories.errors import UsageError, no_such
-from ...specs.formats.values import FrozenMap
-from ..guards.user_code import blaming
+from ....histories.coverage import CoverageEntry
+from ....histories.errors import UsageError, no_such
+from ....specs.formats.values import FrozenMap
+from ...guards.user_code import blaming
 
 __all__ = ["DEFAULT_LABEL_OPTIONS", "Label", "LabelOptions", "Labeler", "by_position", "short_names"]
 

@@ -7,9 +7,9 @@ from collections.abc import Collection, Hashable, Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from ...histories.coverage import CoverageEntry
+from ....histories.coverage import CoverageEntry
+from ..values.parts import split_name
 from .graph import ROOT, Graph, States, Step
-from .parts import split_name
 from .player import Played
 
 

@@ -19,9 +19,9 @@ from typing import Any
 
 import msgspec
 
-from ...histories.errors import UsageError
-from ...specs.formats.values import FrozenMap
-from ...specs.protocols.values import fields_of
+from ....histories.errors import UsageError
+from ....specs.formats.values import FrozenMap
+from ....specs.protocols.values import fields_of
 
 __all__ = ["decode_value", "encode_value"]
 

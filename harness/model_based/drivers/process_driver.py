@@ -13,11 +13,11 @@ from pathlib import Path
 from time import monotonic, sleep
 from typing import IO, Any, Final
 
-from ...histories.coverage import CoverageEntry
-from ...histories.errors import UsageError
-from ..programs.child import CHUNK, Child, Launch
+from ....histories.coverage import CoverageEntry
+from ....histories.errors import UsageError
+from ...programs.child import CHUNK, Child, Launch
+from ..values.value_forms import NULL, to_json
 from .implementation import StepFailed
-from .value_forms import NULL, to_json
 
 __all__ = ["ProcessDriver"]
 

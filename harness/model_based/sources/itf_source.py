@@ -12,10 +12,10 @@ from collections.abc import Hashable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from ...histories.coverage import CoverageEntry
-from ...histories.errors import UsageError
-from ...specs.formats.itf import ItfState, ItfTrace, read_itf
-from ...specs.formats.values import FrozenMap
+from ....histories.coverage import CoverageEntry
+from ....histories.errors import UsageError
+from ....specs.formats.itf import ItfState, ItfTrace, read_itf
+from ....specs.formats.values import FrozenMap
 from .labels import DEFAULT_LABEL_OPTIONS, Label, Labeler, LabelOptions, by_position, short_names
 from .stored_source import StoredSource, differing_variables
 

@@ -6,11 +6,11 @@ from collections.abc import Collection, Sequence
 from collections.abc import Set as AbstractSet
 from typing import Any
 
-from ...histories.errors import UsageError, no_such
-from ...specs.protocols.values import fields_of
-from .parts import ANY_KEY, Place, split_name
-from .source import Source
-from .value_forms import members_of
+from ....histories.errors import UsageError, no_such
+from ....specs.protocols.values import fields_of
+from ..sources.source import Source
+from ..values.parts import ANY_KEY, Place, split_name
+from ..values.value_forms import members_of
 
 __all__ = ["ignored_parts"]
 

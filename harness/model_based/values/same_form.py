@@ -9,8 +9,8 @@ from collections.abc import Hashable
 from enum import Enum
 from typing import Any, Final
 
-from ...specs.formats.values import FrozenMap
-from ...specs.protocols.values import fields_of
+from ....specs.formats.values import FrozenMap
+from ....specs.protocols.values import fields_of
 from .value_forms import look_alikes
 
 __all__ = ["is_plainly_equal"]

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from graphlib import CycleError, TopologicalSorter
 
-from ...histories.coverage import CoverageEntry
-from ...specs.formats.tlc_graph import TlcGraph
+from ....histories.coverage import CoverageEntry
+from ....specs.formats.tlc_graph import TlcGraph
 
 __all__ = ["incompleteness"]
 

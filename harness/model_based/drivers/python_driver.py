@@ -22,17 +22,17 @@ from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
 from traceback import walk_tb
 from typing import Any
 
-from ...histories.coverage import CoverageEntry
-from ...histories.errors import UsageError
-from ..guards.user_code import format_exception, is_stop, message_of, user_location
-from ..modules import display_path
+from ....histories.coverage import CoverageEntry
+from ....histories.errors import UsageError
+from ...guards.user_code import format_exception, is_stop, message_of, user_location
+from ...modules import display_path
+from ..values.value_forms import display, members_of
 from .background import Background
 from .binding import Binding, bind, find_method, spellings
 from .copies import snapshot
 from .implementation import Interface, Refused, StepFailed
 from .time_limit import Interrupted, call_within
 from .unused_methods import unused_methods
-from .value_forms import display, members_of
 
 __all__ = ["PythonDriver"]
 

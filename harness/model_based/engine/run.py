@@ -10,10 +10,13 @@ from typing import Any, Final, Literal, NamedTuple
 
 from msgspec.structs import replace
 
-from ...checkers.coverage import add_entries
-from ...checkers.verdict import Verdict, conclude
-from ...histories.coverage import CoverageEntry
-from ...histories.errors import UsageError
+from ....checkers.coverage import add_entries
+from ....checkers.verdict import Verdict, conclude
+from ....histories.coverage import CoverageEntry
+from ....histories.errors import UsageError
+from ..drivers.implementation import Implementation
+from ..sources.source import Source
+from ..values.parts import parse_parts
 from .behaviors import random_behaviors, recorded_behavior
 from .confirmation import DeadlinePassed, confirm
 from .counterexample import CHECKER, Counterexample, ExpectedStep, counterexample_of, explain, replay
@@ -21,10 +24,7 @@ from .cover import Cover
 from .gaps import UNCHANGED, gaps
 from .graph import EnumeratedGraph, Graph, Step, TooManyStates
 from .ignored import ignored_parts
-from .implementation import Implementation
-from .parts import parse_parts
 from .player import Chooser, Played, Player
-from .source import Source
 from .tally import Tally, counted
 
 __all__ = ["Counterexample", "ExpectedStep", "Options", "Progress", "Result", "replay", "run_behaviors"]

@@ -16,8 +16,8 @@ from enum import Enum
 from numbers import Number
 from typing import Any, NamedTuple
 
-from ...histories.errors import UsageError, no_such
-from ...specs.protocols.values import fields_of
+from ....histories.errors import UsageError, no_such
+from ....specs.protocols.values import fields_of
 from .parts import Parts, Place
 from .same_form import is_plainly_equal
 from .value_forms import BUILT_IN, NULL, TAG, VALUE, display, is_collection, is_variant, look_alikes, members_of

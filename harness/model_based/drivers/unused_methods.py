@@ -8,7 +8,7 @@ from difflib import get_close_matches
 from types import CodeType
 from typing import Any, Final
 
-from ...histories.coverage import CoverageEntry
+from ....histories.coverage import CoverageEntry
 from .binding import spellings
 
 __all__ = ["unused_methods"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Any
 
-from ...histories.coverage import CoverageEntry
+from ....histories.coverage import CoverageEntry
 from .labels import Label
 from .source import Transition
 

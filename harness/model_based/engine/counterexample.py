@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from textwrap import wrap
 from typing import Any, Final
 
-from ...checkers.coverage import add_entries
-from ...checkers.exploration.changes import changes
-from ...checkers.verdict import Anomaly, Verdict, conclude
-from ...specs.protocols.values import format_value
-from .comparison import differences
-from .implementation import Implementation
-from .parts import Parts, parse_parts
+from ....checkers.coverage import add_entries
+from ....checkers.exploration.changes import changes
+from ....checkers.verdict import Anomaly, Verdict, conclude
+from ....specs.protocols.values import format_value
+from ..drivers.implementation import Implementation
+from ..values.comparison import differences
+from ..values.parts import Parts, parse_parts
 from .player import Failure, Played, Player, take
 from .tally import VariableTally, counted
 

@@ -10,11 +10,11 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
-from ...histories.errors import UsageError
-from .comparison import differences
+from ....histories.errors import UsageError
+from ..drivers.implementation import Implementation, StepFailed
+from ..values.comparison import differences
+from ..values.parts import Parts
 from .graph import ROOT, Graph, States, Step, hashable, unique
-from .implementation import Implementation, StepFailed
-from .parts import Parts
 
 Chooser: TypeAlias = Callable[[States], Step | None]
 """Is given the candidates before each step, and returns the step to take, or None to end the behavior."""

@@ -6,10 +6,10 @@ import inspect
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Any, Final
 
-from ...checkers.exploration.slips import Slip, checked, showing_run
-from ...histories.coverage import CoverageEntry
-from ...specs.protocols.rules import Action, Rules
-from ...specs.protocols.values import fields_of
+from ....checkers.exploration.slips import Slip, checked, showing_run
+from ....histories.coverage import CoverageEntry
+from ....specs.protocols.rules import Action, Rules
+from ....specs.protocols.values import fields_of
 from .source import Transition
 
 WHOLE_STATE: Final = "state"

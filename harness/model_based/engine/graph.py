@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
-from ...specs.protocols.values import fields_of
-from .source import Source
+from ....specs.protocols.values import fields_of
+from ..sources.source import Source
 
 CACHED_STATES_MAX: Final = 1 << 12
 """The number of states whose transitions a graph keeps if it is not enumerated."""

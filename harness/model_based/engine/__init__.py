@@ -1,0 +1,1 @@
+"""Chooses and plays behaviors, counts their coverage, and shrinks a failure."""

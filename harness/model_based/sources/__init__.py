@@ -1,0 +1,1 @@
+"""The sources of behaviors: Python specifications, ITF traces and TLC graphs."""
