@@ -253,3 +253,23 @@ class Driver:
     forget_modules()
     assert json.loads(upheld("replay", "latest", "--json").out)["anomaly"]["kind"] == "raised"
     assert upheld("show", "latest").status == 0
+
+
+@pytest.mark.parametrize(
+    ("members", "kind", "sign"),
+    [
+        pytest.param({"state": lambda self: self.totl}, "raised", "before the first step", id="typo in state"),
+        pytest.param({"total": 7}, "mismatch", "before the first step", id="wrong start"),
+        pytest.param({"post": lambda self, letter: letter.sise}, "raised", "with AttributeError", id="typo in a step"),
+    ],
+)
+def test_a_mistake_in_the_driver_is_not_the_expected_refutation(
+    members: dict[str, Any], kind: str, sign: str, spec_test: SpecTest, tmp_path: Path
+) -> None:
+    correct = {"total": 0, "post": lambda self, letter: None, "state": lambda self: {"total": self.total}}
+    driver = type("Driver", (), correct | members)
+    with pytest.raises(pytest.fail.Exception, match=f"{sign}.*expect='{kind}'"):
+        spec_test("mailbox_spec.py", driver, folder=tmp_path, expect="refuted")
+    spec_test("mailbox_spec.py", driver, folder=tmp_path, expect=kind)
+    with pytest.raises(pytest.fail.Exception, match="of the kind 'refused'"):
+        spec_test("mailbox_spec.py", driver, folder=tmp_path, expect="refused")

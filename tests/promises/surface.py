@@ -33,6 +33,7 @@ DOCUMENTED: Final = (
     "upheld.harness.workloads",
     "upheld.histories.recorder",
     "upheld.impl.node",
+    "upheld.model_based",
     "upheld.specs.protocols",
 )
 """The deeper modules that the documents and the examples import from."""

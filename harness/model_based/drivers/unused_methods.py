@@ -37,7 +37,7 @@ def unused_methods(kind: type, methods: Mapping[str, str | None], *, has_all_act
         is_used = name in _RESERVED or name in mentioned or name in methods.values()
         if name.startswith("_") or is_used or not callable(getattr(kind, name)):
             continue
-        free = [each for each in generic if not hasattr(kind, each) and each not in name.lower()]
+        free = [each for each in generic if each not in name.lower()]
         if similar := get_close_matches(name, free, 1, MISSPELLING_SIMILARITY_MIN):
             reason = f"never called, and `step` took the action {generic[similar[0]]}"
             yield _entry(name, reason, f"rename it to {similar[0]} if it is meant for that action")

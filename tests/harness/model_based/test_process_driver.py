@@ -57,6 +57,10 @@ def test_one_process_serves_many_behaviors(connect: Connect) -> None:
         pytest.param("""echo '{"refused": "frozen"}'""", "refused", "frozen", id="refused"),
         pytest.param("""echo '{"refused": true}'""", "refused", "no reason", id="refused without a reason"),
         pytest.param("""echo '{"error": "no disk", "state": {}}'""", "raised", "no disk", id="error"),
+        pytest.param("""echo '{"error": "", "state": null}'""", "raised", "no reason", id="empty error"),
+        pytest.param(
+            """echo '{"error": "", "refused": "full"}'""", "refused", "full", id="refused beside an empty error"
+        ),
         pytest.param("echo panic >&2; exit 3", "exited", "status 3\n.*standard error:\n  panic", id="exit"),
         pytest.param("sleep 60", "timed-out", "no answer after 0.4 s", id="hang"),
     ],
@@ -78,6 +82,9 @@ MISTAKES: dict[str, tuple[str | list[str], str]] = {
     "does not compile": ("echo 'syntax error' >&2; exit 2", "status 2 before it answered(?s:.*)syntax error"),
     "log line": (START + "echo listening", "'listening', which is not one line of JSON"),
     "bare state": (START + """echo '{"balance": 1}'""", 'answer with {"state"'),
+    "empty error": (START + """echo '{"state": {}, "error": ""}'""", 'empty "error".*omitempty'),
+    "empty refusal": (START + """echo '{"state": {}, "refused": ""}'""", 'empty "refused"'),
+    "unknown key": (START + """echo '{"state": {}, "err": "x"}'""", 'unknown key "err"'),
     "array": (START + "echo '[1]'", 'answer with {"state"'),
     "unsupported": (START + """echo '{"unsupported": "no such action"}'""", "does not support .*send"),
     "two answers": ("""read line; printf '{"state": {}}\\n{"state": {}}\\n'; read line""", "without a request"),
@@ -93,6 +100,27 @@ def test_a_mistake_in_the_protocol_is_a_usage_error(connect: Connect, case: str)
     driver = connect(script, 0.15 if case.startswith("slow") else 30)
     with pytest.raises(UsageError, match=message):
         (driver.start({}), driver.step("send", {}))
+
+
+SERVE = """while read line; do echo 'DATA RACE' >&2; echo '{"state": {}}'; done; """
+
+
+@pytest.mark.parametrize(
+    ("script", "expected"),
+    [
+        pytest.param(SERVE, "", id="clean exit"),
+        pytest.param(SERVE + "echo bye; sleep 0.7; exit 66", "(?s)unchecked run exit.*status 66.*DATA RACE", id="race"),
+        pytest.param("""read line; echo '{"state": {}}'""", "", id="one behavior for each process"),
+        pytest.param(
+            """read line; echo '{"state": {}}'; exit 3""", "unchecked run exit: between.*3", id="failing each time"
+        ),
+        pytest.param(SERVE + "sleep 60", "ignored run killed.*", id="no exit"),
+    ],
+)
+def test_the_exit_status_is_accounted_for(connect: Connect, script: str, expected: str) -> None:
+    driver = connect(script, 0.4 if "killed" in expected else 30)
+    assert driver.start({}) == driver.start({})
+    assert re.fullmatch(expected, "".join(f"{entry.treatment} {entry}" for entry in driver.finish()))
 
 
 def test_closing_ends_the_whole_process_group(connect: Connect) -> None:

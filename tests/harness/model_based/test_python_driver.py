@@ -124,6 +124,13 @@ def refuse(self: Adder, amount: int) -> None:
             id="exception",
         ),
         pytest.param(
+            lambda self, amount: pytest.fail("full") if self.log else self.log.append(amount),
+            "raised",
+            2,
+            r"test_python_driver.py:\d+: Failed: full",
+            id="pytest.fail",
+        ),
+        pytest.param(
             lambda self, amount: self.log.insert(0, amount),
             "mismatch",
             2,
@@ -150,6 +157,10 @@ def cycle(_: Adder) -> Any:
     return {"log": log}
 
 
+async def yield_later(_: Adder, amount: int) -> Any:
+    yield amount
+
+
 MISTAKES = {
     "no method": (adder(add=None), r"no method for add; add add\(self, amount\)"),
     "no state": (object, "has no method `state`"),
@@ -161,6 +172,8 @@ MISTAKES = {
     "typo": (adder(state=lambda self: {"totl": 0}), "did you mean total"),
     "hidden state": (adder(__init__=hide_state), "hides its method"),
     "cycle": (adder(state=cycle), "contains itself"),
+    "generator": (adder(add=lambda self, amount: (yield)), "add returned a generator"),
+    "async generator": (adder(add=yield_later), "add returned a generator"),
     "instance": (Adder(), "pass its class"),
     "close raises": (adder(close=lambda self: 1 / 0), "closing the driver failed: .*ZeroDivisionError"),
 }

@@ -124,6 +124,13 @@ def test_the_result_says_whether_it_is_the_shortest(options, is_shortest, note) 
     assert note in verdict.notes[0]
 
 
+def test_shrinking_in_a_small_graph_plays_few_steps() -> None:
+    table = Table([(state, f"a{n}", state + (n == 0)) for state in range(12) for n in range(6)])
+    walker = Walker(table, refuses=lambda state, _: state == 11)
+    assert len(run_behaviors(table, walker).counterexample.steps) - 1 == 12
+    assert sum(map(len, walker.runs)) < 50_000
+
+
 def test_the_first_arguments_that_fail_are_shown() -> None:
     table = Table([(0, f"{action}{value}", 0) for action in "ab" for value in range(6)])
     walker = Walker(table, refuses=lambda _, run: run[-1][0] == "b" and run[-1][1] > "0" and f"a{run[-1][1]}" in run)

@@ -6,6 +6,7 @@ TLC 2.15 ran with `-dump dot,actionlabels,colorize`, and TLC of 2026 with `-diff
 from __future__ import annotations
 
 import gzip
+from itertools import islice
 from pathlib import Path
 
 import pytest
@@ -109,6 +110,30 @@ def test_signs_of_missing_arguments_and_states_are_in_the_coverage(load):
     assert [(entry.name, entry.count) for entry in source.coverage] == [("Add", 0), ("final", 2)]
 
 
+RING = [(state, action, (state * step + 1) % 50) for state in range(50) for action, step in (("Up", 1), ("Jump", 3))]
+TREE = [(state, f"Add{branch}", 3 * state + branch) for state in range(13) for branch in (1, 2, 3)]
+
+
+@pytest.mark.parametrize(
+    ("edges", "expanded", "expected"),
+    [
+        pytest.param(RING, 50, [], id="complete cycle"),
+        pytest.param(RING, 40, ["unchecked"], id="cycle cut off"),
+        pytest.param(TREE, 40, ["interpreted"], id="complete tree"),
+        pytest.param(TREE, 7, ["unchecked"], id="tree cut off"),
+        pytest.param([(0, "Try", 1), (1, "Retry", 0), (1, "Finish", 2)], 3, ["interpreted"], id="retries and an end"),
+        pytest.param([(0, "Stop", 9), (0, "Up", 1), (1, "Up", 2), (2, "Up", 2)], 4, [], id="only an early end"),
+    ],
+)
+def test_a_graph_at_which_tlc_stopped_is_recognized(load, edges, expanded, expected):
+    lines, found = ['0 [label="x = 0",style = filled]'], [0]
+    for state in islice(found, expanded):
+        for action, target in [(action, target) for source, action, target in edges if source == state]:
+            lines += [f'{state} -> {target} [label="{action}"];', f'{target} [label="x = {target}"];']
+            found += {target} - set(found)
+    assert [entry.treatment for entry in load(*lines).coverage] == expected
+
+
 def test_a_dump_without_dot_is_refused(tmp_path):
     (tmp_path / "states.dump").write_text("State 1:\nx = 0\n")
     with pytest.raises(MalformedHistory, match=r"line 1: this is not a state graph.*-dump dot,actionlabels"):
@@ -121,7 +146,7 @@ def test_a_reduced_graph_is_refused(load, tmp_path, keyword):
     with pytest.raises(UsageError, match=f"Fast.cfg has {keyword}"):
         load(START)
     (tmp_path / "Exact.cfg").write_text(f"INIT Init \\* {keyword} Same\n(* {keyword}\nSame *)")
-    assert load(START).initial()
+    assert f"Fast.cfg has {keyword}" in str(load(START).coverage[0])
 
 
 @pytest.mark.parametrize(
