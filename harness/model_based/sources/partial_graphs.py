@@ -6,6 +6,7 @@ searches in breadth-first order, so they lie at the two greatest depths, and at 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from graphlib import CycleError, TopologicalSorter
 
@@ -34,11 +35,14 @@ def incompleteness(graph: TlcGraph) -> Iterator[CoverageEntry]:
         return
     evidence = ""
     if successors and min(final_depths) >= deepest - 1:
-        is_cyclic, always_enabled = _has_cycle(successors), set.intersection(*actions.values()) - {"", "Next"}
-        are_last = final[0] == len(graph.states) - len(final)  # with several workers, the order is not exact
-        if len(final_depths) == 2 and len(final) > 2 and (are_last or is_cyclic):
+        always_enabled = set.intersection(*actions.values())
+        has_several_actions = len(set.union(*actions.values())) > 1  # a single one is the whole next-state relation
+        # A search that ends by itself usually narrows first. With several workers, its order is not exact.
+        is_wide = len(final) > max(2, max(Counter(depths.values()).values()) / 4)
+        are_last = len(final) >= 0.9 * (len(graph.states) - final[0])
+        if len(final_depths) == 2 and is_wide and are_last:
             evidence = "these are the last states that TLC found"
-        elif is_cyclic and always_enabled:
+        elif always_enabled and has_several_actions and _has_cycle(successors):
             evidence = f"{min(always_enabled)} is enabled in every other state"
     yield CoverageEntry(
         kind="state",

@@ -42,8 +42,8 @@ def is_plainly_equal(expected: Any, reported: Any) -> bool:
         expected = fields_of(expected)
         if expected is None or (look_alikes(kind) and kind.__name__ != other.__name__):  # type: ignore[arg-type]  # classes can be hashed
             return False
-        if other.__name__ == kind.__name__:
-            reported, other = fields_of(reported) or {None: None}, dict
+        if other.__name__ == kind.__name__ and (record := fields_of(reported)) is not None:
+            reported, other = record, dict
     return (
         other in _MAPS
         and expected.keys() == reported.keys()
@@ -58,7 +58,7 @@ def _form(value: Any) -> Hashable:
     if kind in _KEYS:
         return value  # type: ignore[no-any-return]
     if kind in _SCALARS or isinstance(value, Enum):
-        return kind, value
+        return kind, value  # type: ignore[return-value]  # classes can be hashed
     if kind in _SEQUENCES:
         return tuple(map(_form, value))
     if kind in _SETS:

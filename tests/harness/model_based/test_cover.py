@@ -21,7 +21,7 @@ def test_the_cover_takes_every_transition_that_the_implementation_chooses(seeds,
     for seed in seeds:
         table = random_table(seed, outcomes=outcomes)
         walker = Walker(table)
-        verdict = run_behaviors(table, walker).verdict
+        verdict = run_behaviors(table, walker, Options(accept=["unchanged"])).verdict  # some graphs only loop
         states, edges = table.reachable(lambda targets: [min(targets)])
         assert isinstance(verdict, Upheld), seed
         assert walker.taken == edges

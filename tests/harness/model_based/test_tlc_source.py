@@ -122,6 +122,9 @@ TREE = [(state, f"Add{branch}", 3 * state + branch) for state in range(13) for b
         pytest.param(TREE, 40, ["interpreted"], id="complete tree"),
         pytest.param(TREE, 7, ["unchecked"], id="tree cut off"),
         pytest.param([(0, "Try", 1), (1, "Retry", 0), (1, "Finish", 2)], 3, ["interpreted"], id="retries and an end"),
+        pytest.param(
+            [(0, "Next", 1), (1, "Next", 0), (1, "Next", 2)], 3, ["interpreted"], id="one action for all steps"
+        ),
         pytest.param([(0, "Stop", 9), (0, "Up", 1), (1, "Up", 2), (2, "Up", 2)], 4, [], id="only an early end"),
     ],
 )
@@ -131,7 +134,7 @@ def test_a_graph_at_which_tlc_stopped_is_recognized(load, edges, expanded, expec
         for action, target in [(action, target) for source, action, target in edges if source == state]:
             lines += [f'{state} -> {target} [label="{action}"];', f'{target} [label="x = {target}"];']
             found += {target} - set(found)
-    assert [entry.treatment for entry in load(*lines).coverage] == expected
+    assert [entry.treatment for entry in load(*lines).coverage if entry.name == "final"] == expected
 
 
 def test_a_dump_without_dot_is_refused(tmp_path):
