@@ -12,11 +12,11 @@ from typing import Any
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import UpheldError, UsageError
 from ..guards.user_code import as_usage_error, find_user_line
-from .drivers import STEP_TIMEOUT_S, Driver
-from .implementation import Implementation
-from .labels import LabelOptions
+from .drivers.driver import STEP_TIMEOUT_S, Driver
+from .drivers.implementation import Implementation
+from .engine.run import Options, Progress, Result, run_behaviors
 from .references import load_driver, load_member, name_of
-from .run import Options, Progress, Result, run_behaviors
+from .sources.labels import LabelOptions
 from .specifications import SourceKind, kind_of, load_files, load_python
 from .world import ModelBasedWorld, SpecTestResult
 
@@ -65,7 +65,7 @@ def check_implementation(
         states: The greatest number of states that `cover` enumerates.
         timeout_s: The time limit of the test.
         step_timeout_s: The time limit of each step.
-        ignore: The variables that the driver need not report.
+        ignore: The variables, or parts of them such as `nodes.*.log`, that the driver need not report.
         accept: The names of other unchecked coverage entries to accept.
         folder: The directory to which file names are relative, and in which the command runs.
         store: The directory in which to save a failure. If None, nothing is saved.
@@ -119,6 +119,7 @@ def check_implementation(
             folder=folder,
             interface=loaded.interface,
             step_timeout_s=step_timeout_s,
+            accept=_names(accept),
         )
         result = _play(target, lambda connection: run_behaviors(loaded.source, connection, options, on_progress))
     except Exception as error:

@@ -12,13 +12,13 @@ from ...histories.errors import UsageError
 from ...specs.protocols import Specification, rules_of
 from ...specs.protocols.registry import PROTOCOL_MODULES, specification
 from ..modules import display_path, is_module
-from .implementation import Interface
-from .itf_source import load_itf
-from .labels import LabelOptions
-from .python_source import PythonSource
+from .drivers.implementation import Interface
 from .references import load_member
-from .source import Source
-from .tlc_source import load_tlc_graph
+from .sources.itf_source import load_itf
+from .sources.labels import LabelOptions
+from .sources.python_source import PythonSource
+from .sources.source import Source
+from .sources.tlc_source import load_tlc_graph
 
 __all__ = ["Loaded", "SourceKind", "kind_of", "load_files", "load_python"]
 
@@ -103,7 +103,9 @@ def load_files(kind: SourceKind, given: Sequence[str | Path], folder: Path, labe
     paths = [Path(display_path(folder / each)) for each in given]
     source = load_itf(paths, labels) if kind == "ITF traces" else load_tlc_graph(paths[0], labels)
     title = str(paths[0]) + f" and {len(paths) - 1:,} more" * (len(paths) > 1)
-    interface = Interface(arguments=_argument_names(source), has_initial_choice=_has_choice(source))
+    interface = Interface(
+        arguments=_argument_names(source), has_initial_choice=_has_choice(source), has_all_actions=not source.recorded
+    )
     return Loaded(paths[0].resolve().name.partition(".")[0] or "traces", title, source, interface)
 
 

@@ -30,12 +30,12 @@ from ...histories.values import freeze
 from ..campaigns.store import Store, StoredRun
 from ..locations import absolute_source, locate_module, locate_source, relative_source, relative_word
 from ..world import ReplayOptions, World
-from .drivers import STEP_TIMEOUT_S, Driver
-from .implementation import Interface
+from .drivers.driver import STEP_TIMEOUT_S, Driver
+from .drivers.implementation import Interface
+from .engine.run import Counterexample, ExpectedStep, replay
 from .references import load_driver, load_member, name_of
-from .run import Counterexample, ExpectedStep, replay
-from .saved_values import decode_value, encode_value
-from .value_forms import to_json
+from .values.saved_values import decode_value, encode_value
+from .values.value_forms import to_json
 
 __all__ = ["ModelBasedWorld", "SpecTestResult", "list_saved_failures"]
 
@@ -103,6 +103,7 @@ class _Plan(msgspec.Struct, frozen=True, kw_only=True):
     step_timeout_s: float = STEP_TIMEOUT_S
     interface: Interface
     ignore: tuple[str, ...] = ()
+    accept: tuple[str, ...] = ()
     steps: list[_Step]
 
 
@@ -115,7 +116,7 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
     driver: Driver
 
     def run(self, plan: Counterexample, /) -> Verdict:
-        return self.driver.run(partial(replay, plan), shows_stderr=True)
+        return self.driver.run(partial(replay, plan), is_replay=True)
 
     @classmethod
     def save(cls, checked: SpecTestResult, store: Path, name: str, /) -> Path:
@@ -159,6 +160,7 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
             folder=(folder / plan.home).resolve(),
             interface=plan.interface,
             step_timeout_s=plan.step_timeout_s,
+            accept=plan.accept,
         )
         with redirect_stdout(sys.stderr):
             verdict = cls(driver).run(counterexample)
@@ -192,6 +194,7 @@ def _encode_plan(result: SpecTestResult, folder: Path) -> bytes:
         step_timeout_s=driver.step_timeout_s,
         interface=driver.interface,
         ignore=result.counterexample.ignore,
+        accept=driver.accept,
         steps=[
             _Step(step.action, encode(step.arguments), list(map(encode, step.expected)), step.branches)
             for step in result.counterexample.steps

@@ -11,8 +11,8 @@ from types import SimpleNamespace
 import pytest
 
 from upheld import Refuted, Undecided, Upheld
-from upheld.harness.model_based.python_source import PythonSource
-from upheld.harness.model_based.run import Options, replay, run_behaviors
+from upheld.harness.model_based.engine.run import Options, replay, run_behaviors
+from upheld.harness.model_based.sources.python_source import PythonSource
 from upheld.specs.protocols import rules_of
 
 from .graphs import Table, Walker, random_table
@@ -122,6 +122,13 @@ def test_the_result_says_whether_it_is_the_shortest(options, is_shortest, note) 
     assert isinstance(verdict, Refuted)
     assert verdict.evidence["is_shortest"] == is_shortest
     assert note in verdict.notes[0]
+
+
+def test_shrinking_in_a_small_graph_plays_few_steps() -> None:
+    table = Table([(state, f"a{n}", state + (n == 0)) for state in range(12) for n in range(6)])
+    walker = Walker(table, refuses=lambda state, _: state == 11)
+    assert len(run_behaviors(table, walker).counterexample.steps) - 1 == 12
+    assert sum(map(len, walker.runs)) < 50_000
 
 
 def test_the_first_arguments_that_fail_are_shown() -> None:
