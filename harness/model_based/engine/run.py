@@ -11,6 +11,7 @@ from typing import Any, Final, Literal, NamedTuple
 from msgspec.structs import replace
 
 from ....checkers.coverage import add_entries
+from ....checkers.exploration.coverage import UNUSED_INITIAL_STATES
 from ....checkers.verdict import Verdict, conclude
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError
@@ -172,7 +173,9 @@ class _Test:
         verdict = conclude(
             undecided_reason=limit,
             vacuous=no_step or self._tally.variables.vacuous_reason(),
-            notes=tuple(str(each) for each in entries if (each.treatment, each.kind) in _NOTED),
+            notes=tuple(
+                str(each) for each in entries if (each.treatment, each.kind) in _NOTED or each == UNUSED_INITIAL_STATES
+            ),
             **self._about(),
         )
         return Result(add_entries(verdict, entries, accept=self._options.accept))

@@ -6,6 +6,7 @@ import inspect
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Any, Final
 
+from ....checkers.exploration.coverage import UNUSED_INITIAL_STATES
 from ....checkers.exploration.slips import Slip, checked, showing_run
 from ....histories.coverage import CoverageEntry
 from ....specs.protocols.rules import Action, Rules
@@ -50,7 +51,7 @@ class PythonSource:
     def coverage(self) -> Sequence[CoverageEntry]:
         """An entry for each action of which the state constraint has excluded a step so far."""
         reason = "its steps that leave the state constraint ('within') were not played"
-        return [
+        return [UNUSED_INITIAL_STATES] * self._rules.omissions.has_unused_initial_states + [
             CoverageEntry(kind="bound", name=name, treatment="ignored", reason=reason)
             for name in self.actions
             if name in self._cut_off
