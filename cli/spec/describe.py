@@ -17,7 +17,7 @@ def list_protocols(output: Output) -> Status:
 
     rows = [protocol_row(specification(name)) for name in PROTOCOL_MODULES]
     output.show(lambda: protocol_table(rows))
-    output.show(lambda: indented([f"mappings for `spec trace --map`: {', '.join(MAPPING_MODULES)}"], "dim"))
+    output.show(lambda: indented([f"mappings: {', '.join(MAPPING_MODULES)}"], "dim"))
     output.emit_json({"protocols": rows, "mappings": list(MAPPING_MODULES)})
     return Status.UPHELD
 

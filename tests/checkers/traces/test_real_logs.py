@@ -468,4 +468,4 @@ def test_built_in_mappings_have_short_names() -> None:
         assert load_mapping(name) is load_mapping(module)
     assert mappings("raft") == ["raft-log", "raft-elections"]
     with pytest.raises(UsageError, match="did you mean etcd-raft"):
-        load_mapping("etcd_raft")
+        load_mapping("etcd-rafts")
