@@ -15,9 +15,9 @@ from ...specs.model import Call, Model
 from ...specs.workloads.base import is_result_required
 from ..guards.user_code import is_stop
 from ..plan import PlannedOperation
-from ..threads.call_thread import CallThread
-from ..threads.client_verdicts import format_result
-from ..threads.update_results import OptionalResults
+from ..threads.clients.call_thread import CallThread
+from ..threads.clients.client_verdicts import format_result
+from ..threads.clients.update_results import OptionalResults
 from .node import Server
 
 

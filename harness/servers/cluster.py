@@ -19,7 +19,7 @@ from ...impl.node import Rng
 from ...specs.model import Call, Model, model_name
 from ..modules import resolve_model
 from ..plan import Fault, Phases, Plan, read_plan
-from ..threads.subject import Subject
+from ..threads.modeled.subject import Subject
 from .clients import in_background
 from .faults import ACTIONS, FaultTargets
 from .generation import FAULTS_BY_NAME, draw_faults, draw_operations, fault_names

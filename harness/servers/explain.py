@@ -10,7 +10,7 @@ from ...checkers.verdict import Anomaly
 from ...histories.event import Kind, Operation
 from ...histories.values import to_json
 from ..plan import Fault
-from ..threads.client_verdicts import format_seconds
+from ..threads.clients.client_verdicts import format_seconds
 from .run import InjectedFault
 
 LINES_MAX: Final = 10

@@ -24,8 +24,8 @@ from ..faults import FAULTS, PROFILES
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Fault, Plan, PlannedOperation
 from ..randomness import SeededRng, stream
-from ..threads.plan import final_reads, make_operation
-from ..threads.subject import Subject
+from ..threads.modeled.programs import final_reads, make_operation
+from ..threads.modeled.subject import Subject
 from .faults import ACTIONS
 
 FAULTS_BY_NAME: Final[Mapping[str, Fault]] = {

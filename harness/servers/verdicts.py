@@ -26,14 +26,14 @@ from ...specs.objects.cell import present
 from ...specs.workloads import WORKLOADS, declared_workload, workload_for
 from ..campaigns.store import write_atomically
 from ..modules import display_path
-from ..threads.client_verdicts import (
+from ..threads.clients.client_verdicts import (
     FINAL_READS,
     contention_entry,
     final_reads_entry,
     qualify_verdict,
     unsuccessful_actions,
 )
-from ..threads.update_results import set_aside_optional_results
+from ..threads.clients.update_results import set_aside_optional_results
 from ..transactions import (
     asking_for_levels,
     is_about_isolation,

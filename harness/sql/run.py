@@ -14,8 +14,8 @@ from ...histories.values import Value
 from ...specs.model import Call
 from ...specs.objects import model_named
 from ...specs.workloads import workload_for
-from ..threads.client_run import ClientRun, RecordingClient
-from ..threads.client_verdicts import final_reads_entry
+from ..threads.clients.client_run import ClientRun, RecordingClient
+from ..threads.clients.client_verdicts import final_reads_entry
 from .client import Aborted, SqlClient, Unreachable
 from .plan import SqlPlan
 from .session import DatabaseInfo

@@ -9,6 +9,6 @@ that access shared state (`points`). A failure can therefore be shrunk, explaine
 from __future__ import annotations
 
 from .campaign import Stressed, StressResult, list_saved_failures, replay, stress
-from .client import exercise
+from .clients.client import exercise
 
 __all__ = ["StressResult", "Stressed", "exercise", "list_saved_failures", "replay", "stress"]

@@ -24,11 +24,12 @@ from ..randomness import SeededRng, stream
 from ..transactions import with_levels
 from ..world import ReplayOptions, World
 from .coverage import Coverage
-from .plan import Script, StressPlan, draw, read_stress_plan, script_of, write_stress_plan
+from .modeled.programs import draw
+from .modeled.subject import Invoke
+from .modeled.verdicts import history_of
+from .plan import Script, StressPlan, read_stress_plan, script_of, write_stress_plan
 from .preparation import prepare_testbed
-from .subject import Invoke
 from .testbed import CheckedRun, Testbed, with_note
-from .verdicts import history_of
 
 SYSTEM: Final = "stress"
 PLAN_FILE: Final = "stress.json"

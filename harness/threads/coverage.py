@@ -8,7 +8,7 @@ from typing import Any
 from ...checkers.verdict import Undecided, Upheld
 from ...histories.event import Kind, Missing
 from ...specs.model import Call, acknowledgements, is_pure, model_name
-from .subject import Subject
+from .modeled.subject import Subject
 from .testbed import CheckedRun
 
 

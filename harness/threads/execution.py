@@ -10,11 +10,11 @@ from ...histories.event import MISSING, Event, Kind, Missing
 from ...histories.values import Value
 from ...specs.model import Call
 from ..guards.garbage import collector_paused
+from .control.points import Place, format_place
+from .control.scheduler import Scheduler
+from .control.thread import Stuck, Thread
+from .modeled.subject import Subject
 from .plan import Switch, ThreadOperation
-from .points import Place, format_place
-from .scheduler import Scheduler
-from .subject import Subject
-from .thread import Stuck, Thread
 
 
 @dataclass(frozen=True)

@@ -18,16 +18,16 @@ from ...specs.model import Model, model_name
 from ...specs.objects import MultiRegister
 from ..modules import load_exception_class, load_object, resolve_model
 from ..transactions import is_about_isolation
+from .control.locks import make_substitute, patch_modules
+from .control.points import Points, is_user_module
+from .control.scheduler import Scheduler
+from .control.shared_state import SharedState
+from .control.thread import Thread
+from .control.tracing import monitor_threads
 from .execution import format_error
-from .locks import make_substitute, patch_modules
+from .modeled.subject import Invoke, make_subject
 from .plan import StressPlan
-from .points import Points, is_user_module
-from .scheduler import Scheduler
-from .shared_state import SharedState
-from .subject import Invoke, make_subject
 from .testbed import Testbed
-from .thread import Thread
-from .tracing import monitor_threads
 
 LIBRARIES: Final = tuple(sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib"))
 

@@ -12,14 +12,15 @@ from msgspec.structs import replace
 from ...checkers.verdict import Refuted, Undecided
 from ...histories.errors import UsageError
 from ...histories.event import Event, Kind, Missing
+from .control.points import Points
+from .control.scheduler import Scheduler
+from .control.shared_state import SharedState
 from .execution import Raised, StressRun, execute, format_error
-from .plan import Script, StressPlan, Switch, ThreadOperation, script_of, sequential_programs, thread_name
-from .points import Points
-from .scheduler import Scheduler
-from .shared_state import SharedState
-from .shrink import shrink_plan
-from .subject import Subject
-from .verdicts import check
+from .modeled.programs import sequential_programs
+from .modeled.subject import Subject
+from .modeled.verdicts import check
+from .plan import Script, StressPlan, Switch, ThreadOperation, script_of, thread_name
+from .search.shrink import shrink_plan
 
 CALL_ERRORS: Final = (TypeError, AttributeError, NameError, ImportError, NotImplementedError)
 """Exceptions that indicate a wrong call, and are never a valid result of the object."""

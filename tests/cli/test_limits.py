@@ -17,7 +17,8 @@ from upheld.checkers.linearizability import subhistory, transitions
 from upheld.checkers.staleness import measure
 from upheld.cli.limits import _parse
 from upheld.harness.simulator import kernel
-from upheld.harness.threads import campaign, scheduler
+from upheld.harness.threads import campaign
+from upheld.harness.threads.control import scheduler
 from upheld.histories.formats import sampling
 from upheld.histories.io.limits import DEFAULT_LIMITS, FIELDS_BY_NAME, Limits
 from upheld.histories.values import DEPTH_CEILING

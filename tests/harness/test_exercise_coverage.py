@@ -15,8 +15,8 @@ from upheld import Call, Refuted, Undecided, Upheld, UsageError, Verdict, exerci
 from upheld.checkers.assess import assess
 from upheld.harness.plan import Phases, Plan
 from upheld.harness.servers.generation import draw_operations
-from upheld.harness.threads import client_run
-from upheld.harness.threads.subject import Subject
+from upheld.harness.threads.clients import client_run
+from upheld.harness.threads.modeled.subject import Subject
 from upheld.histories.values import freeze
 from upheld.specs.objects import MODELS, model_named
 from upheld.specs.objects.base import CallMix

@@ -16,7 +16,7 @@ import pytest
 from model_stores import Duplicates, LosesAll, LosesLast, LosesOne, Reorders, Replays, Stale, Store, WouldBlockError
 
 from upheld import Call, Refuted, Upheld, Verdict, exercise
-from upheld.harness.threads import client_run
+from upheld.harness.threads.clients import client_run
 from upheld.histories.event import MISSING
 from upheld.specs.objects import MODELS, model_named
 from upheld.specs.workloads import workload_for

@@ -14,7 +14,7 @@ import pytest
 
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.harness.threads import exercise, replay, stress
-from upheld.harness.threads.locks import WAITERS
+from upheld.harness.threads.control.locks import WAITERS
 from upheld.histories.errors import UsageError
 from upheld.histories.event import Kind
 from upheld.histories.files import read_history

@@ -12,7 +12,7 @@ import pytest
 
 from upheld.checkers.verdict import Refuted
 from upheld.harness.threads import stress
-from upheld.harness.threads.points import is_user_file
+from upheld.harness.threads.control.points import is_user_file
 
 ways = import_module("ways")
 

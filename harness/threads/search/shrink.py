@@ -10,8 +10,8 @@ from typing import Final, TypeAlias
 
 from msgspec.structs import replace
 
-from ...checkers.minimal import ddmin, run_proposals
-from .plan import StressPlan, Switch
+from ....checkers.minimal import ddmin, run_proposals
+from ..plan import StressPlan, Switch
 
 Fails: TypeAlias = Callable[[StressPlan], bool]
 Survey: TypeAlias = Callable[[StressPlan], Sequence[tuple[int, int]]]

@@ -54,7 +54,7 @@ STANDARD: Final = tuple(os.path.join(sysconfig.get_path(name), "") for name in (
 INSTALLED: Final = ("site-packages", "dist-packages")
 """Folders that may be inside the standard library's folder, but hold third-party code."""
 
-OURS: Final = Path(__file__).parents[2]
+OURS: Final = Path(__file__).parents[3]
 
 
 class Point(NamedTuple):

@@ -8,15 +8,15 @@ from concurrent.futures import FIRST_EXCEPTION, Future, wait
 from functools import partial
 from typing import Any, Final
 
-from ...histories.errors import UsageError
-from ...histories.event import MISSING, Kind, Missing
-from ...histories.recorder import Recorder
-from ...histories.values import Value, freeze
-from ...specs.model import Call
-from ...specs.workloads import Attempt, Client, Workload
-from ...specs.workloads.base import is_result_required
-from ..guards.user_code import is_stop
-from ..randomness import SeededRng, stream
+from ....histories.errors import UsageError
+from ....histories.event import MISSING, Kind, Missing
+from ....histories.recorder import Recorder
+from ....histories.values import Value, freeze
+from ....specs.model import Call
+from ....specs.workloads import Attempt, Client, Workload
+from ....specs.workloads.base import is_result_required
+from ...guards.user_code import is_stop
+from ...randomness import SeededRng, stream
 from .call_thread import CallThread
 from .client_verdicts import format_result
 from .update_results import OptionalResults

@@ -9,11 +9,11 @@ from functools import partial
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 from typing import Any, Final, TypeAlias
 
-from ...histories.errors import UsageError
-from ...histories.event import MISSING, Missing
-from ...histories.values import Value, freeze
-from ...specs.model import Call, Model, acknowledgements, model_name
-from ...specs.objects import MultiRegister
+from ....histories.errors import UsageError
+from ....histories.event import MISSING, Missing
+from ....histories.values import Value, freeze
+from ....specs.model import Call, Model, acknowledgements, model_name
+from ....specs.objects import MultiRegister
 
 Invoke: TypeAlias = Callable[[Any, Call], Any]
 """Performs an operation on an object and returns its result."""

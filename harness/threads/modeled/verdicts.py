@@ -7,17 +7,17 @@ from typing import Any, TypeAlias
 
 from msgspec.structs import replace
 
-from ...checkers.assess import assess
-from ...checkers.linearizability import Linearizable
-from ...checkers.step_limits import check_with_recheck
-from ...checkers.verdict import Anomaly, Refuted, Undecided, is_vacuous
-from ...histories.event import Event, Kind, Missing
-from ...histories.history import Header, History
-from ...histories.values import same
-from ...specs.model import Call, Model, acknowledgements, is_pure, model_name, shard_of
-from ...specs.objects import MODELS, MultiRegister
-from .execution import StressRun
-from .thread import Stuck
+from ....checkers.assess import assess
+from ....checkers.linearizability import Linearizable
+from ....checkers.step_limits import check_with_recheck
+from ....checkers.verdict import Anomaly, Refuted, Undecided, is_vacuous
+from ....histories.event import Event, Kind, Missing
+from ....histories.history import Header, History
+from ....histories.values import same
+from ....specs.model import Call, Model, acknowledgements, is_pure, model_name, shard_of
+from ....specs.objects import MODELS, MultiRegister
+from ..control.thread import Stuck
+from ..execution import StressRun
 
 BlocksWhenAlone: TypeAlias = Callable[[Sequence[Event], Sequence[Event]], bool]
 """Given the additions to an object and the blocked invocations, returns whether these also block when run alone."""

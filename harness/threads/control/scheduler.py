@@ -12,8 +12,8 @@ import sys
 from collections.abc import Callable, Sequence
 from typing import Final
 
+from ..plan import Script, Switch
 from .locks import REAL_LOCK
-from .plan import Script, Switch
 from .points import Place, Points, format_place
 from .thread import Stuck, Thread, describe_stuck
 

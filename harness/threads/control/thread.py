@@ -10,8 +10,8 @@ from pathlib import Path
 from types import FrameType
 from typing import Any, Final, NamedTuple, NoReturn, Protocol
 
+from ..plan import thread_name
 from .locks import REAL_LOCK, SKIPPED_S, WAITERS, Begin, VisibleLock, launch
-from .plan import thread_name
 from .points import Place, Point, Points, format_place
 from .tracing import trace_thread
 

@@ -1,0 +1,1 @@
+"""Tests an object against a model."""

@@ -1,0 +1,1 @@
+"""Chooses schedules, and shrinks a failing plan."""
