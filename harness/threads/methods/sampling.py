@@ -1,0 +1,47 @@
+"""Samples of Hypothesis strategies. This module is imported only if needed, because Hypothesis is slow to import."""
+
+from __future__ import annotations
+
+import warnings
+from tempfile import TemporaryDirectory
+from typing import Any, Final
+
+import hypothesis
+from hypothesis import configuration, strategies
+
+SAMPLE_SIZE: Final = 50
+
+
+def sample_type(annotation: Any, seed: int) -> list[Any]:
+    """Return values of a type, or none if Hypothesis cannot build them."""
+    try:
+        return sample(strategies.deferred(lambda: strategies.from_type(annotation)), seed)
+    except Exception:  # noqa: BLE001  # a constructor may raise anything
+        return []
+
+
+def sample(strategy: strategies.SearchStrategy[Any], seed: int) -> list[Any]:
+    """Return values of a strategy. Its exceptions propagate."""
+    values: list[Any] = []
+
+    @hypothesis.seed(seed)
+    @hypothesis.settings(
+        database=None,
+        deadline=None,
+        max_examples=SAMPLE_SIZE,
+        phases=[hypothesis.Phase.generate],
+        suppress_health_check=list(hypothesis.HealthCheck),
+        verbosity=hypothesis.Verbosity.quiet,
+    )
+    @hypothesis.given(strategy)
+    def collect(value: Any) -> None:
+        values.append(value)
+
+    home: Any = configuration.storage_directory(intent_to_write=False)
+    with TemporaryDirectory() as folder, warnings.catch_warnings(action="ignore"):
+        configuration.set_hypothesis_home_dir(folder)  # it writes caches even without a database
+        try:
+            collect()
+        finally:
+            configuration.set_hypothesis_home_dir(getattr(home, "path", home))  # a plain path in older versions
+    return values
