@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import inspect
+import sys
 import warnings
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import is_dataclass, replace
 from enum import IntEnum
-from itertools import count
+from itertools import count, product
 from random import Random
-from typing import Any, Final, NamedTuple, get_origin
+from typing import Any, Final, NamedTuple, get_origin, is_typeddict
 
 from ....histories.coverage import CoverageEntry, Treatment
 from ....histories.errors import UsageError, no_such
@@ -24,7 +25,7 @@ from .domains import Pools
 from .encoding import EarlierResult
 from .members import CALL, Member, is_factory, list_members, name_of
 from .programs import Method, MethodPrograms, creation, draw_argument
-from .signatures import Signature, Signatures, role_of
+from .signatures import Signature, Signatures, is_key
 
 CREATIONS: Final = 24
 """The number of argument lists that are drawn for the factory."""
@@ -75,8 +76,12 @@ def discover(
     Raises:
         UsageError: A name or argument is invalid, the object cannot be created, or no method can be called.
     """
-    discovery = _Discovery(factory, probe, arguments or {}, seed)
-    discovery.create()
+    discovery = _Discovery(factory, probe, arguments or {}, seed, {})
+    if problem := discovery.find_creations():
+        raise UsageError(
+            f"cannot create the object: {problem}; give the arguments with --argument NAME=VALUES, "
+            "or pass a function without parameters that returns the object"
+        )
     discovery.select(methods or (), exclude)
     announce(list(discovery.members))
     discovery.fit_methods()
@@ -84,12 +89,14 @@ def discover(
 
 
 class _Discovery:
-    def __init__(self, factory: Any, probe: Probe, arguments: Mapping[str, Any], seed: int) -> None:
+    def __init__(
+        self, factory: Any, probe: Probe, arguments: Mapping[str, Any], seed: int, samples: dict[str, list[Any]]
+    ) -> None:
         self.caller = MethodCaller(factory, is_async=inspect.iscoroutinefunction(factory))
         self.members: dict[str, Member] = {}
-        self._probe, self._seed, self._rng = probe, seed, SeededRng(Random(seed))
+        self._probe, self._seed, self._rng = probe, seed, SeededRng(Random(seed))  # noqa: S311  # not for secrets
         self._signatures = Signatures(arguments, seed, self._sample_type)
-        self._samples: dict[str, list[Any]] = {}
+        self._samples = samples
         self._constructor = (get_origin(factory) or factory) if is_factory(factory) else lambda: None
         self._target: Any = None
         self._creations: list[Value] = []
@@ -98,10 +105,9 @@ class _Discovery:
         self._best: dict[str, ProbeResult] = {}
         self._deprecated: set[str] = set()
         self._entries: dict[str, CoverageEntry] = {}
-        self._calls: dict[str, str] = {}
 
-    def create(self) -> None:
-        """Find arguments that the factory accepts."""
+    def find_creations(self) -> str:
+        """Find arguments that the factory accepts. Return the reason if there are none, and otherwise ""."""
         name, problem = self.caller.display_name(CREATE), ""
         if is_factory(self.caller.factory):
             self._signatures.rename(name, CREATE)
@@ -113,13 +119,10 @@ class _Discovery:
                 if attempts and attempts[0].error is None:
                     self._target = attempts[0].result
                     self._draw_creations(signature, argument)
-                    return
+                    return ""
                 call = self.caller.describe(ThreadOperation(0, CREATE, argument=argument))
                 problem = problem or f"{call} {f'raised {attempts[0].error!r}' if attempts else 'blocks'}"
-        raise UsageError(
-            f"cannot create the object: {problem or f'no arguments can be drawn for {name}'}; give the arguments with "
-            "--argument NAME=VALUES, or pass a function without parameters that returns the object"
-        )
+        return problem or f"no arguments can be drawn for {name}"
 
     def _draw_creations(self, required: Signature, first: Value) -> None:
         signature = (*required, *self._signatures.optional(CREATE, self._constructor))
@@ -138,6 +141,8 @@ class _Discovery:
         def resolve(names: Collection[str]) -> list[str]:
             resolved = [CALL if name == alias else name for name in ([names] if isinstance(names, str) else names)]
             for name in resolved:
+                if name not in members and "__getattr__" in members:  # a proxy
+                    members[name] = Member("method")
                 if name not in members:
                     known = [each for each in members if members[each].is_public or each[0] == name[:1] == "_"]
                     raise no_such("method or attribute", name, known, of=name_of(self._target))
@@ -165,12 +170,7 @@ class _Discovery:
         for round_number in range(3):
             for name in list(self.members):
                 self._fit(name, with_setup=round_number > 0)
-            keys = [
-                each.label
-                for name, best in self._best.items()
-                for each in best.method.signature
-                if role_of(name, each.name) == "key"
-            ]
+            keys = [each.label for best in self._best.values() for each in best.method.signature if is_key(each.name)]
             self._signatures.key_type = str if "str" in keys else bytes if "bytes" in keys else int
 
     def _fit(self, name: str, *, with_setup: bool) -> None:
@@ -187,17 +187,19 @@ class _Discovery:
         best = self._best[name] = max(
             tried, key=lambda each: each.outcome, default=ProbeResult(Method(name), Outcome.UNREACHED)
         )
-        result = best.attempt.result
         self._signatures.results.pop(name, None)
         if not self._named and (reason := self._reason_to_ignore(best)):
             self._note(name, "ignored", reason, f"pass --method {name} to call it")
             del self.members[name], self._best[name]
-        elif (
-            member.kind == "method"
-            and not name.startswith("__")
-            and type(result) not in (type(None), bool, type(self._target))
-        ):
-            self._signatures.results[name] = member.function, result
+        elif member.kind == "method" and self._is_producer(best):
+            self._signatures.results[name] = member.function, best.attempt.result
+
+    def _is_producer(self, best: ProbeResult) -> bool:
+        """Return whether a method returned something of its own, rather than a flag or an earlier argument."""
+        kind = type(best.attempt.result)
+        passed = [each.label for step in self._steps(best.method)[:-1] for each in step.signature]
+        is_echo = kind.__name__ in passed or kind is type(self._target)
+        return not (is_echo or kind in (type(None), bool) or best.method.name.startswith("__"))
 
     @staticmethod
     def _is_worth_retrying(tried: Sequence[ProbeResult]) -> bool:
@@ -207,8 +209,9 @@ class _Discovery:
     def _find_setup(self, best: ProbeResult) -> ProbeResult:
         """Try a call after each method that works, and return the best result."""
         method = best.method
-        for name, other in self._best.items():
-            setup = (*other.method.setup, name, *method.setup)
+        repeats = (1, 2) if isinstance(best.attempt.error, IndexError) else (1,)
+        for other, times in product(sorted(self._best.values(), key=lambda each: len(each.method.setup)), repeats):
+            setup = (*other.method.setup, *[other.method.name] * times, *method.setup)
             if best.outcome < other.outcome == Outcome.RETURNED and method.name not in setup:
                 best = max(best, self._try(replace(method, setup=setup)), key=lambda each: each.outcome)
         return best
@@ -230,6 +233,7 @@ class _Discovery:
     def programs(self) -> MethodPrograms:
         """Return the source of programs for the methods that can be called."""
         methods: dict[str, Method] = {}
+        calls: dict[str, str] = {}
         usable = [name for name, best in self._best.items() if best.outcome > Outcome.WRONG_TYPE]
         for name, (method, outcome, attempt) in self._best.items():
             if name not in usable or any(each not in usable for each in method.setup):
@@ -246,7 +250,7 @@ class _Discovery:
                     method.signature += (parameter,)
             self._note_guesses(name, method.signature)
             call = f"{self.caller.display_name(name)}({', '.join(map(str, method.signature))})"
-            self._calls[name] = call if self.members[name].kind == "method" else name
+            calls[name] = call if self.members[name].kind == "method" else name
         entries = list(self._entries.values())
         if not methods:
             reasons = "".join(f"\n  {entry}" for entry in entries if entry.name != CREATE)
@@ -254,7 +258,7 @@ class _Discovery:
                 f"{name_of(self._target)} has no method that can be called; name one with --method{reasons}"
             )
         self._watch(list(methods.values()))
-        calls = self._calls | {name: name for name in self._attributes}
+        calls |= {name: name for name in self._attributes}
         return MethodPrograms(self.caller, self._creations, methods, self._attributes, calls, entries)
 
     def _watch(self, methods: Sequence[Method]) -> None:
@@ -268,14 +272,17 @@ class _Discovery:
                 steps[len(attempts)].may_block = True
 
         for method in methods:
-            walk([*(self._best[name].method for name in method.setup), *[method] * WALK_LENGTH])
+            walk([*self._steps(method), *[method] * WALK_LENGTH])
         for _ in range(WALKS):
             rest = [each for each in methods if not each.may_block] or methods
             walk([self._rng.choice(rest if index else methods) for index in range(WALK_LENGTH)])
 
+    def _steps(self, method: Method) -> list[Method]:
+        return [*(self._best[name].method for name in method.setup if name in self._best), method]
+
     def _try(self, method: Method) -> ProbeResult:
         """Call a method after its setup, on a new object."""
-        steps = [*(self._best[name].method for name in method.setup if name in self._best), method]
+        steps = self._steps(method)
         attempts = self._run(self._creations[0], steps)
         if len(attempts) <= len(steps):
             return ProbeResult(method, Outcome.BLOCKED if len(attempts) == len(steps) else Outcome.UNREACHED)
@@ -312,11 +319,24 @@ class _Discovery:
         return attempts
 
     def _sample_type(self, annotation: Any) -> list[Any]:
-        from .sampling import sample_type  # noqa: PLC0415  # slow to import
+        """Return values of a type. The user's constructors may have side effects, so they run in a probe."""
+        key, kind = repr(annotation), get_origin(annotation) or annotation
+        if key not in self._samples:
+            values = self._samples[key] = []  # stays empty while a recursive type refers to itself
+            is_own = isinstance(kind, type) and kind.__module__.partition(".")[0] not in sys.stdlib_module_names
+            is_concrete = is_own and not (is_typeddict(kind) or inspect.isabstract(kind))
+            if is_concrete:
+                values += _Discovery(kind, self._probe, {}, self._seed, self._samples).instances()
+            if not values and (not is_concrete or is_dataclass(kind)):
+                from .sampling import sample_type  # noqa: PLC0415  # slow to import
 
-        if repr(annotation) not in self._samples:
-            self._samples[repr(annotation)] = sample_type(annotation, self._seed)
-        return self._samples[repr(annotation)]
+                values += sample_type(annotation, self._seed)
+        return self._samples[key]
+
+    def instances(self) -> list[Any]:
+        """Return a few objects from the factory, or none if it cannot be called."""
+        self.find_creations()
+        return [each.result for argument in dict.fromkeys(self._creations) for each in self._run(argument)]
 
     def _note(self, name: str, treatment: Treatment, reason: str, remedy: str = "") -> None:
         self._entries[name] = CoverageEntry(kind="action", name=name, treatment=treatment, reason=reason, remedy=remedy)

@@ -12,6 +12,7 @@ from collections.abc import Callable, Sequence
 from decimal import Decimal
 from enum import Enum
 from fractions import Fraction
+from pathlib import Path
 from string import ascii_lowercase
 from types import NoneType, UnionType
 from typing import Any, Final, Literal, TypeAlias, TypeVar, get_args, get_origin
@@ -32,6 +33,7 @@ SCALARS: Final[dict[Any, Callable[[int], Any]]] = {
     str: lambda number: ascii_lowercase[(number - 1) % 26] * ((number + 25) // 26),
     bytes: lambda number: SCALARS[str](number).encode(),
     bytearray: lambda number: bytearray(SCALARS[bytes](number)),
+    Path: lambda number: Path(SCALARS[str](number)),
     UUID: lambda number: UUID(int=number),
     NoneType: lambda _: None,
 }

@@ -8,7 +8,7 @@ import re
 import sys
 import typing
 from collections import ChainMap, defaultdict
-from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence, Set
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import islice, product
@@ -30,6 +30,7 @@ def _words(words: str) -> Callable[[str], Any]:
 is_size: Final = _words("maxsize maxlen size capacity limit threshold max num permit value")
 is_duration: Final = _words("timeout ttl delay interval second age time deadline expire expiry")
 is_number: Final = _words("n amount count delta weight parties priority")
+is_key: Final = _words("k key name id")
 is_index: Final = _words("index idx pos position offset")
 is_value: Final = _words("v val value item element obj data message msg payload default")
 is_text: Final = _words("name text path file filename dir directory folder url host prefix topic word")
@@ -45,9 +46,9 @@ is_handle: Final = _words("conn connection handle token lease resource ticket")
 
 GUESSES: Final[tuple[Any, ...]] = (
     int,
+    list,
     str,
     bytes,
-    list,
     dict,
     Callable,
     list[str],
@@ -298,4 +299,4 @@ def _values_of(name: str, source: Any, seed: int) -> list[Any]:
         raise UsageError(
             f"--argument {name}: expected a non-empty list of values or a Hypothesis strategy, got {source!r}"
         )
-    return sorted(source, key=repr) if isinstance(source, Set) else list(source)
+    return sorted(source, key=repr) if isinstance(source, (set, frozenset)) else list(source)
