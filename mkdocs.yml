@@ -61,6 +61,7 @@ nav:
       - counterexamples.md
       - programs.md
       - stress.md
+      - stress-methods.md
       - servers.md
       - exhaust.md
       - protocols.md
