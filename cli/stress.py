@@ -1,7 +1,8 @@
-"""`upheld stress`: tests a Python object for thread safety by checking concurrent calls against a model."""
+"""`upheld stress`: tests a Python object that threads or asyncio tasks share."""
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -24,6 +25,17 @@ def stress(
         Argument(metavar="FACTORY", help="Class or function that creates the object: module:name or file.py:name."),
     ] = None,
     *,
+    method: Annotated[
+        list[str] | None, Option(metavar="A,B", help="Methods to call. Default: the public ones.")
+    ] = None,
+    exclude: Annotated[list[str] | None, Option(metavar="A,B", help="Methods to leave out.")] = None,
+    argument: Annotated[
+        list[str] | None, Option(metavar="NAME=VALUES", help="Values of a parameter: [1,2] or file.py:strategy.")
+    ] = None,
+    ignore_result: Annotated[
+        list[str] | None, Option(metavar="A,B", help="Methods whose results may differ, or all.")
+    ] = None,
+    allow: Annotated[list[str] | None, Option(metavar="A,B", help="Side effects: network, processes, files.")] = None,
     model: Annotated[
         str | None,
         Option("--model", metavar="M", help="Model to check against: queue, counter, ...; or file.py:Model."),
@@ -43,26 +55,29 @@ def stress(
         list[str] | None,
         Option(metavar="CLASS", help="Exception that means an operation had no effect: file.py:Aborted."),
     ] = None,
-    threads: Annotated[int, Option(min=1, help="Number of concurrent threads.")] = 3,
+    threads: Annotated[int, Option(min=1, help="Number of concurrent threads or tasks.")] = 3,
     operations: Annotated[int, Option(min=1, help="Maximum operations per thread.")] = 4,
     runs: Annotated[int, Option(min=1, help="Maximum number of runs.")] = 1000,
+    preemptions: Annotated[
+        int | None, Option(min=0, metavar="N", help="Run all schedules with up to N preemptions.")
+    ] = None,
+    no_cancel: Annotated[bool, Option("--no-cancel", help="Never cancel a task during a call.")] = False,
+    accept: Annotated[list[str] | None, Option(metavar="A,B", help="Unchecked methods to accept, or all.")] = None,
     replay: Annotated[
         Path | None, Option(metavar="FILE", help="Replay a failure from its stress.json; runs its code.")
     ] = None,
     store: StoreOption = STORE,
 ) -> Status:
-    """Test a Python object for thread safety.
+    """Find races in a Python object that threads or tasks share.
 
-    Calls the object from several threads, switches threads inside its code, and checks the results for
-    linearizability. A failure is shrunk and printed with its schedule and a replay command.
-
-    Example that passes: `upheld stress queue:Queue --model queue`.
+    Calls its methods under many schedules. The results must be those of some sequential order, on the object itself or
+    on a model. A failure is shrunk and printed with its interleaving.
     """
-    from ..harness.threads.campaign import ThreadsWorld
     from ..harness.threads.campaign import stress as run_stress
+    from ..harness.threads.world import ThreadsWorld
     from ..harness.world import ReplayOptions, find_plan
 
-    if (factory is None) is (replay is None) or (factory is not None and model is None):
+    if (factory is None) is (replay is None):
         raise UsageError(_usage_hint(factory, replay))
     with output.progress(f"stressing {factory or replay}"):
         if replay is not None:
@@ -71,7 +86,7 @@ def stress(
         else:
             result = run_stress(
                 factory or "",
-                model or "",
+                model,
                 threads=threads,
                 operations=operations,
                 runs=runs,
@@ -81,6 +96,17 @@ def stress(
                 store=store,
                 consistency=consistency,
                 definite=definite or (),
+                methods=method or None,
+                exclude=exclude or (),
+                arguments=dict(map(_parse_argument, argument or ())),
+                ignore_results=ignore_result or (),
+                allow=allow or (),
+                cancel=not no_cancel,
+                preemptions=preemptions,
+                accept=accept or (),
+                announce=lambda names: (
+                    None if output.quiet or output.json else output.print_error(f"calling {', '.join(names)}")
+                ),
             )
     return print_stress_result(output, factory or str(replay), result)
 
@@ -88,8 +114,25 @@ def stress(
 def _usage_hint(factory: str | None, replay: Path | None) -> str:
     if factory and replay:
         return "pass either a factory or --replay, not both"
-    example = factory or "file.py:Class"
-    return f"pass a factory and a model, as in `upheld stress {example} --model queue`; see `upheld list models`"
+    return "pass a class or a factory, as in `upheld stress queue:Queue` or `upheld stress file.py:Class`"
+
+
+def _parse_argument(assignment: str) -> tuple[str, Any]:
+    import ast
+    import json
+
+    from ..harness.modules import load_object
+
+    name, _, text = assignment.partition("=")
+    if name and text.startswith("["):
+        for parse in (ast.literal_eval, json.loads):
+            with suppress(ValueError, SyntaxError, TypeError, RecursionError):
+                return name, parse(text)
+    elif name and ":" in text:
+        return name, load_object(text)
+    raise UsageError(
+        f"""--argument: {assignment!r} is not NAME=[VALUES] or NAME=file.py:strategy; example: 'key=["a","b"]'"""
+    )
 
 
 def _parse_calls(assignments: list[str]) -> dict[str, str]:
@@ -106,8 +149,28 @@ def print_stress_result(output: Output, subject: str, result: StressResult) -> S
     verdict: dict[str, Any] = describe(result.verdict)
     output.show(lambda: _render(subject, verdict, result))
     history = str(result.folder / "history.jsonl") if result.folder else None
-    output.emit_json({**verdict, "object": subject, "runs": result.runs, "history": history, "replay": result.replay})
+    output.emit_json(
+        {
+            **verdict,
+            "object": subject,
+            "runs": result.runs,
+            "history": history,
+            "replay": result.replay,
+            "calls": dict(result.calls),
+        }
+    )
     return status_of(verdict["verdict"])
+
+
+def _describe_runs(result: StressResult) -> list[str]:
+    """Return the calls, what was left out or guessed, and the schedules."""
+    lines = [f"calls: {', '.join(result.calls.values())}"] if result.calls else []
+    for entry in result.verdict.coverage:
+        if entry.kind == "run":
+            lines.append(entry.reason)
+        elif entry.treatment in {"ignored", "interpreted"} and result.plan is None:
+            lines.append(f"{entry.treatment}: {entry}")
+    return lines
 
 
 def _render(subject: str, verdict: dict[str, Any], result: StressResult) -> RenderableType:
@@ -115,11 +178,11 @@ def _render(subject: str, verdict: dict[str, Any], result: StressResult) -> Rend
     from rich.text import Text
 
     from ..reports.summaries import short_replay
-    from ..reports.text import command_line
+    from ..reports.text import command_line, indented
     from ..reports.timeline import HistoryTimeline
     from ..reports.verdicts import render_verdict
 
-    parts: list[RenderableType] = [render_verdict(subject, verdict)]
+    parts: list[RenderableType] = [render_verdict(subject, verdict), indented(_describe_runs(result), "dim")]
     if result.replay and result.folder:
         parts += [Text("replay it:"), command_line(short_replay(result.folder))]
     if result.history is not None and verdict["anomaly"]:

@@ -126,7 +126,7 @@ _BUILT_IN: Final = {
     "simulator": "..claims.worlds:SimulatorWorld",
     "exhaustive": "..claims.exhaustive.counterexample:ExhaustiveWorld",
     "maelstrom": ".maelstrom.world:MaelstromWorld",
-    "threads": ".threads.campaign:ThreadsWorld",
+    "threads": ".threads.world:ThreadsWorld",
     "servers": ".servers.world:ServersWorld",
     "sql": ".sql.world:SqlWorld",
     "model-based": ".model_based.world:ModelBasedWorld",

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import dataclasses
 import shlex
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -264,13 +264,13 @@ class Stress:
         self._store, self._seed, self._runs = store, seed, runs
 
     def __call__(
-        self, factory: Callable[[], Any] | str, model: Model[Any] | str, *, runs: int = 1000, **options: Any
+        self, factory: Any, model: Model[Any] | str | None = None, *, runs: int = 1000, **options: Any
     ) -> None:
-        """Call an object from several threads, and fail the test unless the results are upheld for the model.
+        """Call an object from several threads or tasks, and fail the test unless the verdict is upheld.
 
         Args:
             factory: A callable that creates the object, or an importable reference to one.
-            model: A model or the name of a built-in one.
+            model: A model or the name of a built-in one. Default: the object itself, run sequentially.
             runs: The number of runs.
             **options: Passed to `upheld.harness.threads.stress`.
         """

@@ -1,14 +1,16 @@
-"""Tests a Python object for thread safety: several threads call it, and the history is checked against a model.
+"""Tests a Python object that threads or asyncio tasks share, against its own sequential behavior or against a model.
 
-    stress("queues.py:Hasty", "queue").verdict
+    stress("caches.py:Cache").verdict
 
-Threads run one at a time. A seed or a schedule (`scheduler`) decides the switches, which happen before instructions
-that access shared state (`points`). A failure can therefore be shrunk, explained and replayed.
+`campaign` draws programs (`methods`, `modeled`) and schedules (`search`). `execution` runs each under a scheduler that
+lets one thread run at a time (`control`), and an `oracle` checks the results. A run is a function of its `plan`, so a
+failure can be shrunk, explained and replayed.
 """
 
 from __future__ import annotations
 
-from .campaign import Stressed, StressResult, list_saved_failures, replay, stress
+from .campaign import stress
 from .clients.client import exercise
+from .world import Stressed, StressResult, list_saved_failures, replay
 
 __all__ = ["StressResult", "Stressed", "exercise", "list_saved_failures", "replay", "stress"]

@@ -12,6 +12,9 @@ from .plan import ThreadOperation
 CREATE: Final = "__init__"
 """The action that holds the arguments of the factory. If a program has it, it is the first operation."""
 
+SLEEP: Final = "time.sleep"
+"""The action that advances the clock by its argument, in seconds. No caller sees it."""
+
 Program: TypeAlias = tuple[ThreadOperation, ...]
 
 
@@ -77,3 +80,8 @@ Probe: TypeAlias = Callable[[Caller, Sequence[ThreadOperation]], list[Attempt]]
 The first attempt is the creation, whose result is the object. One follows for each operation other than `CREATE`. The
 list ends early if the creation fails or a call blocks. A caller that is not async gets awaitables back as results.
 """
+
+
+def describe_call(caller: Caller, operation: ThreadOperation) -> str:
+    """Format any operation of a plan as a call."""
+    return f"{SLEEP}({operation.argument})" if operation.action == SLEEP else caller.describe(operation)

@@ -1,122 +1,45 @@
-"""The threads world: runs an object under many random schedules, then shrinks and saves the first failure."""
+"""`stress`: runs an object under many schedules, then shrinks and saves the first failure."""
 
 from __future__ import annotations
 
-import shlex
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
-from hashlib import blake2b
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
-import msgspec
-
-from ...checkers.assess import assess
-from ...checkers.verdict import Refuted, Verdict
+from ...checkers.verdict import Refuted, Undecided
 from ...histories.errors import UsageError
-from ...histories.formats.json import jsonl
-from ...histories.history import History
 from ...impl.node import Rng
-from ...specs.model import Model
-from ..campaigns.store import Store, StoredRun
-from ..locations import absolute_source, locate_source, relative_source
-from ..randomness import SeededRng, stream
-from ..transactions import with_levels
-from ..world import ReplayOptions, World
-from .coverage import Coverage
-from .modeled.programs import draw
+from ...specs.model import Model, model_name
+from ..modules import resolve_model
+from .caller import SLEEP, Program, ProgramSource
+from .control.patching import REPLACEMENTS_BY_ID
+from .coverage import WRITTEN_IN_C, Coverage
+from .failures import confirm, minimize
+from .model_setup import levels_of
 from .modeled.subject import Invoke
-from .modeled.verdicts import history_of
-from .plan import Script, StressPlan, read_stress_plan, script_of, write_stress_plan
-from .preparation import prepare_testbed
-from .testbed import CheckedRun, Testbed, with_note
+from .plan import StressPlan, ThreadOperation
+from .preparation import Prepared, load, prepare_with_model, prepare_without_model
+from .search.sampling import SCHEDULES_PER_PROGRAM, Sampler
+from .self_check import SelfCheck
+from .sources import source_of
+from .world import StressResult, report_failure
 
-SYSTEM: Final = "stress"
-PLAN_FILE: Final = "stress.json"
-"""The plan file. It is not called plan.json, because it does not hold a `Plan`."""
+UNDECIDED_MAX: Final = 3
+"""The number of undecided runs after which testing stops, because each may take seconds."""
 
-RATES: Final = (0.5, 0.2, 0.1, 0.05, 0.02)
-"""Probabilities of a thread switch at each switch point. Each run uses one of them."""
+DETERMINISM_PROGRAMS: Final = 10
+"""The number of programs that are first run alone, twice each."""
 
-GIL_RUNS_MAX: Final = 100
-"""The number of extra runs that look for a failure possible under the GIL, after finding one that is not."""
-
-HANGING_MAX: Final = 3
-"""The number of hanging runs after which testing stops, because each takes seconds."""
-
-FREE_THREADED_NOTE: Final = "CPython does not switch threads there while it has the GIL; free-threaded builds do, and the language guarantees neither"
-LONGER_SCHEDULE_NOTE: Final = (
-    "CPython does not switch threads there while it has the GIL, but a longer schedule also fails under the GIL"
-)
-"""Notes for a schedule that cannot occur under the GIL."""
-
-
-@dataclass(frozen=True, kw_only=True)
-class StressResult:
-    """The result of `stress`.
-
-    Attributes:
-        verdict: Refuted if a run failed, with the thread schedule at the end of the explanation. Otherwise upheld, or
-            undecided if the runs prove nothing.
-        runs: The number of runs made.
-        history: The history of the shrunk failure, or None if no run failed.
-        plan: The plan that reproduces the failure, or None if no run failed.
-        folder: The folder in which the plan and history are saved, or None if they are not.
-        replay: The command that replays the failure, or "" if there is none.
-    """
-
-    verdict: Verdict
-    runs: int
-    history: History | None = None
-    plan: StressPlan | None = None
-    folder: Path | None = None
-    replay: str = ""
-
-
-Stressed = StressResult
-
-
-@dataclass(frozen=True)
-class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
-    """Runs one object under a given thread schedule. It injects no faults, and a replay is exact."""
-
-    name = "threads"
-
-    testbed: Testbed
-
-    def run(self, plan: StressPlan, /) -> CheckedRun:
-        return self.testbed.explain(self.testbed.run(plan.operations, script_of(plan.switches)))
-
-    @classmethod
-    def save(cls, checked: StressResult, store: Path, name: str, /) -> Path:
-        assert checked.plan is not None, "only failures are saved"
-        assert checked.history is not None
-        plan = _with_sources(checked.plan, relative_source, store / SYSTEM / name)
-        files = {PLAN_FILE: write_stress_plan(plan), "history.jsonl": b"".join(jsonl.write(checked.history))}
-        return Store(store).write(SYSTEM, name, files, world=cls.name, plan_file=PLAN_FILE)
-
-    @classmethod
-    def replay(cls, path: Path, options: ReplayOptions, /) -> StressResult:
-        """Run the plan against the current code. The new run is not saved."""
-        plan = _read_plan(path)
-        sources = (plan.factory, plan.model, plan.invoke, *plan.definite)
-        options.announce(imports=[locate_source(each, path.parent) for each in sources])
-        return replay(path)
-
-
-def _with_sources(plan: StressPlan, convert: Callable[[str, Path], str], folder: Path) -> StressPlan:
-    """Return the plan with each location of code converted for the `folder` of its run."""
-    sources = {name: convert(getattr(plan, name), folder) for name in ("factory", "model", "invoke")}
-    return msgspec.structs.replace(plan, **sources, definite=tuple(convert(each, folder) for each in plan.definite))
-
-
-def _read_plan(path: Path) -> StressPlan:
-    return _with_sources(read_stress_plan(path), absolute_source, path.parent)
+SLEEPS_S: Final = (1, 100, 10_000, 1_000_000)
+"""The times that may pass before the threads start, so that they meet expired entries."""
 
 
 def stress(
-    factory: Callable[[], Any] | str,
-    model: Model[Any] | str,
+    factory: Any,
+    model: Model[Any] | str | None = None,
     *,
     threads: int = 3,
     operations: int = 4,
@@ -127,132 +50,129 @@ def stress(
     store: Path | None = None,
     consistency: str | None = None,
     definite: Sequence[type[BaseException] | str] = (),
+    methods: Sequence[str] | None = None,
+    exclude: Collection[str] = (),
+    arguments: Mapping[str, Any] | None = None,
+    ignore_results: Collection[str] = (),
+    allow: Collection[str] = (),
+    cancel: bool = True,
+    preemptions: int | None = None,
+    accept: Collection[str] = (),
+    announce: Callable[[Sequence[str]], None] = lambda _: None,
 ) -> StressResult:
-    """Test an object for thread safety: call it from several threads until a history is not linearizable.
+    """Call an object from several threads or asyncio tasks, until its results are not those of any sequential order.
 
     Args:
         factory: A class or function that creates the object, or its location (`module:name` or `file.py:name`).
-        model: The model to check against: an instance, a built-in name, or a location.
-        threads: The number of concurrent threads.
-        operations: The maximum number of operations per thread.
-        runs: The maximum number of runs. Each has its own operations and schedule.
+        model: The model to check against: an instance, a built-in name, or a location. Default: the object itself,
+            run sequentially.
+        threads: The number of concurrent threads or tasks.
+        operations: The maximum number of operations of each.
+        runs: The maximum number of runs. Each is one schedule of one program.
         seed: The random seed.
-        calls: The method name for each action, if it cannot be inferred.
-        invoke: A function `invoke(object, call) -> result` to use instead of methods, or its location.
+        calls: With a model, the method name for each action, if it cannot be inferred.
+        invoke: With a model, a function `invoke(object, call) -> result` to use instead of methods, or its location.
         store: The folder in which to save a failure. If None, nothing is saved and there is no replay command.
         consistency: For transactions, the isolation levels that must hold. Default: strict serializability.
-        definite: Exceptions that mean the operation had no effect, such as an abort, or their locations.
+        definite: With a model, exceptions that mean the operation had no effect, such as an abort, or their locations.
+        methods: Without a model, the methods to call. Default: the public ones.
+        exclude: Without a model, the methods to leave out.
+        arguments: Without a model, a Hypothesis strategy or a list of values for `parameter` or `method.parameter`.
+        ignore_results: Without a model, the methods whose return values are not compared, or `all`.
+        allow: Without a model, the side effects that calls may have: `network`, `processes`, `files` or `all`.
+        cancel: Whether some tasks are cancelled in the middle of a call.
+        preemptions: If given, run all schedules of each program with at most this many preemptions, and no others.
+        accept: The names of unchecked methods that must not make the verdict undecided, or `all`.
+        announce: Without a model, receives the names of the methods before any of them is called.
 
     Raises:
-        UsageError: The object cannot be found or created, or has no methods for the model.
+        UsageError: The object cannot be found, created or called, or it has a side effect that is not allowed.
     """
-    with prepare_testbed(factory, model, calls or {}, invoke, consistency=consistency, definite=definite) as testbed:
-
-        def run_random(number: int, *, gil_points_only: bool = False) -> CheckedRun:
-            rng = SeededRng(stream(seed, "stress", str(number)))
-            program = draw(testbed.subject, rng, threads=threads, operations=operations)
-            return testbed.run(program, _random_script(rng), gil_points_only=gil_points_only)
-
-        coverage = Coverage(testbed.subject, testbed.template.consistency)
-        checked, number = testbed.run_sequentially(), 0
-        coverage.error = checked.execution.first_expected_error
-        while number < runs and not isinstance(checked.verdict, Refuted):
-            checked, number = run_random(number), number + 1
-            coverage.add(checked)
-            if not testbed.subject.working or coverage.hanging >= HANGING_MAX:
-                break
-        if isinstance(checked.verdict, Refuted):
-            shrunk = testbed.shrink(checked)
-            if not testbed.is_possible_with_gil(shrunk):
-                others = (run_random(number + extra, gil_points_only=True) for extra in range(GIL_RUNS_MAX))
-                under_gil = next(
-                    (testbed.shrink(other) for other in others if isinstance(other.verdict, Refuted)), None
-                )
-                shrunk = _choose_failure(shrunk, under_gil)
-            return _report_failure(testbed.explain(shrunk), testbed, number, store)
-    return StressResult(verdict=coverage.verdict(threads=threads), runs=number)
-
-
-def replay(path: Path) -> StressResult:
-    """Run a saved plan again and check it.
-
-    Raises:
-        UsageError: The plan cannot be read, or its object cannot be found.
-    """
-    plan = _read_plan(path)
-    if not plan.factory:
-        raise UsageError(
-            f"{path}: cannot replay an object whose factory is local to a function; define it at module level"
+    for name, number in {"threads": threads, "operations": operations}.items():
+        if number < 1:
+            raise UsageError(f"{name} must be at least 1, got {number}")
+    target = load(factory)
+    template = partial(StressPlan, factory=source_of(factory), scheduler=2)
+    if model is None:
+        _reject({"call": calls, "invoke": invoke, "consistency": consistency, "definite": definite}, "needs --model")
+        if id(target) in REPLACEMENTS_BY_ID:  # its calls would block in C
+            reason = f"nothing was proven: {WRITTEN_IN_C.format(target.__name__)}"
+            return StressResult(verdict=Undecided(reason, is_vacuous=True, checker="stress"), runs=0)
+        preparation = prepare_without_model(
+            template(model="", ignore_results=as_names(ignore_results), allow=as_names(allow)),
+            target,
+            methods=None if methods is None else as_names(methods),
+            exclude=as_names(exclude),
+            arguments=arguments,
+            seed=seed,
+            announce=announce,
         )
-    with prepare_testbed(
-        plan.factory, plan.model, plan.calls, plan.invoke or None, consistency=plan.consistency, definite=plan.definite
-    ) as testbed:
-        testbed.run_sequentially()
-        checked = ThreadsWorld(testbed).run(plan)
-    coverage = Coverage(testbed.subject, plan.consistency)
-    threads = len({operation.thread for operation in plan.operations})
-    coverage.add(checked)
-    options = ["--consistency", plan.consistency] if plan.consistency else []
-    options += [word for source in plan.definite for word in ("--definite", source)]
-    command = shlex.join(["upheld", "stress", plan.factory, "--model", plan.model, *options])
-    is_switched = any(switch.before for switch in plan.switches)
-    more = f"Its code has changed since the plan was saved; search again: {command}" if is_switched else ""
-    history = history_of(checked.execution, testbed.subject.model)
-    return StressResult(
-        verdict=checked.verdict
-        if isinstance(checked.verdict, Refuted)
-        else coverage.verdict(threads=threads, more=more),
-        runs=1,
-        history=history,
-        plan=checked.plan,
-        folder=path.parent,
-    )
-
-
-def _random_script(rng: Rng) -> Script:
-    rate = rng.choice(RATES)
-    return lambda _operation, _step, threads: rng.choice(tuple(threads)) if rng.random() < rate else None
-
-
-def _choose_failure(checked: CheckedRun, under_gil: CheckedRun | None) -> CheckedRun:
-    """Choose the failure to report. Prefer the one that can occur under the GIL, unless it is clearly longer."""
-    if under_gil is None:
-        return with_note(checked, FREE_THREADED_NOTE)
-    size, under_gil_size = (len(each.plan.operations) + len(each.plan.switches) for each in (checked, under_gil))
-    return under_gil if under_gil_size <= size + 1 else with_note(checked, LONGER_SCHEDULE_NOTE)
-
-
-def _report_failure(checked: CheckedRun, testbed: Testbed, runs: int, store: Path | None) -> StressResult:
-    """Return the result for a failing run, and save it if there is a store."""
-    assert isinstance(checked.verdict, Refuted), "only failures are saved"
-    plan, history = checked.plan, history_of(checked.execution, testbed.subject.model)
-    verdict: Verdict = checked.verdict
-    if verdict.checker == "isolation":  # a shrunk run says nothing about the levels that the object upholds
-        assessment = assess(history, model=testbed.subject.model, consistency=plan.consistency, frontier=True)
-        verdict = with_levels(verdict, {"refuted": assessment.models.frontier().refuted, "upheld": (), "undecided": ()})
-    result = StressResult(verdict=verdict, runs=runs, history=history, plan=plan)
-    if store is None:
-        return result
-    digest = blake2b(write_stress_plan(plan), digest_size=4).hexdigest()
-    folder = ThreadsWorld.save(result, store, f"{plan.factory.rpartition(':')[2] or 'object'}-{digest}")
-    command = f"upheld stress --replay {shlex.quote(str(folder / PLAN_FILE))}" if plan.factory else ""
-    return replace(result, folder=folder, replay=command)
-
-
-def list_saved_failures(store: Store) -> Iterator[StoredRun]:
-    """Yield the saved thread failures, sorted by name.
-
-    Raises:
-        UsageError: A plan cannot be read.
-    """
-    for path in sorted(store.root.absolute().glob(f"{SYSTEM}/*/{PLAN_FILE}")):
-        plan = _read_plan(path)
-        yield StoredRun(
-            system=SYSTEM,
-            run=path.parent.name,
-            folder=path.parent,
-            variant=plan.factory,
-            operations=len(plan.operations),
-            verdicts={plan.model: "refuted"},
-            anomalies={plan.model: plan.anomaly},
+    else:
+        options = {"method": methods, "exclude": exclude, "argument": arguments, "ignore-result": ignore_results}
+        _reject(options, "cannot be used with --model, which decides the calls; see --call and --invoke")
+        resolved_model = resolve_model(model)
+        plan = template(
+            model=source_of(model) if isinstance(model, str) else model_name(model),
+            calls=dict(calls or {}),
+            invoke="" if invoke is None else source_of(invoke),
+            consistency=levels_of(resolved_model, consistency),
+            definite=tuple(filter(None, map(source_of, definite))),
         )
+        preparation = prepare_with_model(plan, target, resolved_model, invoke, definite)
+    with preparation as prepared:
+        coverage = Coverage(prepared.testbed, prepared.programs, accept=as_names(accept))
+        sampler = Sampler(
+            draw=partial(_draw, prepared.programs, coverage),
+            threads=threads,
+            operations=operations,
+            runs=runs,
+            seed=seed,
+            cancel=cancel,
+            preemptions=preemptions,
+            explored=coverage.explored,
+        )
+        return replace(search(prepared, sampler, coverage, store), calls=prepared.programs.calls)
+
+
+def search(prepared: Prepared, sampler: Sampler, coverage: Coverage, store: Path | None) -> StressResult:
+    """Make the sampler's runs until one fails."""
+    testbed, checked = prepared.testbed, prepared.alone
+    if isinstance(testbed.oracle, SelfCheck):
+        count = SCHEDULES_PER_PROGRAM * min(DETERMINISM_PROGRAMS, sampler.runs)
+        for trial in islice(sampler.random("determinism"), 0, count, SCHEDULES_PER_PROGRAM):
+            if reason := testbed.oracle.why_nondeterministic(testbed.plan(trial.program), 1):
+                return StressResult(verdict=coverage.attach(Undecided(reason, checker="stress")), runs=0)
+    if checked is not None:
+        coverage.note_errors(checked.run)
+    trials = islice(sampler, sampler.runs)
+    while checked is None or not isinstance(checked.verdict, Refuted):
+        if coverage.undecided >= UNDECIDED_MAX or coverage.is_hopeless or (following := next(trials, None)) is None:
+            return StressResult(verdict=coverage.verdict(), runs=coverage.runs)
+        checked = testbed.run(testbed.plan(following.program), following.script)
+        coverage.add(checked, following.strategy)
+    checked = confirm(testbed, minimize(testbed, checked, sampler))
+    if isinstance(checked.verdict, Undecided):
+        return StressResult(verdict=coverage.attach(checked.verdict), runs=coverage.runs)
+    result = report_failure(checked, testbed, coverage.runs, store)
+    return replace(result, verdict=coverage.attach(result.verdict))
+
+
+def as_names(names: Collection[str]) -> tuple[str, ...]:
+    """Return the names in a collection, or in a string that separates them with commas."""
+    text = names if isinstance(names, str) else ",".join(names)
+    return tuple(filter(None, map(str.strip, text.split(","))))
+
+
+def _reject(options: Mapping[str, object], reason: str) -> None:
+    for name, value in options.items():
+        if value:
+            raise UsageError(f"--{name} {reason}")
+
+
+def _draw(programs: ProgramSource, coverage: Coverage, rng: Rng, threads: int, operations: int) -> Program:
+    """Draw a program. Without a model, time may pass after its first operations."""
+    program = programs.draw(rng, threads=threads, operations=operations)
+    if coverage.testbed.model or not coverage.uses_clock or rng.below(3):
+        return program
+    at = sum(each.first for each in program)
+    return (*program[:at], ThreadOperation(0, SLEEP, None, rng.choice(SLEEPS_S), first=True), *program[at:])

@@ -2,14 +2,25 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
-from typing import Any
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, field, replace
+from itertools import pairwise
+from typing import Any, Final
 
-from ...checkers.verdict import Undecided, Upheld
-from ...histories.event import Kind, Missing
-from ...specs.model import Call, acknowledgements, is_pure, model_name
+from ...checkers.coverage import with_coverage
+from ...checkers.exploration.coverage import counted
+from ...checkers.verdict import Undecided, Upheld, Verdict
+from ...histories.coverage import Coverage as VerdictCoverage
+from ...histories.coverage import CoverageEntry, OutcomeCounts, Treatment
+from ...histories.event import MISSING
+from ...specs.model import Call, acknowledgements, is_pure
+from .caller import SLEEP, ProgramSource
 from .modeled.subject import Subject
-from .testbed import CheckedRun
+from .recording import CallRecord, StressRun
+from .testbed import CheckedRun, Testbed
+
+WRITTEN_IN_C: Final = "no thread can be switched inside {}: it is written in C or accesses no shared state. Test your own code that uses it"
 
 
 @dataclass
@@ -17,116 +28,200 @@ class Coverage:
     """Statistics over the runs of one object.
 
     Attributes:
-        levels: The isolation levels that were checked, or None for linearizability.
-        runs, operations: The totals.
+        programs: The source of the programs, or None in a replay.
+        accept: The unchecked entries that the user accepts.
+        strategies: The number of runs by scheduling strategy.
+        explored: The number of programs by the number of preemptions up to which all their schedules were run.
+        outcomes: For each action, the number of calls that returned (`ok`), raised (`fail`), or did neither (`info`).
         switches: The number of thread switches inside the object.
-        succeeded: The actions that succeeded.
+        overlaps: The number of calls that began while the previous one was in progress.
+        threads: The most threads in one run.
         entered: The actions that reached a switch point.
+        by_identity: The actions that returned objects without `__eq__`.
         has_result: Whether some operation returned a value that could have been wrong.
         has_commit: Whether a transaction that writes committed.
-        error: The first expected exception.
+        errors: The first exception of each action.
         external_block: Where a thread blocked outside the scheduler's control.
-        undecided_reason: The reason for the first undecided run.
-        undecided: The number of undecided runs.
-        hanging: The number of those in which threads stayed blocked outside the scheduler's control.
+        undecided, undecided_reason: The number of undecided runs, and the reason for the first.
     """
 
-    subject: Subject
-    levels: str | None = None
+    testbed: Testbed
+    programs: ProgramSource | None = None
+    accept: Collection[str] = ()
     runs: int = 0
-    operations: int = 0
+    strategies: Counter[str] = field(default_factory=Counter)
+    explored: Counter[int] = field(default_factory=Counter)
+    outcomes: defaultdict[str, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
     switches: int = 0
-    succeeded: set[str] = field(default_factory=set)
+    overlaps: int = 0
+    cancellations: int = 0
+    threads: int = 0
     entered: set[str] = field(default_factory=set)
+    by_identity: set[str] = field(default_factory=set)
     has_result: bool = False
     has_commit: bool = False
-    error: str = ""
+    uses_clock: bool = False
+    errors: dict[str, str] = field(default_factory=dict)
     external_block: str = ""
-    undecided_reason: str = ""
     undecided: int = 0
-    hanging: int = 0
+    undecided_reason: str = ""
 
-    def add(self, checked: CheckedRun) -> None:
-        """Add a run that did not fail."""
-        execution = checked.execution
+    @property
+    def is_hopeless(self) -> bool:
+        """Whether no action of a model works, so that more runs are useless."""
+        return bool(self.runs and self._subject and not self._subject.working)
+
+    @property
+    def _subject(self) -> Subject | None:
+        return self.testbed.caller if isinstance(self.testbed.caller, Subject) else None
+
+    @property
+    def _succeeded(self) -> set[str]:
+        return {action for action, counts in self.outcomes.items() if counts["ok"]}
+
+    def add(self, checked: CheckedRun, strategy: str = "replay") -> None:
+        run = checked.run
         self.runs += 1
-        self.operations += len(checked.plan.operations)
-        self.switches += sum(place is not None for place in execution.places)
-        self.entered |= execution.entered
-        for event in execution.events:
-            if event.kind is Kind.OK and event.error is None:
-                self.succeeded.add(event.action)
-                self.has_result = self.has_result or not (isinstance(event.value, Missing) or event.value is None)
-                if self.levels and isinstance(event.value, tuple):
-                    self.has_commit |= not is_pure(self.subject.model, Call(event.action, None, event.value), None)
-        self.error = self.error or execution.first_expected_error
-        self.external_block = self.external_block or execution.external_block
+        self.strategies[strategy] += 1
+        self.switches += sum(choice.place is not None for choice in run.log.choices)
+        self.overlaps += sum(later.invoked < earlier.completed for earlier, later in pairwise(run.calls))
+        self.threads = max(self.threads, len({call.operation.thread for call in run.calls}))
+        self.uses_clock |= run.uses_clock
+        self.external_block = self.external_block or run.log.external_block
+        for call in run.calls:
+            if call.operation.action != SLEEP:
+                self._add_call(call)
+        self.note_errors(run)
         if isinstance(checked.verdict, Undecided):
             self.undecided += 1
-            self.hanging += bool(execution.stuck)
             self.undecided_reason = self.undecided_reason or checked.verdict.reason
 
-    def verdict(self, *, threads: int, more: str = "Make more runs: --runs 1000") -> Upheld | Undecided:
+    def note_errors(self, run: StressRun) -> None:
+        for call in run.calls:
+            if call.error is not None and call.operation.action not in self.errors:
+                self.errors[call.operation.action] = run.describe_error(call)
+
+    def _add_call(self, call: CallRecord) -> None:
+        action, subject = call.operation.action, self._subject
+        self.outcomes[action]["ok" if call.has_returned else "fail" if call.outcome else "info"] += 1
+        self.cancellations += call.is_cancelled
+        if call.is_entered:
+            self.entered.add(action)
+        if call.outcome is not None and call.outcome.objects:
+            self.by_identity.add(action)
+        if call.has_returned:
+            value = subject.to_value(action, call.value) if subject else call.value
+            self.has_result |= value is not None and value is not MISSING
+            if subject and self.testbed.template.consistency and isinstance(value, tuple):
+                self.has_commit |= not is_pure(subject.model, Call(action, None, value), None)
+
+    def attach(self, verdict: Verdict) -> Verdict:
+        """Return a verdict that ended the test early, with the number of runs and the calls that were left out."""
+        coverage = verdict.coverage.with_entries(self.programs.entries if self.programs else ())
+        return replace(
+            verdict, coverage=coverage.accepting(self.accept), evidence={**verdict.evidence, "runs": self.runs}
+        )
+
+    def verdict(self, *, more: str = "Make more runs: --runs 1000") -> Verdict:
         """Return upheld if the runs could have failed. The verdict counts the schedules tried; it is not a proof.
 
         Args:
-            threads: The number of threads that used the object.
             more: The advice if no thread was switched inside the object, or "" if the runs count even then.
         """
-        vacuous_reason = "" if self.undecided else self._why_vacuous(threads, more)
         fields: dict[str, Any] = {
             "checker": "stress",
-            "model": model_name(self.subject.model),
-            "consistency": self.levels or "",
-            "method": "switching threads",
-            "operations": self.operations,
-            "evidence": {"runs": self.runs, "switches": self.switches},
+            "model": self.testbed.model,
+            "consistency": self.testbed.template.consistency or "",
+            "method": self.testbed.method,
+            "operations": sum(counts.total() for counts in self.outcomes.values()),
+            "evidence": {
+                "runs": self.runs,
+                "switches": self.switches,
+                "cancellations": self.cancellations,
+                "strategies": dict(sorted(self.strategies.items())),
+                "exhaustive": [{"preemptions": bound, "programs": count} for bound, count in self._explored()],
+            },
         }
-        if vacuous_reason:
-            return Undecided(f"nothing was proven: {vacuous_reason}", is_vacuous=True, **fields)
+        verdict: Verdict = Upheld(notes=tuple(self._notes()), **fields)
         if self.undecided:  # they may be exactly the runs that fail
             notes = (f"{self.undecided} of {self.runs} runs could not be checked",)
-            return Undecided(self.undecided_reason, notes=notes, **fields)
-        return Upheld(notes=tuple(self._notes()), **fields)
+            verdict = Undecided(self.undecided_reason, notes=notes, **fields)
+        elif reason := self._why_vacuous(more):
+            verdict = Undecided(f"nothing was proven: {reason}", is_vacuous=True, **fields)
+        operations = {action: OutcomeCounts(**counts) for action, counts in sorted(self.outcomes.items())}
+        return with_coverage(verdict, VerdictCoverage((), operations).with_entries(self._entries()), accept=self.accept)
 
-    def _why_vacuous(self, threads: int, more: str) -> str:
+    def _explored(self) -> list[tuple[int, int]]:
+        return sorted((+self.explored).items(), reverse=True)
+
+    def _entries(self) -> Iterator[CoverageEntry]:
+        def entry(kind: str, name: str, treatment: Treatment, reason: str, remedy: str = "") -> CoverageEntry:
+            return CoverageEntry(kind=kind, name=name, treatment=treatment, reason=reason, remedy=remedy)
+
+        text = counted(self.runs, "schedule") + (
+            f" with {counted(self.cancellations, 'cancellation')}" * bool(self.cancellations)
+        )
+        bounds = [
+            f"up to {counted(bound, 'preemption')} for {counted(count, 'program')}" for bound, count in self._explored()
+        ]
+        yield entry("run", "schedules", "checked", text + (f"; exhaustive {', '.join(bounds)}" if bounds else ""))
+        yield entry("run", "uncontrolled", "interpreted", "each call into C or the standard library counts as one step")
+        if self.external_block:
+            yield entry("run", "blocked", "interpreted", f"real time decided the schedule {self.external_block}")
+        for action in sorted(self.by_identity):
+            yield entry(
+                "value", action, "interpreted", "returns objects without __eq__, whose contents are not compared"
+            )
+        for action in self.testbed.template.ignore_results:
+            yield entry("value", action, "accepted", "return values are not compared")
+        yield from self.programs.entries if self.programs else ()
+        succeeded = self._succeeded | (self._subject.working if self._subject else set())
+        for action in self.programs.calls if self.programs else ():
+            if action not in self.outcomes and action not in succeeded:
+                yield entry("action", action, "unchecked", "was never called", "make more runs")
+            elif action not in succeeded:
+                reason = f"never returned ({self.errors.get(action, 'it blocks')})"
+                remedy = "see --call and --invoke" if self._subject else f"pass --argument, or --exclude {action}"
+                yield entry("action", action, "unchecked", reason, remedy)
+
+    def _why_vacuous(self, more: str) -> str:
         """Return the reason why these runs prove nothing, with advice, or ""."""
-        name, writes = self.subject.name, acknowledgements(self.subject.model)
-        error_suffix = f"; the first error: {self.error}" if self.error else ""
+        name, subject = self.testbed.name, self._subject
+        error = f"; the first error: {next(iter(self.errors.values()))}" if self.errors else ""
+        advice = f"{error}. Pass a factory for a working object, or {'adapt it with --invoke' if subject else 'other values with --argument'}"
         if not self.runs:
             return "no run was made. Set the number of runs: --runs 1000"
-        if not self.succeeded:
-            return f"no operation of {name} succeeded{error_suffix}. Pass a factory for a working object, or adapt it with --invoke"
-        if not self.has_result:
-            reads = " or ".join(action for action in self.subject.actions if action not in writes)
-            return f"{name} never returned a result that could be wrong{error_suffix}. Name a method that reads its state: --call {reads}=METHOD"
-        if not self.succeeded.intersection(writes) and writes.keys() & set(self.subject.actions):
-            changes = " or ".join(action for action in self.subject.actions if action in writes)
-            return f"nothing ever changed {name}: no {changes} succeeded{error_suffix}. Pass a factory for a working object, or adapt it with --invoke"
-        if self.levels and not self.has_commit:
-            return f"no transaction that writes committed{error_suffix}. Pass a factory for a working object"
+        if not self._succeeded:
+            return f"no operation of {name} succeeded{advice}"
+        if subject is not None:
+            writes = [action for action in subject.actions if action in acknowledgements(subject.model)]
+            if not self.has_result:
+                reads = " or ".join(action for action in subject.actions if action not in writes)
+                return f"{name} never returned a result that could be wrong{error}. Name a method that reads its state: --call {reads}=METHOD"
+            if writes and self._succeeded.isdisjoint(writes):
+                return f"nothing ever changed {name}: no {' or '.join(writes)} succeeded{advice}"
+            if self.testbed.template.consistency and not self.has_commit:
+                return f"no transaction that writes committed{error}. Pass a factory for a working object"
         if not more:
             return ""
-        if threads == 1:
+        if self.threads == 1:
             return "only one thread used the object. Use more threads: --threads 3"
+        if self.testbed.caller.is_async:
+            return ""
         if not self.entered:
-            return (
-                f"no thread can be switched inside {name}: it is written in C or accesses no shared "
-                "state. Test your own code that uses it"
-            )
-        if not self.switches:
-            return f"no thread was switched inside {name}. {more}"
-        return ""
+            return WRITTEN_IN_C.format(name)
+        return "" if self.switches else f"no thread was switched inside {name}. {more}"
 
-    def _notes(self) -> list[str]:
-        notes = []
-        in_c_only = sorted((self.succeeded & self.subject.in_c) - self.entered)
-        if in_c_only:
-            notes.append(
-                f"no thread can be switched inside {' and '.join(in_c_only)}: that part of {self.subject.name} is written in C"
-            )
+    def _notes(self) -> Iterator[str]:
+        name, subject = self.testbed.name, self._subject
+        if self.testbed.caller.is_async:
+            if not self.overlaps:
+                yield "no call was ever suspended, so the tasks ran one call at a time"
+        elif subject and (in_c := sorted((self._succeeded & subject.in_c) - self.entered)):
+            yield f"no thread can be switched inside {' and '.join(in_c)}: that part of {name} is written in C"
+        elif not subject and (atomic := sorted(self._succeeded - self.entered)):
+            yield f"no thread can be switched inside {', '.join(atomic)}: each is an attribute, is written in C or accesses no shared state"
+        if not self.has_result:
+            yield f"no call of {name} returned a value, so only exceptions and hangs were checked"
         if self.external_block:
-            notes.append(
-                f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.external_block}"
-            )
-        return notes
+            yield f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.external_block}"

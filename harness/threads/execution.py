@@ -1,185 +1,262 @@
-"""Runs one program: creates a new object, runs its threads, and records the history."""
+"""Runs operations on a new object under the scheduler, and records them."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import asyncio
+import random
+from collections import deque
+from collections.abc import Callable, Coroutine, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
+from typing import Any, Final
 
-from ...histories.errors import UsageError
-from ...histories.event import MISSING, Event, Kind, Missing
-from ...histories.values import Value
-from ...specs.model import Call
+from ...histories.errors import MalformedHistory, UsageError
+from ...histories.values import Value, freeze
 from ..guards.garbage import collector_paused
-from .control.points import Place, format_place
+from .caller import CREATE, SLEEP, Attempt, Caller, Instance
+from .control.choices import Script
+from .control.clock import DAY_S, Clock
+from .control.log import RunLog
+from .control.points import Points, format_place
+from .control.progress import Baseline, Progress
 from .control.scheduler import Scheduler
-from .control.thread import Stuck, Thread
-from .modeled.subject import Subject
-from .plan import Switch, ThreadOperation
+from .control.shared_state import SharedState
+from .control.tasks import TaskWorkers
+from .control.thread import NO_OPERATION
+from .control.workers import Job, ThreadWorkers, Worker, Workers
+from .plan import StressPlan, ThreadOperation
+from .recording import CallRecord, StressRun, format_error, worker_of
+from .results import EqualityClasses, Outcome, Snapshots
+
+MAIN: Final = Worker(0, is_main=True)
 
 
-@dataclass(frozen=True)
-class Raised:
-    """An exception raised by an operation.
-
-    Attributes:
-        operation: The operation.
-        error: The exception.
-        where: The location in the user's code.
-    """
-
-    operation: ThreadOperation
-    error: BaseException
-    where: str
-
-    def __str__(self) -> str:
-        return f"thread {self.operation.thread}: {self.operation.action} raises {format_error(self.error)}{self.where}"
-
-
-@dataclass
-class StressRun:
-    """The recording of one run.
+@dataclass(frozen=True, kw_only=True)
+class Runner:
+    """What all runs of one test share. The locks must be patched (`control.patching`).
 
     Attributes:
-        events: The history.
-        switches, places: The thread switches and their locations.
-        stuck: The position of each thread, if none could continue.
-        raised: The exceptions that the operations do not raise in a single thread.
-        first_expected_error: The first expected exception, or "".
-        entered: The actions that reached a switch point.
-        external_block: Where a thread blocked outside the scheduler's control.
+        is_clock_frozen: See `Clock`.
+        version: The version of the scheduling rules.
+        check_side_effects: Raises if a run has attempted a side effect that is not allowed.
     """
 
-    events: list[Event] = field(default_factory=list)
-    switches: list[Switch] = field(default_factory=list)
-    places: list[Place | None] = field(default_factory=list)
-    stuck: list[Stuck] = field(default_factory=list)
-    raised: list[Raised] = field(default_factory=list)
-    first_expected_error: str = ""
-    entered: set[str] = field(default_factory=set)
-    external_block: str = ""
+    points: Points
+    shared_state: SharedState
+    is_clock_frozen: bool
+    version: int
+    check_side_effects: Callable[[], None]
+    baseline: Baseline = field(default_factory=Baseline)
+    classes: EqualityClasses = field(default_factory=EqualityClasses)
+
+    @contextmanager
+    def open(self, caller: Caller, *, spin_steps: int = 0, random_seed: int = 0) -> Iterator[Session]:
+        """Yield a new session, and stop its threads afterwards. `random_seed` is for the `random` module."""
+        self.shared_state.restore()
+        random.seed(random_seed)
+        progress = Progress(self.baseline, spin_steps or self.baseline.spin_steps)
+        scheduler = Scheduler(
+            self.points, Clock(is_frozen=self.is_clock_frozen), progress, RunLog(), version=self.version
+        )
+        with collector_paused():
+            try:
+                yield (session := Session(caller, scheduler, Snapshots(self.classes)))
+                session.release()
+            finally:
+                scheduler.close()
+                self.check_side_effects()
+
+    def execute(
+        self,
+        caller: Caller,
+        plan: StressPlan,
+        script: Script | None = None,
+        *,
+        is_fatal: Callable[[CallRecord], bool] = lambda _: False,
+        gil_points_only: bool = False,
+        traces: bool = False,
+        random_seed: int = 0,
+    ) -> StressRun:
+        """Run the plan's operations on a new object. A worker stops after a call for which `is_fatal` is true.
+
+        Raises:
+            UsageError: The object cannot be created or called.
+        """
+        argument = creation_argument(plan.operations)
+        indexed = [(at, each) for at, each in enumerate(plan.operations) if each.action != CREATE]
+        with self.open(caller, spin_steps=plan.spin_steps, random_seed=random_seed) as session:
+            scheduler, session.is_fatal = session.scheduler, is_fatal
+            scheduler.gil_points_only, scheduler.script = gil_points_only, script if self.version == 1 else None
+            session.create(argument)
+            scheduler.log.steps = [] if traces else None
+            is_finished = all(session.settle() and session.perform([each]) for each in indexed if each[1].first)
+            scheduler.script = script
+            is_finished = is_finished and session.perform([each for each in indexed if each[1].is_concurrent])
+            if is_finished and not plan.model:
+                session.settle()
+            is_finished = is_finished and session.perform([each for each in indexed if each[1].last])
+            scheduler.script = None
+            stuck = [] if is_finished else session.workers.describe_stuck()
+            session.finish_background_work()
+        noun = "task" if caller.is_async else "thread"
+        return StressRun(argument, session.calls, scheduler.log, stuck, noun, scheduler.clock.is_used)
+
+    def track_shared_state(self, caller: Caller, program: Sequence[ThreadOperation]) -> object:
+        """Return a new object, and track the state of its class. A singleton is tracked itself."""
+        creation = [each for each in program if each.action == CREATE]
+        instance, other = (self.probe(caller, creation)[0].result for _ in range(2))
+        self.shared_state.restore()
+        self.shared_state.track_reachable(type(instance), instance if other is instance else None)
+        return instance
+
+    def probe(self, caller: Caller, operations: Sequence[ThreadOperation]) -> list[Attempt]:
+        """Implement `caller.Probe`."""
+        with self.open(caller) as session:
+            session.is_probe = True
+            attempts = [session.try_create(creation_argument(operations))]
+            for at, operation in enumerate(operations if attempts[0].error is None else ()):
+                if operation.action != CREATE:
+                    record = session.submit(MAIN, [(at, operation)])[0]
+                    if not session.run([MAIN]):
+                        break
+                    attempts.append(Attempt(record.result, record.error))
+        return attempts
 
 
-def execute(subject: Subject, program: Sequence[ThreadOperation], scheduler: Scheduler) -> StressRun:
-    """Run a program on a new object. The locks must be patched (`locks.patch_modules`).
+class Session:
+    """One object, and the workers that call it."""
 
-    Raises:
-        UsageError: An operation returned a value that a history cannot hold.
-    """
-    run = _Run(subject, scheduler)
-    with collector_paused():
-        try:
-            run.run_threads([run.make])
-            for is_last in (False, True):
-                indexed_operations = [
-                    (at, operation) for at, operation in enumerate(program) if operation.last is is_last
-                ]
-                if indexed_operations and not scheduler.stuck:
-                    count = 1 + max(operation.thread for _, operation in indexed_operations)
-                    run.run_threads(
-                        [
-                            run.body([entry for entry in indexed_operations if entry[1].thread == each])
-                            for each in range(count)
-                        ]
-                    )
-        finally:
-            scheduler.close()
-    result = run.result
-    result.switches, result.places = scheduler.switches, scheduler.places
-    result.stuck, result.external_block = scheduler.stuck, scheduler.external_block
-    return result
-
-
-class _Run:
-    def __init__(self, subject: Subject, scheduler: Scheduler) -> None:
-        self.subject, self.scheduler, self.result = subject, scheduler, StressRun()
-        self._instance: object = None
+    def __init__(self, caller: Caller, scheduler: Scheduler, snapshots: Snapshots) -> None:
+        self._caller, self.scheduler, self._snapshots = caller, scheduler, snapshots
+        self.workers: Workers = TaskWorkers(scheduler) if caller.is_async else ThreadWorkers(scheduler)
+        self.calls: list[CallRecord] = []
+        self.is_fatal: Callable[[CallRecord], bool] = lambda _: False
+        self.is_probe = self._is_alone = False
+        self._instance: Instance | None = None
         self._problem: BaseException | None = None
 
-    def run_threads(self, bodies: Sequence[Callable[[Thread], None]]) -> None:
-        self.scheduler.run(bodies)
+    def try_create(self, argument: Value) -> Attempt:
+        """Create the object under the scheduler, because it may start its own threads."""
+        attempt = self._call_in_main(lambda: self._caller.create(argument))
+        if attempt is None:
+            where = "; ".join(each.description for each in self.workers.describe_stuck())
+            raise UsageError(f"cannot create the object: {where}")
+        if not isinstance(attempt.result, Instance):
+            return attempt
+        self._instance, points = attempt.result, self.scheduler.points
+        points.include(type(attempt.result.target))
+        if not self.scheduler.is_version_1:
+            points.include_attributes(attempt.result.target)
+        return Attempt(attempt.result.target)
+
+    def create(self, argument: Value) -> None:
+        if (error := self.try_create(argument).error) is not None:
+            raise UsageError(f"cannot create the object: {format_error(error)}") from error
+
+    def release(self) -> None:
+        close = self._instance and self._instance.close
+        if close and not any(call.is_blocked for call in self.calls):
+            self._call_in_main(close)
+
+    def submit(self, worker: Worker, indexed: Sequence[tuple[int, ThreadOperation]]) -> list[CallRecord]:
+        """Give operations, each with its index, to a worker. Return their records, which fill in as they run."""
+        records = [CallRecord(at, operation) for at, operation in indexed]
+        self.workers.submit(worker, [self._job(record) for record in records])
+        return records
+
+    def run(self, workers: Sequence[Worker], *, passes_time: bool = True) -> bool:
+        self._is_alone = len(workers) == 1
+        is_finished = self.workers.run(workers, passes_time=passes_time)
         if self._problem is not None:
             raise self._problem
+        return is_finished
 
-    def make(self, _thread: Thread) -> None:
-        """Create the object under the scheduler, because it may start its own threads."""
-        try:
-            self._instance = self.subject.make()
-        except BaseException as problem:  # noqa: BLE001  # re-raised in the main thread
-            self._reraise_if_closed(problem)
-            self._problem = problem
+    def perform(self, indexed: Sequence[tuple[int, ThreadOperation]]) -> bool:
+        """Run the operations, each in its worker. Return whether all workers finished."""
+        workers = sorted({worker_of(operation) for _, operation in indexed})
+        if workers and self.scheduler.is_version_1:  # there, a switch may name a thread that has no operations
+            workers = [Worker(number, workers[-1].is_main) for number in range(workers[-1].number + 1)]
+        for worker in workers:
+            self.submit(worker, [each for each in indexed if worker_of(each[1]) == worker])
+        return not workers or self.run(workers)
 
-    def body(self, indexed_operations: Sequence[tuple[int, ThreadOperation]]) -> Callable[[Thread], None]:
-        """Return the function that performs one thread's operations."""
+    def settle(self) -> bool:
+        """Run the object's threads and callbacks until they wait."""
+        return not self.workers.has_background_work() or self.run([], passes_time=False)
 
-        def body(thread: Thread) -> None:
-            for at, operation in indexed_operations:
-                thread.begin(at)
-                if not self._perform(thread, operation):
-                    return
+    def finish_background_work(self) -> None:
+        """Let pending callbacks and timers run once, because they may raise."""
+        if isinstance(self.workers, TaskWorkers):
+            self.settle()
+            self.scheduler.clock.advance(DAY_S)
+            self.settle()
+            self.workers.report_failed_tasks()
 
-        return body
+    def _call_in_main(self, function: Callable[[], Any]) -> Attempt | None:
+        attempts: list[Attempt] = []
 
-    def _perform(self, thread: Thread, operation: ThreadOperation) -> bool:
-        """Perform and record one operation. Return False if the thread must stop."""
-        call = Call(operation.action, operation.key, operation.argument)
-        self._record(operation, Kind.INVOKE, value=MISSING if operation.argument is None else operation.argument)
-        try:
-            try:
-                with thread.watched():
-                    result = self.subject.perform(self._instance, call)
-            finally:
-                if thread.step > 1:  # the first switch point precedes the operation
-                    self.result.entered.add(operation.action)
-            value = self.subject.to_value(operation.action, result)
-        except UsageError as problem:
-            self._problem = problem
-            return False
-        except BaseException as error:  # noqa: BLE001  # raised by the object, so it is part of the history
-            self._reraise_if_closed(error)
-            return self._record_exception(operation, error)
-        self._record(operation, Kind.OK, value=value)
-        return True
-
-    def _reraise_if_closed(self, error: BaseException) -> None:
-        """Re-raise `error` if the run is over: it then comes from stopping the thread, not from the object."""
-        if self.scheduler.is_closed:
-            raise error
-
-    def _record_exception(self, operation: ThreadOperation, error: BaseException) -> bool:
-        place = self.scheduler.points.raised(error)
-        raised = Raised(operation, error, f" {format_place(place)}" if place else "")
-        is_definite = isinstance(error, self.subject.definite)
-        if is_definite or type(error) in self.subject.expected_errors.get(operation.action, ()):
-            is_empty_result = not is_definite and self.subject.finds_nothing(operation.action)
-            name = type(error).__name__
-            self._record(
-                operation,
-                Kind.OK if is_empty_result else Kind.FAIL,
-                value=None if is_empty_result else MISSING,
-                error=name,
-            )
-            self.result.first_expected_error = self.result.first_expected_error or str(raised)
+        def finish(result: Any, error: BaseException | None) -> bool:
+            attempts.append(Attempt(result, error))
             return True
-        self._record(operation, Kind.INFO, error=format_error(error))
-        self.result.raised.append(raised)
-        return False
 
-    def _record(
-        self, operation: ThreadOperation, kind: Kind, *, value: Value | Missing = MISSING, error: str | None = None
-    ) -> None:
-        self.result.events.append(
-            Event(
-                index=len(self.result.events),
-                process=operation.thread,
-                kind=kind,
-                action=operation.action,
-                key=operation.key,
-                value=value,
-                error=error,
-            )
-        )
+        self.workers.submit(MAIN, [Job(NO_OPERATION, function, finish)])
+        return attempts[0] if self.run([MAIN]) else None
+
+    def _job(self, record: CallRecord) -> Job:
+        assert self._instance is not None
+        instance, operation, log, clock = self._instance, record.operation, self.scheduler.log, self.scheduler.clock
+        actor, points_before = record.worker.name("task" if self._caller.is_async else "thread"), 0
+
+        def call() -> Any:
+            nonlocal points_before
+            record.invoked, record.start_us, points_before = log.tick(), clock.now_us, log.points
+            self.calls.append(record)
+            log.trace(actor, "invokes", operation=record.index)
+            return clock.advance(operation.argument) if operation.action == SLEEP else instance.perform(operation)
+
+        def finish(result: Any, error: BaseException | None) -> bool:
+            try:
+                self._record_outcome(record, result, error, instance.target)
+            except UsageError as problem:
+                self._problem = problem
+            record.completed, record.end_us, record.is_entered = log.tick(), clock.now_us, log.points > points_before
+            log.trace(actor, "completes", operation=record.index)
+            self.scheduler.progress.complete(is_alone=self._is_alone)
+            clock.reads = 0
+            return self._problem is None and not self.is_fatal(record)
+
+        return Job(record.index, call, finish, lambda: setattr(record, "is_cancelled", True))
+
+    def _record_outcome(self, record: CallRecord, result: Any, error: BaseException | None, target: object) -> None:
+        if isinstance(error, UsageError):
+            raise error
+        if record.is_cancelled and (error is None or isinstance(error, asyncio.CancelledError)):
+            return
+        record.result, record.error, action = result, error, record.operation.action
+        if error is not None:
+            place = self.scheduler.points.raised(error)
+            record.outcome = Outcome(type(error).__name__, is_raised=True)
+            record.where = f" {format_place(place)}" if place else ""
+        elif isinstance(result, Coroutine) and not (self._caller.is_async or self.is_probe):
+            result.close()
+            raise UsageError(f"{action} returned a coroutine, but runs in a thread; wrap it in an `async def`")
+        else:
+            try:
+                record.outcome = self._snapshots.take(result, target)
+                record.value = _to_value(result, record.outcome)
+            except Exception as problem:
+                raise UsageError(f"cannot read the result of {action}: {format_error(problem)}") from problem
 
 
-def format_error(error: BaseException) -> str:
-    """Format an exception, as in `IndexError: pop from an empty deque`."""
-    return f"{type(error).__name__}: {error}".removesuffix(": ")
+def creation_argument(operations: Sequence[ThreadOperation]) -> Any:
+    return next((each.argument for each in operations if each.action == CREATE), None)
+
+
+def _to_value(result: Any, outcome: Outcome) -> Value:
+    """Return a result as JSON if it has such a form, and otherwise as text."""
+    if isinstance(result, set | frozenset | deque):
+        result = list(result) if isinstance(result, deque) else sorted(result, key=repr)
+    try:
+        return str(outcome) if outcome.objects or outcome.text == "self" else freeze(result)
+    except MalformedHistory:
+        return str(outcome)

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Annotated, Any, Literal
 
 import msgspec
 
@@ -28,22 +27,30 @@ class ThreadOperation(msgspec.Struct, frozen=True, omit_defaults=True):
     last: bool = False
     first: bool = False
 
+    @property
+    def is_concurrent(self) -> bool:
+        return not (self.first or self.last)
+
 
 class Switch(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A switch from one thread to another.
+    """A departure from the default schedule: a switch to another thread, or an event that reaches the event loop.
 
     Attributes:
         operation: The index of the interrupted operation in the plan, or -1, -2, ... for a thread that the object
-            started.
-        step: The thread passes this many switch points (`points`) and stops at the next.
+            started. With tasks, it is the operation that started last.
+        step: The thread passes this many switch points (`points`) and stops at the next. Step 0 of operation 0 chooses
+            the thread that runs first.
         to: The thread that runs next. The object's own threads are negative.
         before: A description of the location, for display.
+        event: With tasks, what happens instead of a switch: task `to` may `start` its next operation, has to `delay`
+            it or gets a `cancel`, or the loop `wait`s for the next timer or executor.
     """
 
     operation: int
     step: int
     to: int
     before: str = ""
+    event: Literal["", "start", "delay", "cancel", "wait"] = ""
 
 
 class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -52,13 +59,18 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     Attributes:
         upheld: The format version.
         factory: The location of the factory, `module:name` or `file.py:name`, or "" if it cannot be imported.
-        model: The name or location of the model.
+        model: The name or location of the model, or "" if the object is compared with its own sequential runs.
         calls: The method for each action, if the user named it.
         invoke: The location of the user's function that performs operations, if any.
         operations, switches: The operations and the schedule.
         anomaly: The kind of anomaly that the run shows.
         consistency: The isolation levels that must hold, or None for linearizability.
         definite: The locations of the exception classes that mean an operation had no effect.
+        scheduler: The version of the scheduling rules; see `control.scheduler`.
+        spin_steps: The number of steps in one operation after which a thread counts as spinning, and yields.
+        tasks: Whether the operations run as asyncio tasks.
+        ignore_results: The methods whose return values are not compared.
+        allow: The kinds of side effect that the user allowed.
     """
 
     upheld: int = 1
@@ -71,21 +83,11 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     anomaly: str = ""
     consistency: str | None = None
     definite: tuple[str, ...] = ()
-
-
-Script: TypeAlias = Callable[[int, int, Collection[int]], int | None]
-"""Given the running thread's operation and step, and all threads, returns the thread to switch to, or None."""
-
-
-def thread_name(number: int) -> str:
-    """Return a thread's display name. Negative numbers are threads that the object started."""
-    return f"thread {number}" if number >= 0 else f"the object's own thread {-number}"
-
-
-def script_of(switches: tuple[Switch, ...]) -> Script:
-    """Return a script that makes exactly these switches."""
-    targets = {(switch.operation, switch.step): switch.to for switch in switches}
-    return lambda operation, step, _threads: targets.get((operation, step))
+    scheduler: Literal[1, 2] = 1
+    spin_steps: Annotated[int, msgspec.Meta(ge=1)] = 1_000
+    tasks: bool = False
+    ignore_results: tuple[str, ...] = ()
+    allow: tuple[str, ...] = ()
 
 
 def write_stress_plan(plan: StressPlan) -> bytes:

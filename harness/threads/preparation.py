@@ -1,142 +1,139 @@
-"""Setup before the first run: finds and inspects the object, and puts its locks and threads under control."""
+"""Setup before the first run: puts locks, threads and time under control, and inspects the object."""
 
 from __future__ import annotations
 
+import random
 import sys
-import sysconfig
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from concurrent.futures import thread as pools
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
-from pathlib import Path
-from typing import Any, Final
+from typing import Any, NamedTuple
 
-from ...checkers.assessment import Question
-from ...checkers.isolation.levels import STRICT
-from ...histories.errors import UsageError
+from ...histories.coverage import ACCEPT_ALL
+from ...histories.errors import no_such
 from ...specs.model import Model, model_name
-from ...specs.objects import MultiRegister
 from ..modules import load_exception_class, load_object, resolve_model
-from ..transactions import is_about_isolation
-from .control.locks import make_substitute, patch_modules
+from ..randomness import SeededRng, stream
+from .caller import Caller, Program, ProgramSource
+from .control.patching import make_substitute, patch_modules
 from .control.points import Points, is_user_module
-from .control.scheduler import Scheduler
 from .control.shared_state import SharedState
-from .control.thread import Thread
 from .control.tracing import monitor_threads
-from .execution import format_error
-from .modeled.subject import Invoke, make_subject
+from .execution import Runner
+from .methods import MethodCaller, discover
+from .model_setup import inspect_subject, run_alone
+from .modeled.model_check import ModelCheck
+from .modeled.programs import ModelPrograms
+from .modeled.subject import Invoke
 from .plan import StressPlan
-from .testbed import Testbed
+from .self_check import SelfCheck
+from .testbed import CheckedRun, Testbed
 
-LIBRARIES: Final = tuple(sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib"))
+
+class Prepared(NamedTuple):
+    """A testbed, its programs and, with a model, the run in a single thread that failed or came last."""
+
+    testbed: Testbed
+    programs: ProgramSource
+    alone: CheckedRun | None = None
+
+
+def load(source: Any) -> Any:
+    """Return the object that a location names. Anything else is returned as it is."""
+    return load_object(source) if isinstance(source, str) else source
 
 
 @contextmanager
-def prepare_testbed(
-    factory: Any,
-    model: Model[Any] | str,
-    calls: Mapping[str, str],
-    invoke: Invoke | str | None,
-    *,
-    consistency: str | None = None,
-    definite: Sequence[type[BaseException] | str] = (),
-) -> Iterator[Testbed]:
-    """Yield a testbed for the object. The arguments are those of `campaign.stress`.
-
-    Raises:
-        UsageError: The object cannot be found or created, or has no methods for the model.
-    """
-    target = load_object(factory) if isinstance(factory, str) else factory
-    invoke_function = load_object(invoke) if isinstance(invoke, str) else invoke
-    make = target if callable(target) else lambda: target
-    resolved_model = resolve_model(model)
-    definite_classes = tuple(map(load_exception_class, definite))
-    template = StressPlan(
-        factory=source_of(factory),
-        model=source_of(model) if isinstance(model, str) else model_name(resolved_model),
-        calls=dict(calls),
-        invoke="" if invoke is None else source_of(invoke),
-        consistency=_levels(resolved_model, consistency),
-        definite=tuple(filter(None, map(source_of, definite))),
-    )
+def take_control(template: StressPlan, *roots: object) -> Iterator[Runner]:
+    """Yield a runner for plans like `template`. The state that is reachable from `roots` is restored before each run."""
     points, substitute = Points(), make_substitute()
     user_modules = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
     shared_state = SharedState(substitute)
-    with monitor_threads(points), patch_modules(substitute, [*user_modules, pools]), shared_state.restore_on_exit():
-        shared_state.track_reachable(target, invoke_function)
-        instance, other = _create_instance(make, points), _create_instance(make, points)
-        shared_state.restore()
-        shared_state.track_reachable(type(instance), instance if other is instance else None)
-        points.include(instance)
-        yield Testbed(
-            subject=replace(
-                make_subject(make, instance, resolved_model, calls, invoke_function), definite=definite_classes
-            ),
+    with ExitStack() as stack:
+        stack.callback(random.setstate, random.getstate())
+        stack.enter_context(monitor_threads(points))
+        stack.enter_context(patch_modules(substitute, [*user_modules, pools]))
+        stack.enter_context(shared_state.restore_on_exit())
+        shared_state.track_reachable(*roots)
+        yield Runner(
             points=points,
-            template=template,
             shared_state=shared_state,
+            is_clock_frozen=not template.model,
+            version=template.scheduler,
+            check_side_effects=lambda: None,
         )
 
 
-def _levels(model: Model[Any], consistency: str | None) -> str | None:
-    """Return the ids of the isolation levels to check, or None for linearizability."""
-    question = Question(model=model, consistency=consistency)
-    if consistency is None:
-        return STRICT if is_about_isolation(question) else None
-    if not (isinstance(model, MultiRegister) and is_about_isolation(question)):
-        raise UsageError(
-            f"cannot check {consistency} of {model_name(model)}: stress takes only isolation levels, with the model "
-            "list-append or rw-register. Omit the level to check linearizability"
+@contextmanager
+def prepare_with_model(
+    template: StressPlan,
+    factory: Any,
+    model: Model[Any] | str,
+    invoke: Invoke | str | None,
+    definite: Sequence[type[BaseException] | str],
+) -> Iterator[Prepared]:
+    """Prepare a test against a model. The arguments are those of `campaign.stress`."""
+    target, invoke_function, model = load(factory), load(invoke), resolve_model(model)
+    definite_classes = tuple(map(load_exception_class, definite))
+    with take_control(template, target, invoke_function) as runner:
+        subject = inspect_subject(runner, target, model, template.calls, invoke_function)
+        subject = replace(subject, definite=definite_classes)
+        oracle = ModelCheck(runner, subject, template)
+        testbed = Testbed(
+            runner=runner, caller=subject, oracle=oracle, template=template, name=subject.name, model=model_name(model)
         )
-    return ",".join(question.ids)
+        yield Prepared(testbed, ModelPrograms(subject), run_alone(testbed, subject))
 
 
-def _create_instance(make: Callable[[], Any], points: Points) -> Any:
-    """Create an instance for inspection. Any threads that it starts are stopped immediately, as after a run."""
-    instances: list[Any] = []
-    problems: list[BaseException] = []
-
-    def body(_thread: Thread) -> None:
-        try:
-            instances.append(make())
-        except BaseException as problem:  # re-raised below, in the main thread
-            if scheduler.is_closed:  # the thread is being stopped
-                raise
-            problems.append(problem)
-
-    scheduler = Scheduler(lambda *_: None, points)
-    try:
-        scheduler.run([body])
-    finally:
-        scheduler.close()
-    if problems:
-        raise UsageError(f"cannot create the object: {format_error(problems[0])}") from problems[0]
-    if not instances:
-        raise UsageError(f"cannot create the object: {'; '.join(each.description for each in scheduler.stuck)}")
-    return instances[0]
-
-
-def source_of(target: Any) -> str:
-    """Return a location from which another process, in any folder, can import a class, function or named source.
-
-    Return "" if there is none, as for a definition that is local to a function.
-    """
-    if isinstance(target, str):
-        origin, _, name = target.rpartition(":")
-        if not origin or origin.endswith(".py"):
-            return f"{Path(origin).resolve()}:{name}" if origin else name
-        module = sys.modules.get(origin)
-    else:
-        name, module = (
-            getattr(target, "__qualname__", "<none>"),
-            sys.modules.get(getattr(target, "__module__", None) or ""),
+@contextmanager
+def prepare_without_model(
+    template: StressPlan,
+    factory: Any,
+    *,
+    methods: Sequence[str] | None,
+    exclude: Collection[str],
+    arguments: Mapping[str, Any] | None,
+    seed: int,
+    announce: Callable[[Sequence[str]], None],
+) -> Iterator[Prepared]:
+    """Prepare a test of an object against itself. The arguments are those of `campaign.stress`."""
+    target = load(factory)
+    with take_control(template, target) as runner:
+        caller, programs = discover(
+            target, runner.probe, methods=methods, exclude=exclude, arguments=arguments, seed=seed, announce=announce
         )
-    if module is None or "<" in name:
-        return ""
-    file = getattr(module, "__file__", None)
-    if file is None and module.__name__ == "__main__":  # defined interactively
-        return ""
-    if file is None or "." in module.__name__ or file.startswith(LIBRARIES):
-        return f"{module.__name__}:{name}"
-    return f"{Path(file).resolve()}:{name}"
+        for name in template.ignore_results:
+            if name != ACCEPT_ALL and name not in programs.calls:
+                raise no_such("method", name, programs.calls)
+        program = programs.draw(SeededRng(stream(seed, "inspection")), threads=1, operations=1)
+        yield Prepared(self_checked_testbed(runner, caller, template, program), programs)
+
+
+@contextmanager
+def prepare_replay(plan: StressPlan, factory: Any) -> Iterator[Testbed]:
+    """Prepare the replay of a plan on the objects that `factory` creates."""
+    if plan.model:
+        with prepare_with_model(plan, factory, plan.model, plan.invoke or None, plan.definite) as prepared:
+            yield prepared.testbed
+        return
+    target = load(factory)
+    with take_control(plan, target) as runner:
+        caller = MethodCaller(target, is_async=plan.tasks)
+        testbed = self_checked_testbed(runner, caller, plan, plan.operations)
+        runner.probe(caller, plan.operations)  # fills the caches of libraries, as earlier runs did for the saved one
+        yield testbed
+
+
+def self_checked_testbed(
+    runner: Runner,
+    caller: Caller,
+    template: StressPlan,
+    program: Program,
+    failures: tuple[type[BaseException], ...] = (),
+) -> Testbed:
+    """Return a testbed without a model. `program` shows how to create an object, and `failures` is for `SelfCheck`."""
+    instance = runner.track_shared_state(caller, program)
+    name = getattr(instance, "__dict__", {}).get("__name__") or type(instance).__name__
+    oracle = SelfCheck(runner, caller, template.ignore_results, failures)
+    return Testbed(runner=runner, caller=caller, oracle=oracle, template=template, name=name)

@@ -195,8 +195,8 @@ def test_stress_is_undecided_if_one_run_is(monkeypatch: pytest.MonkeyPatch) -> N
     module = import_module("upheld.harness.threads.coverage")
     add = module.Coverage.add
 
-    def add_second_as_undecided(coverage: Any, checked: Any) -> None:
-        add(coverage, checked._replace(verdict=Undecided("who knows")) if coverage.runs == 1 else checked)
+    def add_second_as_undecided(coverage: Any, checked: Any, strategy: str) -> None:
+        add(coverage, checked._replace(verdict=Undecided("who knows")) if coverage.runs == 1 else checked, strategy)
 
     monkeypatch.setattr(module.Coverage, "add", add_second_as_undecided)
     verdict = stress("queue:Queue", "queue", runs=4).verdict

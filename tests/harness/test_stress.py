@@ -26,7 +26,7 @@ BROKEN = [
     (objects.Counter, "counter", "not-linearizable", 3),
     (objects.HastyQueue, "queue", "not-linearizable", 3),
     (objects.HopefulQueue, "queue", "exception", 3),
-    (objects.Entangled, "counter", "hang", 2),
+    (objects.Entangled, "counter", "hang", 3),
     (objects.SleepyMailbox, "queue", "hang", 4),
     (objects.SleepySlot, "queue", "hang", 6),
     (objects.Clerks, "counter", "not-linearizable", 4),

@@ -13,7 +13,7 @@ import sysconfig
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from types import CodeType, FrameType, FunctionType
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple, TypeAlias
 
 Place: TypeAlias = tuple[CodeType, int]
 """A code object and the offset of an instruction in it."""
@@ -54,6 +54,12 @@ STANDARD: Final = tuple(os.path.join(sysconfig.get_path(name), "") for name in (
 INSTALLED: Final = ("site-packages", "dist-packages")
 """Folders that may be inside the standard library's folder, but hold third-party code."""
 
+TRUSTED_MODULES: Final = frozenset(
+    {"asyncio", "builtins", "concurrent", "enum", "logging", "pathlib", "queue", "threading"}
+)
+"""The modules whose objects are thread-safe or immutable, so that switching inside them would waste runs."""
+
+PACKAGE: Final = __name__.partition(".")[0]
 OURS: Final = Path(__file__).parents[3]
 
 
@@ -64,10 +70,14 @@ class Point(NamedTuple):
         does: A description of the thread's next action.
         is_possible_with_gil: Whether this interpreter can switch threads here by itself. Other points require a
             free-threaded build.
+        access: Whether the instruction reads or writes data, or probably takes a lock.
+        name: The attribute or variable that it accesses, or "".
     """
 
     does: str
     is_possible_with_gil: bool
+    access: Literal["", "read", "write", "lock"]
+    name: str
 
 
 class Points:
@@ -79,12 +89,24 @@ class Points:
 
     def __init__(self) -> None:
         self._cache: dict[int, tuple[CodeType, dict[int, Point] | None]] = {}
+        self._included: set[type] = set()
 
-    def include(self, instance: object) -> None:
-        """Include the object's class and its base classes, even if they belong to the standard library."""
-        for each in type(instance).__mro__:
+    def include(self, kind: type) -> None:
+        """Include a class and its base classes, even if they belong to the standard library."""
+        if kind in self._included or str(kind.__module__).startswith(f"{PACKAGE}.harness"):
+            return
+        self._included.add(kind)
+        for each in kind.__mro__:
             for code in codes(vars(each).values()):
                 self._cache[id(code)] = code, _find_points(code)
+        if sys.version_info >= (3, 12):
+            sys.monitoring.restart_events()  # its code may have been seen and excluded
+
+    def include_attributes(self, instance: object) -> None:
+        """Include the classes of the object's attributes, so that wrapping an object in a test hides none of its code."""
+        for value in list(getattr(instance, "__dict__", {}).values()):
+            if str(type(value).__module__).partition(".")[0] not in TRUSTED_MODULES:
+                self.include(type(value))
 
     def of(self, code: CodeType) -> dict[int, Point] | None:
         """Return the switch points by instruction offset, or None if the code is excluded."""
@@ -135,12 +157,19 @@ def is_user_module(name: str) -> bool:
     return is_user_file(file) if file else name.partition(".")[0] not in sys.stdlib_module_names
 
 
+def is_generated_for_us(frame: FrameType) -> bool:
+    """Return whether upheld is running a generated method of a named tuple or dataclass, which has no file to tell by."""
+    code, caller = frame.f_code, frame.f_back
+    is_generated = code.co_varnames[:1] == ("_cls",) or code.co_qualname.startswith("__create_fn__")
+    return is_generated and caller is not None and str(caller.f_globals.get("__name__")).startswith(f"{PACKAGE}.")
+
+
 def _is_ours(file: Path) -> bool:
     """Return whether a file is a module of upheld. Other files in its folder, such as tests, are not."""
     if not file.is_relative_to(OURS):
         return False
     parts = file.relative_to(OURS).with_suffix("").parts
-    name = ".".join((__name__.partition(".")[0], *parts)).removesuffix(".__init__")
+    name = ".".join((PACKAGE, *parts)).removesuffix(".__init__")
     return name in sys.modules
 
 
@@ -179,11 +208,21 @@ def _find_points(code: CodeType) -> dict[int, Point]:
         is_possible_with_gil = is_possible_with_gil or instruction.offset in gil_release_targets or not HAS_GIL
         description = _describe_access(instruction)
         if description:
-            points[instruction.offset], is_possible_with_gil = Point(description, is_possible_with_gil), False
+            name = instruction.argval if isinstance(instruction.argval, str) else ""
+            points[instruction.offset] = Point(description, is_possible_with_gil, _access(instruction), name)
+            is_possible_with_gil = False
         if is_possible_with_gil and instruction.opcode in dis.hasjrel:
             gil_release_targets.add(instruction.argval)
         is_possible_with_gil = is_possible_with_gil or instruction.opname.startswith(GIL_RELEASE_OPCODES)
     return points
+
+
+def _access(instruction: dis.Instruction) -> Literal["", "read", "write", "lock"]:
+    if instruction.opname == "BEFORE_WITH" or instruction.argval == "acquire":
+        return "lock"
+    if instruction.opname.startswith(("STORE", "DELETE")):
+        return "write"
+    return "" if instruction.opname.startswith(("CALL", "JUMP")) else "read"
 
 
 def _describe_access(instruction: dis.Instruction) -> str:

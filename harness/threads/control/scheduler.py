@@ -1,9 +1,12 @@
-"""A cooperative scheduler that runs one thread at a time, and picks the next thread at each switch point.
+"""A cooperative scheduler that runs one thread at a time, and asks a script at each point where it has a choice.
 
-A thread runs until the script switches it, or until it waits or finishes; then the next thread runs, in round-robin
-order. A run is therefore a function of its script, as long as threads only wait for locks, conditions, queues or time.
-A thread that blocks on anything else (a socket, a lock created in C) is detected by its lack of progress. The others
-then continue without it, and the run is no longer controlled.
+By default, a thread runs until it waits, spins or finishes, and then the next thread runs, in round-robin order. Time
+passes when all threads wait. A run is therefore a function of its script, as long as threads only wait for locks,
+conditions, queues or time. A thread that blocks on anything else (a socket, a lock created in C) is detected by its lack
+of progress. The others then continue without it, and the run is no longer controlled.
+
+Saved plans may use version 1 of the rules. There, the script is asked only at switch points, a sleep advances the clock
+at once, and a timeout counts from the moment at which all threads wait.
 """
 
 from __future__ import annotations
@@ -12,10 +15,15 @@ import sys
 from collections.abc import Callable, Sequence
 from typing import Final
 
-from ..plan import Script, Switch
-from .locks import REAL_LOCK
-from .points import Place, Points, format_place
-from .thread import Stuck, Thread, describe_stuck
+from ..plan import Switch
+from .choices import Choice, Move, Script
+from .clock import Clock, duration_us
+from .locks import REAL_LOCK, VisibleLock
+from .log import RunLog
+from .points import Place, Point, Points, format_place
+from .progress import POLL_STEPS, TIMEOUT_STEPS, Progress
+from .stuck import Stuck, describe_stuck
+from .thread import Thread
 
 POLL_S: Final = 0.02
 BLOCKED_POLLS: Final = 3
@@ -24,84 +32,81 @@ BLOCKED_POLLS: Final = 3
 HANG_POLLS: Final = 100
 """The number of polls without progress in any thread after which the object counts as hanging."""
 
-YIELD_STEPS: Final = 1_000
-"""A thread yields after this many switch points in one operation, because it may be spinning on another thread."""
-
-STEPS_MAX: Final = 20_000
-"""The number of switch points in one operation after which a thread counts as looping forever, if no other can run."""
-
-MOVES_MAX: Final = 2_000_000
-"""The maximum total number of switch points in a run."""
+BACKGROUND_SLEEP_MAX_US: Final = 101_000
+"""With a frozen clock, the longest sleep of the object's own threads that may end while other threads can run."""
 
 
 class Scheduler:
-    """Schedules the threads of one run: successive groups of client threads, and the threads that the object starts.
-
-    Args:
-        script: Decides the switches.
-        points: The switch points at which the script is consulted.
-        gil_points_only: Whether to switch only at points where this interpreter can do so by itself.
+    """Schedules the threads of one run: the client threads, and the threads that the object starts.
 
     Attributes:
-        switches: The switches made, which can be replayed as a script.
-        places: The location of each switch, or None if it was between operations.
-        stuck: The position of each thread if none could continue. Otherwise empty.
-        external_block: Where a thread blocked outside the scheduler's control, or "".
+        script: Makes the choices, or None for the default schedule.
+        gil_points_only: Whether to switch only at points where this interpreter can do so by itself.
+        has_timed_out: Whether a client's wait timed out during the last call of `run`.
         is_closed: Whether the run is over, so that remaining threads must exit.
     """
 
-    def __init__(self, script: Script, points: Points, *, gil_points_only: bool = False) -> None:
-        self.script, self.points, self.gil_points_only = script, points, gil_points_only
-        self.switches: list[Switch] = []
-        self.places: list[Place | None] = []
-        self.stuck: list[Stuck] = []
-        self.external_block = ""
-        self.is_closed = self._is_stuck = False
-        self._clients: list[Thread] = []
+    def __init__(self, points: Points, clock: Clock, progress: Progress, log: RunLog, *, version: int) -> None:
+        self.points, self.clock, self.progress, self.log = points, clock, progress, log
+        self.script: Script | None = None
+        self.gil_points_only = self.has_timed_out = self.is_closed = False
+        self.is_version_1 = version == 1
+        self._threads: list[Thread] = []
+        self._clients: Sequence[Thread] = ()
         self._object_threads: list[Thread] = []
-        self._by_number: dict[int, Thread] = {}
         self._running: Thread | None = None
+        self._passes_time = self._is_paused = True
+        self._has_started = False
         self._moves = 0
         self._guard, self._run_ended = REAL_LOCK(), REAL_LOCK()
         self._run_ended.acquire()
         self._preexisting_threads = frozenset(sys._current_frames())  # noqa: SLF001  # there is no other list of all threads
 
-    def run(self, bodies: Sequence[Callable[[Thread], None]]) -> None:
-        """Run each body in its own thread, until all have finished or none can continue."""
-        self._clients = [Thread(number, self, body) for number, body in enumerate(bodies)]
-        self._by_number = {thread.number: thread for thread in (*self._clients, *self._object_threads)}
-        for thread in self._clients:
-            thread.start()
+    def spawn(self, number: int, name: str) -> Thread:
+        """Start a client thread that has no body yet."""
+        self._threads.append(thread := Thread(number, name, self))
+        thread.start()
+        return thread
+
+    def run(self, clients: Sequence[Thread], *, passes_time: bool) -> None:
+        """Run these clients and the object's own threads, until the clients have finished or no thread can continue.
+
+        Other clients stay where they are. Without clients, the object's threads run until they all wait.
+        """
+        self._clients, self._passes_time = clients, passes_time
+        self.has_timed_out = self._is_paused = False
+        self.progress.restart()
         with self._guard:
             self._dispatch(None)
         self._watch()
-        if self._is_stuck:
-            frames = sys._current_frames()  # noqa: SLF001  # as above
-            unfinished = [thread for thread in (*self._clients, *self._object_threads) if not thread.is_done]
-            descriptions = [
-                (thread, describe_stuck(thread, frames.get(thread.identity), self.points)) for thread in unfinished
-            ]
-            self.stuck = [each for thread, each in descriptions if thread.number >= 0 or each.is_locked_out]
 
-    def adopt(self, function: Callable[[], object]) -> Thread:
-        """Create a controlled thread for a function that the object starts."""
+    def can_run(self, thread: Thread) -> bool:
+        """Return whether the thread can continue without time passing."""
+        if thread.is_done or thread.is_blocked_externally:
+            return False
+        if thread.deadline_us is None:
+            return thread.lock is None or not thread.lock.locked()
+        is_due = thread.deadline_us <= self.clock.now_us and not self.is_version_1
+        return is_due or (thread.lock is not None and not thread.lock.locked())
 
-        def body(thread: Thread) -> None:
-            with thread.watched():
-                function()
+    def has_background_work(self, *, or_later: bool = False) -> bool:
+        """Return whether one of the object's threads can run now or, with `or_later`, when time passes."""
+        return any(self.can_run(each) or (or_later and each.deadline_us is not None) for each in self._object_threads)
 
-        thread = Thread(-1 - len(self._object_threads), self, body)
-        self._object_threads.append(thread)
-        self._by_number[thread.number] = thread
-        return thread
+    def describe_stuck(self, clients: Sequence[Thread]) -> list[Stuck]:
+        """Describe the clients that have not finished, and the object's threads that wait for a lock."""
+        frames = sys._current_frames()  # noqa: SLF001  # as above
+        unfinished = [thread for thread in (*clients, *self._object_threads) if not thread.is_done]
+        described = [
+            (thread, describe_stuck(thread, frames.get(thread.identity), self.points)) for thread in unfinished
+        ]
+        return [each for thread, each in described if thread.number >= 0 or each.is_locked_out]
 
     def close(self) -> None:
-        """Stop all remaining threads."""
+        """Stop all remaining threads, one at a time."""
         self.is_closed = True
-        unfinished = [thread for thread in (*self._clients, *self._object_threads) if not thread.is_done]
-        for thread in unfinished:
+        for thread in sorted(self._threads, key=lambda each: each.is_blocked_externally):
             thread.wake()
-        for thread in unfinished:
             previous_token = ""
             for _ in range(HANG_POLLS):
                 if thread.join(POLL_S) or (previous_token and previous_token == thread.blocked_token()):
@@ -110,35 +115,87 @@ class Scheduler:
 
     # --- called by threads
 
-    def at_point(self, thread: Thread, place: Place | None, *, is_possible_with_gil: bool) -> None:
-        """Switch to another thread if the script says so."""
+    def adopt(self, function: Callable[[], object]) -> Thread:
+        """Create a controlled thread for a function that the object starts."""
+
+        def body(thread: Thread) -> None:
+            with thread.watched():
+                function()
+
+        number = 1 + len(self._object_threads)
+        thread = Thread(-number, f"the object's own thread {number}", self)
+        thread.assign(body)
+        self._object_threads.append(thread)
+        self._threads.append(thread)
+        return thread
+
+    def at_point(self, thread: Thread, place: Place | None, point: Point | None) -> None:
+        """Switch to another thread if the script says so. Between two operations or callbacks, there is no `place`."""
         if self.is_closed or self._running is not thread:
             self._rejoin(thread)
         self._moves += 1
         thread.step += 1
-        to = (
-            self.script(thread.operation, thread.step, self._by_number)
-            if is_possible_with_gil or not self.gil_points_only
-            else None
-        )
-        other = None if to is None else self._by_number.get(to)
-        if other is not None and other is not thread and other.can_run:
-            self.switches.append(Switch(thread.operation, thread.step, other.number))
-            self.places.append(place)
+        self.progress.step(place)
+        move = None
+        if self.script is not None and (point is None or point.is_possible_with_gil or not self.gil_points_only):
+            others = {Move(each.number): each for each in self._candidates(thread) if each is not thread}
+            kind = "begin" if point is None else "lock" if thread.is_at_lock or point.access == "lock" else "point"
+            thread.is_at_lock = False
+            move = self.choose(
+                Choice(kind, thread.operation, thread.step, thread.number, [*others], None, place, point)
+            )
+        if move is not None:
+            self.log.trace(thread.name, "preempted", place)
             with self._guard:
-                self._give_turn(other)
+                self._give_turn(others[move])
             thread.await_turn()
-        elif thread.step % YIELD_STEPS == 0:
+        elif thread.step % self.progress.spin_steps == 0 if self.is_version_1 else self.progress.is_spinning():
             self.leave(thread)
+        if place is not None:
+            self.log.trace(thread.name, "point", place)
+
+    def choose(self, choice: Choice) -> Move | None:
+        """Return and record the script's move, or None for the default. A stalled run gets the default, which is fair."""
+        if self.script is None or not choice.moves or (self.progress.is_stalled and not self.is_version_1):
+            return None
+        move = self.script(choice)
+        if move is None or move not in choice.moves:
+            return None
+        self.log.switches.append(Switch(choice.operation, choice.step, move.to, event=move.event))
+        self.log.choices.append(choice)
+        return move
+
+    def wait(self, thread: Thread, lock: VisibleLock | None, timeout_s: float | None) -> None:
+        """Run other threads until the lock is free or the time is over."""
+        if self.log.steps is not None:
+            self.log.trace(thread.name, "waits" if lock else "sleeps", thread.place(sys._getframe()))  # noqa: SLF001  # the current frame
+        thread.lock = lock
+        if timeout_s is not None and self.is_version_1 and lock is None:
+            self.clock.advance(timeout_s)
+        elif timeout_s is not None:
+            thread.deadline_us = duration_us(timeout_s) + (0 if self.is_version_1 else self.clock.now_us)
+            self.progress.step(None, TIMEOUT_STEPS)
+        self.leave(thread)
+        thread.lock = thread.deadline_us = None
 
     def leave(self, thread: Thread) -> None:
-        """Run the next runnable thread, because `thread` waits, sleeps or has finished."""
+        """Run the next thread, because `thread` waits, spins or has finished."""
         with self._guard:
             thread.is_blocked_externally = False
-            if not self.is_closed and self._running in {thread, None}:
+            if not (self.is_closed or self._is_paused) and self._running in {thread, None}:
                 self._dispatch(thread)
-        if not thread.is_done:
+        if not thread.has_exited:
             thread.await_turn()
+
+    def pause(self, thread: Thread) -> None:
+        """Return from `run` although `thread` could continue."""
+        with self._guard:
+            self._pause()
+        thread.await_turn()
+
+    def poll_external(self) -> None:
+        self.log.external_block = "in an event loop that waits for a socket or pipe"
+        self.progress.step(None, POLL_STEPS)
 
     def _rejoin(self, thread: Thread) -> None:
         """Resume a thread that was blocked outside the scheduler: now if no thread is running, or else at its turn."""
@@ -146,56 +203,87 @@ class Scheduler:
             thread.end()
         with self._guard:
             thread.is_blocked_externally = False
-            if self._running is None:
+            if self._running is None and not self._is_paused:
                 self._running = thread
                 return
         thread.await_turn()
 
+    def _round_robin(self, after: Thread | None) -> list[Thread]:
+        threads = [*self._clients, *self._object_threads]
+        at = threads.index(after) + 1 if after in threads else 0
+        return threads[at:] + threads[:at]
+
+    def _candidates(self, after: Thread | None) -> list[Thread]:
+        """Return the threads that the script may choose: those that can run, and those whose sleep may end now."""
+        return [each for each in self._round_robin(after) if self.can_run(each) or self._may_wake(each)]
+
+    def _may_wake(self, thread: Thread) -> bool:
+        """Return whether a thread sleeps, and the clock can jump to its deadline without causing a timeout."""
+        if (deadline := thread.deadline_us) is None or thread.lock is not None or not self._passes_time:
+            return False
+        if thread.number < 0 and self.clock.is_frozen and deadline > self.clock.now_us + BACKGROUND_SLEEP_MAX_US:
+            return False
+        return not any(each.lock and each.deadline_us and each.deadline_us <= deadline for each in self._clients)
+
     # --- called with `_guard` held
 
     def _give_turn(self, thread: Thread) -> None:
+        if thread.deadline_us is not None:
+            if not self.can_run(thread):
+                self.clock.now_us = thread.deadline_us + (self.clock.now_us if self.is_version_1 else 0)
+            self.has_timed_out |= thread.number >= 0 and thread.lock is not None and thread.lock.locked()
         self._moves += 1
         self._running = thread
+        self.progress.start_turn()
         thread.wake()
 
     def _dispatch(self, after: Thread | None) -> None:
-        """Run the next runnable thread. If all are waiting, time out the one with the shortest timeout."""
+        """Give the turn to the next thread, or return from `run`."""
         self._running = None
-        if all(thread.is_done for thread in self._clients):
-            self._end()
-            return
-        threads = list(self._by_number.values())
-        at = threads.index(after) + 1 if after in threads else 0
-        round_robin = threads[at:] + threads[:at]
-        ready = next((thread for thread in round_robin if thread.can_run), None)
-        if ready is None:
-            timed = [thread for thread in round_robin if thread.lock is not None and thread.timeout_s is not None]
-            ready = min(timed, key=lambda thread: thread.timeout_s or 0, default=None)
-            if ready is not None:
-                ready.time_out()
-        if self._is_endless() or (ready is None and not self._may_be_unblocked()):
-            self._stop()
-        elif ready is not None:
-            self._give_turn(ready)
+        is_finished = self._clients and all(thread.is_done for thread in self._clients)
+        if is_finished or self.progress.is_endless(self.clock if self._passes_time else None):
+            self._pause()
+        elif (default := self._default(after)) is not None:
+            thread = default if self.script is None or self.is_version_1 else self._choose_next(after, default)
+            self.progress.has_yielded |= after is not None and thread is not after and self.can_run(after)
+            self._give_turn(thread)
+        elif not (self._may_be_unblocked()):
+            self._pause()
 
-    def _is_endless(self) -> bool:
-        """Return whether some client threads loop forever while all others wait."""
-        looping = [thread for thread in self._clients if thread.step > STEPS_MAX and not thread.is_done]
-        others = (thread for thread in self._clients if thread not in looping)
-        return self._moves > MOVES_MAX or (bool(looping) and not any(thread.can_run for thread in others))
+    def _default(self, after: Thread | None) -> Thread | None:
+        """Return the next thread that can run, or else the one with the earliest deadline."""
+        threads = self._round_robin(after)
+        ready = next((thread for thread in threads if self.can_run(thread)), None)
+        timed = [thread for thread in threads if thread.deadline_us is not None and self._passes_time]
+        earliest = min(timed, key=lambda thread: thread.deadline_us or 0, default=None)
+        if ready is not None and self.progress.is_stalled and not self.is_version_1:
+            # Threads that spin must not keep time from passing.
+            later = [each.deadline_us or 0 for each in timed if not self.can_run(each)]
+            self.clock.now_us = min(later, default=self.clock.now_us)
+        return ready or earliest
+
+    def _choose_next(self, after: Thread | None, default: Thread) -> Thread:
+        others = {Move(each.number): each for each in self._candidates(after) if each not in {after, default}}
+        if after is not None:
+            after.step += 1
+            kind = "wait" if after.is_done or (after.lock is not None and after.deadline_us is None) else "yield"
+            move = self.choose(Choice(kind, after.operation, after.step, after.number, [*others], Move(default.number)))
+        else:
+            move = None if self._has_started else self.choose(Choice("wait", 0, 0, 0, [*others], Move(default.number)))
+        self._has_started = True
+        return default if move is None else others[move]
 
     def _may_be_unblocked(self) -> bool:
         """Return whether an uncontrolled thread could still unblock a controlled one."""
-        threads = self._by_number.values()
-        known = self._preexisting_threads.union(thread.identity for thread in threads)
-        return any(thread.is_blocked_externally for thread in threads) or not known.issuperset(sys._current_frames())  # noqa: SLF001  # as above
+        if any(each.is_blocked_externally for each in self._clients):
+            return True
+        if not (self._clients and self._passes_time):
+            return False
+        known = self._preexisting_threads.union(thread.identity for thread in self._threads)
+        return any(each.is_blocked_externally for each in self._threads) or not known.issuperset(sys._current_frames())  # noqa: SLF001  # as above
 
-    def _stop(self) -> None:
-        """End the run because no thread can continue."""
-        self._is_stuck = True
-        self._end()
-
-    def _end(self) -> None:
+    def _pause(self) -> None:
+        self._running, self._is_paused = None, True
         if self._run_ended.locked():
             self._run_ended.release()
 
@@ -206,7 +294,7 @@ class Scheduler:
         previous_sample: list[object] = []
         idle_polls = 0
         while not self._run_ended.acquire(timeout=POLL_S):
-            moves, threads = self._moves, list(self._by_number.values())
+            moves, threads = self._moves, list(self._threads)
             tokens = [
                 thread.blocked_token() for thread in threads if thread is self._running or thread.is_blocked_externally
             ]
@@ -216,16 +304,20 @@ class Scheduler:
                 sample,
             )
             with self._guard:
-                if moves == self._moves and (idle_polls >= BLOCKED_POLLS or self._running is None):
+                if (
+                    moves == self._moves
+                    and not self._is_paused
+                    and (idle_polls >= BLOCKED_POLLS or self._running is None)
+                ):
                     self._bypass(is_hanging=idle_polls >= HANG_POLLS)
 
     def _bypass(self, *, is_hanging: bool) -> None:
         blocked = self._running
         if blocked is not None:
             blocked.is_blocked_externally = True
-            self.external_block = format_place(self.points.innermost(sys._current_frames().get(blocked.identity)))  # noqa: SLF001  # as above
+            self.log.external_block = format_place(self.points.innermost(sys._current_frames().get(blocked.identity)))  # noqa: SLF001  # as above
             self._dispatch(blocked)
         elif is_hanging:
-            self._stop()
-        elif any(thread.can_run for thread in self._by_number.values()):
+            self._pause()
+        elif any(map(self.can_run, self._round_robin(None))):
             self._dispatch(None)

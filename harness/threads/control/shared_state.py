@@ -16,7 +16,8 @@ from threading import Semaphore
 from types import CellType, FunctionType, MappingProxyType, MemberDescriptorType, MethodType, ModuleType
 from typing import Any, Final, TypeAlias
 
-from .locks import Substitute, VisibleLock
+from .locks import VisibleLock
+from .patching import Substitute
 from .points import codes, is_user_file, is_user_module
 
 OBJECTS_MAX: Final = 2_000
@@ -26,11 +27,21 @@ ELEMENTS_MAX: Final = 10_000
 """A larger collection is assumed to be a constant table, and is skipped."""
 
 BUILDING_BLOCKS: Final = frozenset(
-    {"collections", "concurrent.futures.thread", "functools", "queue", "threading", "types"}
+    {
+        "asyncio.locks",
+        "asyncio.queues",
+        "weakref",
+        "collections",
+        "concurrent.futures.thread",
+        "functools",
+        "queue",
+        "threading",
+        "types",
+    }
 )
 """The standard library modules whose objects can hold shared state."""
 
-RUNNERS: Final = frozenset({"_pytest", "pytest", "pluggy", "execnet", "xdist"})
+RUNNERS: Final = frozenset({"_pytest", "hypothesis", "pytest", "pluggy", "execnet", "xdist"})
 """The packages of test runners, whose state is left alone."""
 
 ABSENT: Final = object()
@@ -93,7 +104,12 @@ class SharedState:
                 names = [name for code in codes([target]) for name in code.co_names]
                 self._track_names(target.__globals__, names)
                 self._queue += (sys.modules.get(name) for name in names)  # it may import them when it runs
-                self._queue += (target.__closure__ or (), target.__defaults__, target.__kwdefaults__, vars(target))
+                self._queue += (target.__closure__ or (), target.__kwdefaults__, vars(target))
+                if target.__defaults__:  # as in `timer=time.monotonic`
+                    self._track(
+                        lambda: dict(enumerate(target.__defaults__ or ())),
+                        lambda saved: setattr(target, "__defaults__", tuple(saved.values())),
+                    )
             case CellType():
                 self._track(functools.partial(_cell, target), functools.partial(_set_cell, target))
             case dict() | list() | set() | deque() if len(target) <= ELEMENTS_MAX:

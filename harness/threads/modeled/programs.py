@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from itertools import count
 from typing import Any, Final
 
+from ....histories.coverage import CoverageEntry
 from ....impl.node import Rng
 from ....specs.model import Call, acknowledgements, is_pure
 from ....specs.objects.element_set import ElementSet
@@ -27,7 +29,36 @@ BURST: Final = 16
 """The number of values added without removing any, to learn how a full object rejects them."""
 
 
-def draw(subject: Subject, rng: Rng, *, threads: int, operations: int) -> tuple[ThreadOperation, ...]:
+@dataclass(frozen=True)
+class ModelPrograms:
+    """Implements `ProgramSource` for a model."""
+
+    subject: Subject
+
+    @property
+    def calls(self) -> dict[str, str]:
+        names = {action: binding.name for action, binding in self.subject.bindings.items() if binding.name != action}
+        return {each: f"{each} as {names[each]}" if each in names else each for each in self.subject.actions}
+
+    @property
+    def entries(self) -> list[CoverageEntry]:
+        reason = f"{self.subject.name} has no method for it"
+        return [
+            CoverageEntry(
+                kind="action",
+                name=each,
+                treatment="ignored",
+                reason=reason,
+                remedy=f"name one with --call {each}=METHOD",
+            )
+            for each in sorted(self.subject.model.actions.difference(self.subject.actions))
+        ]
+
+    def draw(self, rng: Rng, *, threads: int, operations: int) -> tuple[ThreadOperation, ...]:
+        return _draw(self.subject, rng, threads=threads, operations=operations)
+
+
+def _draw(subject: Subject, rng: Rng, *, threads: int, operations: int) -> tuple[ThreadOperation, ...]:
     """Generate a program with 1 to `operations` operations per thread. Values are unique, except in sets."""
     if _needs_workload(subject):
         callers = [thread for thread in range(threads) for _ in range(1 + rng.below(operations))]

@@ -11,9 +11,11 @@ from typing import Any, Final, TypeAlias
 
 from ....histories.errors import UsageError
 from ....histories.event import MISSING, Missing
-from ....histories.values import Value, freeze
+from ....histories.values import Value, to_json
 from ....specs.model import Call, Model, acknowledgements, model_name
 from ....specs.objects import MultiRegister
+from ..caller import Instance
+from ..plan import ThreadOperation
 
 Invoke: TypeAlias = Callable[[Any, Call], Any]
 """Performs an operation on an object and returns its result."""
@@ -22,6 +24,7 @@ METHODS: Final[Mapping[str, tuple[str, ...]]] = {
     "add": ("increment", "increase", "inc", "incr"),
     "append": (),
     "cas": ("compare_and_set", "compare_and_swap", "compare_exchange"),
+    "contains": ("__contains__",),
     "delete": ("remove", "discard", "pop", "__delitem__"),
     "dequeue": ("get_nowait", "get", "take", "poll", "popleft", "pop"),
     "enqueue": ("put_nowait", "put", "offer", "push", "append", "add"),
@@ -30,6 +33,7 @@ METHODS: Final[Mapping[str, tuple[str, ...]]] = {
     "push": ("put_nowait", "put", "append", "add"),
     "put": ("set", "write", "store", "__setitem__"),
     "read": ("get", "load", "value", "count", "total"),
+    "set": ("put", "write", "store", "__setitem__"),
     "txn": ("transact", "transaction", "execute"),
     "write": ("set", "put", "store"),
 }
@@ -59,7 +63,7 @@ class MethodBinding:
 
 @dataclass(frozen=True, kw_only=True)
 class Subject:
-    """An object that can be created repeatedly, and the model that it is checked against.
+    """An object that can be created repeatedly, and the model that it is checked against. It is a `Caller`.
 
     Attributes:
         make: Creates a new instance.
@@ -71,8 +75,8 @@ class Subject:
             `increment()` that adds 1.
         in_c: The actions whose methods are written in C.
         working: The actions that have succeeded in a single thread.
-        expected_errors: For each action, the exceptions that it also raises in a single thread. They mean that nothing
-            was found or nothing was done.
+        bindings: The method of each action, unless a function performs them.
+        is_async: Whether the operations run as asyncio tasks.
         definite: The exceptions that the user declared to mean that an operation had no effect.
     """
 
@@ -84,8 +88,23 @@ class Subject:
     without_argument: frozenset[str] = frozenset()
     in_c: frozenset[str] = frozenset()
     working: set[str] = field(default_factory=set)
-    expected_errors: dict[str, list[type[Exception]]] = field(default_factory=dict)
+    bindings: Mapping[str, MethodBinding] = field(default_factory=dict)
+    is_async: bool = False
     definite: tuple[type[BaseException], ...] = ()
+
+    def create(self, _argument: Any) -> Any:
+        def bind(target: Any) -> Instance:
+            return Instance(target, lambda each: self.perform(target, Call(each.action, each.key, each.argument)))
+
+        async def bind_later() -> Instance:
+            return bind(await made)
+
+        made = self.make()
+        return bind_later() if self.is_async and inspect.iscoroutine(made) else bind(made)
+
+    def describe(self, operation: ThreadOperation) -> str:
+        arguments = (to_json(each) for each in (operation.key, operation.argument) if each is not None)
+        return f"{operation.action}({', '.join(arguments)})"
 
     def finds_nothing(self, action: str) -> bool:
         """Return whether an expected exception from `action` means an empty result (null), as opposed to a failure."""
@@ -94,20 +113,13 @@ class Subject:
         is_read = action not in acknowledgements(self.model) and action in self.working
         return is_read and any(result is None for _, result in self.model.step(self.model.initial(), Call(action)))
 
-    def to_value(self, action: str, result: Any) -> Value | Missing:
-        """Convert a result to its value in the history. An action that only acknowledges has none.
-
-        Raises:
-            UsageError: The result is not a JSON value.
-        """
-        if acknowledgements(self.model).get(action, MISSING) is None:
+    def to_value(self, action: str, result: Value) -> Value | Missing:
+        """Convert a result to its value in the history. An action that only acknowledges has none."""
+        acknowledgement = acknowledgements(self.model).get(action, MISSING)
+        if acknowledgement is None:
             return MISSING
-        try:
-            return freeze(result)
-        except Exception as error:
-            raise UsageError(
-                f"{action} returned {result!r}, which is not a JSON value; convert it with --invoke"
-            ) from error
+        # A Python method that succeeds or raises, like `release`, returns None where the model says true.
+        return True if acknowledgement is True and result is None and action != "cas" else result
 
 
 def make_subject(
@@ -140,6 +152,7 @@ def make_subject(
         actions=tuple(supported),
         perform=lambda instance, call: supported[call.action](instance, call),
         name=name,
+        bindings=supported,
         without_argument=frozenset(action for action, binding in supported.items() if binding.arity == 0),
         in_c=frozenset(
             action

@@ -1,67 +1,115 @@
-"""Shrinks a failing thread plan to fewer operations, fewer switches and no idle threads."""
+"""Shrinks a failing run to fewer concurrent operations, fewer switches and no idle threads.
+
+Removing an operation often changes the steps of the others, so that the old switches no longer apply. For each smaller
+program, other schedules are therefore tried too: those with preemptions at the same places in the code, and random ones.
+"""
 
 from __future__ import annotations
 
-from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from itertools import islice
-from typing import Final, TypeAlias
+from itertools import chain, islice
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from ....checkers.minimal import ddmin, run_proposals
+from ....checkers.verdict import Refuted
+from ...randomness import SeededRng, stream
+from ..caller import CREATE
+from ..control.choices import Choice, Move, Script, script_of
 from ..plan import StressPlan, Switch
+from ..testbed import CheckedRun, Testbed
+from .exhaustive import Exploration
+from .strategies import Profile, draw_script
 
-Fails: TypeAlias = Callable[[StressPlan], bool]
-Survey: TypeAlias = Callable[[StressPlan], Sequence[tuple[int, int]]]
-"""Returns the switch points, as (operation, step), that a plan passes when it runs without switches."""
+SCHEDULES_MAX: Final = 20
+"""The number of enumerated schedules, and of random ones, to try for one program."""
 
-TRIES_MAX: Final = 400
-"""The maximum number of single-switch plans to try."""
-
-
-def shrink_plan(plan: StressPlan, fails: Fails, survey: Survey) -> StressPlan:
-    """Return a failing plan from which no single operation or switch can be removed.
-
-    One switch elsewhere often has the effect of several, and the steps of the object's own threads depend on all
-    operations. So every single-switch plan is also tried, with the same operations and with one fewer.
-    """
-    plan, previous = _remove_to_fixpoint(plan, fails), None
-    while plan != previous and (len(plan.switches) > 1 or any(switch.operation < 0 for switch in plan.switches)):
-        previous = plan
-        candidates = islice(_with_one_switch(plan, survey), TRIES_MAX)
-        plan = next((_remove_to_fixpoint(each, fails) for each in candidates if fails(each)), plan)
-    return _renumber_threads(plan, fails)
+STEPS_MAX: Final = 150_000
+RUN_STEPS: Final = 100
+"""The number of switch points after which shrinking stops, and the number that each run adds for its setup."""
 
 
-def _with_one_switch(plan: StressPlan, survey: Survey) -> Iterator[StressPlan]:
-    """Yield simpler plans with exactly one switch: first with the same operations, then with one removed."""
+def shrink(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
+    """Return a smaller run that fails with the same kind of anomaly."""
+    shrinker, previous = _Shrinker(testbed, failure), None
+    while shrinker.best is not previous:
+        shrinker.remove_parts()
+        previous = shrinker.best
+        any(map(shrinker.reschedule, _simpler_programs(previous.plan)))
+    shrinker.fails(_renumber_threads(shrinker.best.plan))
+    return shrinker.best
+
+
+class _Shrinker:
+    def __init__(self, testbed: Testbed, failure: CheckedRun) -> None:
+        assert isinstance(failure.verdict, Refuted), "there is no failure to shrink"
+        self._testbed, self.best, self._kind = testbed, failure, failure.verdict.anomaly.kind
+        self._gil_points_only, self._steps = failure.is_possible_with_gil, 0
+        self._rng = SeededRng(stream(0, "shrinking"))
+        self._places = {choice.place for choice in failure.run.log.choices}
+
+    def fails(self, plan: StressPlan, script: Script | None = None) -> bool:
+        """Run the plan, and keep the run if it fails and is smaller."""
+        checked = self._testbed.run(plan, script or script_of(plan.switches), gil_points_only=self._gil_points_only)
+        self._steps += RUN_STEPS + checked.run.log.points
+        is_same = isinstance(checked.verdict, Refuted) and checked.verdict.anomaly.kind == self._kind
+        if is_same and _size(checked) < _size(self.best):
+            self.best = checked
+        return is_same
+
+    def remove_parts(self) -> None:
+        previous = None
+        while self.best is not previous:
+            previous = self.best
+            self._minimize(range(len(previous.plan.operations)), partial(keep_operations, previous.plan))
+            self._minimize(self.best.plan.switches, partial(_with_switches, self.best.plan))
+
+    def _minimize(self, parts: Sequence[Any], build: Callable[[Any], StressPlan]) -> None:
+        run_proposals(ddmin(parts, build), lambda plan: self._steps < 2 * STEPS_MAX and self.fails(plan))
+
+    def reschedule(self, plan: StressPlan) -> bool:
+        """Search for a schedule with which the program gives a smaller failure."""
+        previous = self.best
+        places = {choice.place for choice in previous.run.log.choices}
+        is_same_program = plan.operations == previous.plan.operations
+
+        def is_allowed(choice: Choice, move: Move) -> bool:
+            if move.event == "cancel":
+                return previous.has_cancellation and not is_same_program
+            return choice.place is None or choice.place in (self._places if is_same_program else places)
+
+        others = Exploration(previous.preemptions, is_allowed, STEPS_MAX)
+        profile = Profile()
+        drawn = (draw_script(self._rng, profile, cancels=previous.has_cancellation)[1] for _ in range(SCHEDULES_MAX))
+        for script in chain([None], islice(others, SCHEDULES_MAX), drawn):
+            if self._steps > STEPS_MAX or (self.fails(plan, script) and self.best is not previous):
+                break
+        return self.best is not previous
+
+
+def _size(checked: CheckedRun) -> tuple[int, ...]:
+    operations = checked.plan.operations
+    threads = [each.thread for each in operations if each.is_concurrent]
+    switches = len(checked.plan.switches)
+    return len(operations), len(threads), checked.has_cancellation, checked.preemptions, switches, sum(threads)
+
+
+def _simpler_programs(plan: StressPlan) -> Iterator[StressPlan]:
+    """Yield the plan, then each with one operation removed, then each with one moved before or after the threads."""
+    yield plan
     indices = range(len(plan.operations))
-    fewer = (keep_operations(plan, [index for index in indices if index != left_out]) for left_out in indices)
-    for each in (*([plan] if len(plan.switches) > 1 else []), *fewer):
-        yield from (_with_switches(each, (switch,)) for switch in _each_switch(each, survey(each)))
-
-
-def _remove_to_fixpoint(plan: StressPlan, fails: Fails) -> StressPlan:
-    previous = None
-    while plan != previous:
-        previous = plan
-        plan = keep_operations(
-            plan, run_proposals(ddmin(range(len(plan.operations)), partial(keep_operations, plan)), fails)
-        )
-        plan = _with_switches(plan, run_proposals(ddmin(plan.switches, partial(_with_switches, plan)), fails))
-    return plan
-
-
-def _each_switch(plan: StressPlan, points: Sequence[tuple[int, int]]) -> Iterator[Switch]:
-    """Yield every possible single switch to another thread."""
-    object_threads = {operation for operation, _ in points if operation < 0}
-    threads = sorted(object_threads.union(planned.thread for planned in plan.operations))
-    for operation, step in points:
-        current = operation if operation < 0 else plan.operations[operation].thread
-        if operation < 0 or not plan.operations[operation].last:
-            yield from (Switch(operation, step, to) for to in threads if to != current)
+    for at in reversed(indices):
+        if plan.operations[at].action != CREATE:
+            yield keep_operations(plan, [index for index in indices if index != at])
+    concurrent = [at for at in indices if plan.operations[at].is_concurrent]
+    for at in concurrent if len(concurrent) > 2 and not plan.model else ():
+        for phase in ("first", "last"):
+            operations = list(plan.operations)
+            operations[at] = replace(operations[at], thread=0, **{phase: True})
+            order = sorted(indices, key=[each.last - each.first for each in operations].__getitem__)
+            yield keep_operations(replace(plan, operations=tuple(operations)), order)
 
 
 def _with_switches(plan: StressPlan, switches: tuple[Switch, ...]) -> StressPlan:
@@ -69,29 +117,27 @@ def _with_switches(plan: StressPlan, switches: tuple[Switch, ...]) -> StressPlan
 
 
 def keep_operations(plan: StressPlan, indices: Sequence[int]) -> StressPlan:
-    """Return the plan with only the operations at these indices, and the switches inside them."""
+    """Return the plan with only the creation and the operations at these indices, and the switches inside them."""
+    if plan.operations[0].action == CREATE and 0 not in indices:
+        indices = (0, *indices)
     new_index = {before: after for after, before in enumerate(indices)}
     return replace(
         plan,
         operations=tuple(plan.operations[index] for index in indices),
         switches=tuple(
-            replace(switch, operation=new_index.get(switch.operation, switch.operation))
+            replace(switch, operation=new_index[switch.operation]) if is_inside else switch
             for switch in plan.switches
-            if switch.operation in new_index or switch.operation < 0
+            if not (is_inside := 0 <= switch.operation < len(plan.operations) and switch.step > 0)
+            or switch.operation in new_index
         ),
     )
 
 
-def _renumber_threads(plan: StressPlan, fails: Fails) -> StressPlan:
-    """Renumber the threads from 0 if the plan still fails. A switch to an idle thread goes to the next one."""
-    threads = sorted({planned.thread for planned in plan.operations})
-
-    def number(thread: int) -> int:
-        return thread if thread < 0 else bisect_left(threads, thread) % len(threads)
-
-    renumbered = replace(
+def _renumber_threads(plan: StressPlan) -> StressPlan:
+    threads = sorted({each.thread for each in plan.operations if each.is_concurrent})
+    numbers = {thread: number for number, thread in enumerate(threads)}
+    return replace(
         plan,
-        operations=tuple(replace(planned, thread=number(planned.thread)) for planned in plan.operations),
-        switches=tuple(replace(switch, to=number(switch.to)) for switch in plan.switches),
+        operations=tuple(replace(each, thread=numbers.get(each.thread, 0)) for each in plan.operations),
+        switches=tuple(replace(switch, to=numbers.get(switch.to, switch.to)) for switch in plan.switches),
     )
-    return renumbered if renumbered != plan and fails(renumbered) else plan

@@ -1,0 +1,63 @@
+"""What the scheduler records about one run."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from ..plan import Switch
+from .choices import Choice
+from .points import Place
+
+
+class TraceStep(NamedTuple):
+    """One step of an interleaving.
+
+    Attributes:
+        actor: The thread, task or callback, such as `thread 1`.
+        kind: `point` if it executes the instruction at `place`; `preempted`, `waits`, `sleeps` or `awaits` if it stops
+            there; `invokes`, `completes` or `cancelled` for an operation.
+        place: The location in the user's code, or None.
+        operation: The index of the operation in the plan, for the last three kinds.
+    """
+
+    actor: str
+    kind: str
+    place: Place | None = None
+    operation: int | None = None
+
+
+@dataclass
+class RunLog:
+    """The schedule of a run, and what happened outside its operations.
+
+    Attributes:
+        steps: Every step, or None if they are not recorded.
+        switches, choices: The moves that the script made, and the choice at which it made each.
+        errors: The exceptions that no operation received, each with its source: `thread`, `task` or `callback`.
+        external_block: Where a thread blocked outside the scheduler's control, or "".
+        locked_at: For each operation, the logical time at which it last acquired a lock.
+        points: The number of switch points passed.
+    """
+
+    steps: list[TraceStep] | None = None
+    switches: list[Switch] = field(default_factory=list)
+    choices: list[Choice] = field(default_factory=list)
+    errors: list[tuple[str, BaseException]] = field(default_factory=list)
+    external_block: str = ""
+    locked_at: dict[int, int] = field(default_factory=dict)
+    points: int = 0
+    _time: int = 0
+
+    def tick(self) -> int:
+        """Return the next logical time."""
+        self._time += 1
+        return self._time
+
+    def note_lock(self, operation: int) -> None:
+        self.locked_at[operation] = self.tick()
+
+    def trace(self, actor: str, kind: str, place: Place | None = None, operation: int | None = None) -> None:
+        self.points += kind == "point"
+        if self.steps is not None:
+            self.steps.append(TraceStep(actor, kind, place, operation))

@@ -1,0 +1,90 @@
+"""The standard asyncio event loop, changed only in how it waits: through the scheduler, and in virtual time."""
+
+from __future__ import annotations
+
+import _thread
+import asyncio
+import selectors
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any, Final
+
+from .clock import MONOTONIC_START_NS
+from .locks import WAITERS, VisibleLock, Waiter
+
+POLL_S: Final = 0.01
+"""The real time for which the loop waits for file descriptors before it lets other threads run."""
+
+CLEANUP_ITERATIONS_MAX: Final = 20
+
+
+class _Selector(selectors.SelectSelector):
+    """Waits for a lock that `call_soon_threadsafe` releases.
+
+    Attributes:
+        before_select: Called with the timeout of each iteration. Returns whether the loop should wait.
+    """
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.wakeup = VisibleLock()
+        self.wakeup.reset(is_taken=True)
+        self.before_select: Callable[[float | None], bool] = lambda _: True
+
+    def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
+        waiter = WAITERS.get(_thread.get_ident())
+        timeout = timeout if self.before_select(timeout) else 0
+        if self.get_map() or waiter is None:
+            timeout = POLL_S if timeout is None else min(timeout, POLL_S)
+            if waiter is not None and timeout:
+                waiter.poll_external()
+            if events := super().select(timeout):
+                return events
+        if waiter is not None and timeout != 0 and self.wakeup.locked():
+            waiter.wait_for(self.wakeup, timeout)
+        self.wakeup.reset(is_taken=True)
+        return []
+
+
+class ControlledLoop(asyncio.SelectorEventLoop):
+    """An event loop for a controlled thread. Its executors use controlled threads, like any other thread pool."""
+
+    def __init__(self, creator: Waiter) -> None:
+        self._creator, self.selector = creator, _Selector()
+        super().__init__(self.selector)
+        self._clock_resolution = 1e-5  # larger than the rounding error of `time`
+        self.set_debug(False)
+
+    def time(self) -> float:
+        return MONOTONIC_START_NS / 1e9 + self._creator.clock.now_us / 1e6
+
+    def call_at(self, when: float, callback: Any, *arguments: Any, context: Any = None) -> asyncio.TimerHandle:  # type: ignore[override]  # the stub is generic
+        self._creator.clock.is_used = True
+        return super().call_at(when, callback, *arguments, context=context)
+
+    def default_exception_handler(self, context: dict[str, Any]) -> None:
+        error = context.get("exception")
+        if error is not None and "handle" in context:
+            self._creator.report("callback", error)
+
+    def abandon(self) -> None:
+        """Cancel the remaining tasks and close the loop, so that no coroutine is finalized in a later run."""
+        for _ in range(CLEANUP_ITERATIONS_MAX):
+            if not [task.cancel() for task in asyncio.all_tasks(self)]:
+                break
+            self.stop()
+            with suppress(BaseException):
+                self.run_forever()
+        with suppress(BaseException):
+            self.close()
+
+    def _write_to_self(self) -> None:
+        self.selector.wakeup.reset(is_taken=False)
+
+    def _make_self_pipe(self) -> None:
+        """Do nothing, because the selector's lock replaces the socket pair."""
+
+    _close_self_pipe = _make_self_pipe
+
+    def __del__(self) -> None:
+        """Do not warn if the loop is still open: the end of a run gives the object no chance to close it."""

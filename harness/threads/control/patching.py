@@ -1,0 +1,180 @@
+"""Replaces locks, clocks, thread starts and event loops with versions that the scheduler controls.
+
+A replacement behaves like the original in every thread that is not controlled.
+"""
+
+from __future__ import annotations
+
+import _thread
+import asyncio
+import logging
+import queue
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
+from functools import partial
+from types import BuiltinMethodType, ModuleType
+from typing import Any, Final, TypeAlias
+
+from .locks import REAL_LOCK, REAL_START, WAITERS, VisibleLock, Waiter, launch
+from .loop import ControlledLoop
+
+REAL_JOINABLE: Final[Any] = getattr(_thread, "start_joinable_thread", None)
+REAL_SENTINEL: Final[Any] = getattr(_thread, "_set_sentinel", None)
+REAL_JOIN: Final = threading.Thread.join
+REAL_IS_ALIVE: Final = threading.Thread.is_alive
+IMPORTLIB: Final = sys.modules["_frozen_importlib"]
+REAL_IMPORT: Final = IMPORTLIB._find_and_load  # noqa: SLF001  # every import of a new module passes through it
+
+
+class _Replacement:
+    """Calls `controlled(thread, ...)` in a controlled thread. Like a built-in, it does not bind as a class attribute."""
+
+    def __init__(self, real: Callable[..., Any], controlled: Callable[..., Any]) -> None:
+        self._real, self._controlled, self.__name__ = real, controlled, real.__name__
+
+    def __call__(self, *arguments: Any) -> Any:
+        waiter = WAITERS.get(_thread.get_ident())
+        return self._real(*arguments) if waiter is None else self._controlled(waiter, *arguments)
+
+
+FUNCTIONS: Final[Mapping[Callable[..., Any], Callable[..., Any]]] = {
+    time.sleep: lambda waiter, duration_s: waiter.sleep(duration_s),
+    time.time: lambda waiter: waiter.clock.wall_ns() / 1e9,
+    time.time_ns: lambda waiter: waiter.clock.wall_ns(),
+    time.monotonic: lambda waiter: waiter.clock.monotonic_ns() / 1e9,
+    time.monotonic_ns: lambda waiter: waiter.clock.monotonic_ns(),
+    time.perf_counter: lambda waiter: waiter.clock.monotonic_ns() / 1e9,
+    time.perf_counter_ns: lambda waiter: waiter.clock.monotonic_ns(),
+    asyncio.new_event_loop: ControlledLoop,
+}
+
+
+def _import_atomically(waiter: Waiter, *arguments: Any) -> Any:
+    """Import a module without switch points, because only the first run would pass them."""
+    was_watched, waiter.is_watched = waiter.is_watched, False
+    try:
+        return REAL_IMPORT(*arguments)
+    finally:
+        waiter.is_watched = was_watched
+
+
+def _join(thread: threading.Thread, timeout: float | None = None) -> None:
+    """Replace `Thread.join`, which waits in C since Python 3.13."""
+    waiter = WAITERS.get(_thread.get_ident())
+    if waiter is None or not REAL_IS_ALIVE(thread) or waiter.await_exit(thread.ident, timeout):
+        REAL_JOIN(thread, timeout)
+
+
+def _is_alive(thread: threading.Thread) -> bool:
+    """Replace `Thread.is_alive`, which since Python 3.13 stays true for a moment after the thread's last turn."""
+    return REAL_IS_ALIVE(thread) and thread in threading.enumerate()
+
+
+def start(
+    function: Callable[..., object], arguments: tuple[Any, ...], keywords: Mapping[str, Any] | None = None
+) -> Any:
+    """Replace `_thread.start_new_thread`, so that threads started by a controlled thread are also controlled."""
+    waiter = WAITERS.get(_thread.get_ident())
+    if waiter is None:
+        return REAL_START(function, arguments, dict(keywords or {}))
+    return waiter.start_another(partial(function, *arguments, **(keywords or {})), launch)
+
+
+def start_joinable(function: Callable[[], object], handle: Any = None, daemon: bool = True) -> Any:  # noqa: FBT001, FBT002  # the signature in `_thread`
+    """Replace `_thread.start_joinable_thread`, which `threading` uses since Python 3.13."""
+    waiter = WAITERS.get(_thread.get_ident())
+    real = partial(REAL_JOINABLE, handle=handle, daemon=daemon)
+    return real(function) if waiter is None else waiter.start_another(function, real)
+
+
+def sentinel() -> Any:
+    """Return the lock that `threading` uses to join the calling thread."""
+    waiter = WAITERS.get(_thread.get_ident())
+    return REAL_SENTINEL() if waiter is None else waiter.held_to_the_end()
+
+
+REPLACEMENTS: Final[Sequence[tuple[Any, Any]]] = (
+    (REAL_LOCK, VisibleLock),
+    (threading.Lock, VisibleLock),
+    (threading.RLock, threading._RLock),  # noqa: SLF001  # the Python version, which is built on a plain lock
+    *((real, _Replacement(real, controlled)) for real, controlled in FUNCTIONS.items()),
+    (REAL_START, start),
+    (REAL_JOINABLE, start_joinable),
+    (REAL_SENTINEL, sentinel),
+    (queue.SimpleQueue, queue._PySimpleQueue),  # type: ignore[attr-defined]  # noqa: SLF001  # the Python version
+)
+
+
+REPLACEMENTS_BY_ID: Final = {id(real): other for real, other in REPLACEMENTS if real is not None}
+
+FACTORIES: Final[Mapping[type, Callable[[], Any]]] = {
+    type(REAL_LOCK()): VisibleLock,
+    type(threading.RLock()): threading._RLock,  # noqa: SLF001  # as above
+    queue.SimpleQueue: queue._PySimpleQueue,  # type: ignore[attr-defined]  # noqa: SLF001  # as above
+}
+"""For each type of existing lock or queue, the factory of its replacement."""
+
+Substitute: TypeAlias = Callable[[Any], Any]
+"""Returns the replacement that controlled threads should see for a value. Most values are returned unchanged."""
+
+
+def make_substitute() -> Substitute:
+    """Return a substitution function that always maps the same object to the same replacement."""
+    replacements: dict[int, tuple[Any, Any]] = {}  # holds the original, so that its id is not reused
+
+    def substitute(value: Any) -> Any:
+        # A condition holds the bound methods of its lock.
+        if type(value) is BuiltinMethodType and type(value.__self__) in FACTORIES:
+            owner = substitute(value.__self__)
+            return value if owner is value.__self__ else getattr(owner, value.__name__)
+        if id(value) in REPLACEMENTS_BY_ID:
+            return REPLACEMENTS_BY_ID[id(value)]
+        if type(value) not in FACTORIES or _is_in_use(value):
+            return value
+        if id(value) not in replacements:
+            replacements[id(value)] = value, FACTORIES[type(value)]()
+        return replacements[id(value)][1]
+
+    return substitute
+
+
+def _is_in_use(value: Any) -> bool:
+    """Return whether a lock is held or a queue is not empty. Replacing it would make its waiters block forever."""
+    return not value.empty() if isinstance(value, queue.SimpleQueue) else repr(value).startswith("<locked")
+
+
+def _report_exception(hook: Callable[[Any], object], arguments: Any) -> None:
+    """Replace `threading.excepthook`, so that an exception in a controlled thread becomes part of its run."""
+    waiter = WAITERS.get(_thread.get_ident())
+    if waiter is None:
+        hook(arguments)
+    elif arguments.exc_type is not SystemExit:
+        waiter.report("thread", arguments.exc_value)
+
+
+@contextmanager
+def patch_modules(substitute: Substitute, modules: Iterable[ModuleType]) -> Iterator[None]:
+    """Patch `threading`, `queue`, `time`, `asyncio` and `modules` for the duration of the block."""
+    handlers = [handler for each in logging._handlerList if (handler := each())]  # type: ignore[attr-defined]  # noqa: SLF001  # handlers call user code while holding their locks
+    with ExitStack() as undo:
+
+        def patch(owner: object, name: str, value: object) -> None:
+            undo.callback(setattr, owner, name, getattr(owner, name))
+            setattr(owner, name, value)
+
+        patch(threading, "excepthook", partial(_report_exception, threading.excepthook))
+        patch(IMPORTLIB, "_find_and_load", _Replacement(REAL_IMPORT, _import_atomically))
+        patch(logging.getLogger("concurrent.futures"), "disabled", True)  # workers would log an error when a run ends
+        if REAL_JOINABLE is not None:
+            patch(threading.Thread, "join", _join)
+            patch(threading.Thread, "is_alive", _is_alive)
+        for owner in (threading, queue, time, asyncio, asyncio.events, *modules, *handlers):
+            variables = getattr(owner, "__dict__", {})
+            for name, value in list(variables.items()):
+                if (replacement := substitute(value)) is not value:
+                    undo.callback(variables.__setitem__, name, value)
+                    variables[name] = replacement
+        yield

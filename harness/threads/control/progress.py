@@ -1,0 +1,92 @@
+"""Distinguishes long work from spinning, and spinning from an endless loop.
+
+The reference is the longest operation that ran alone. A thread that takes several times as many steps in one turn is
+waiting for another thread, so it yields. If still no operation completes, the run is stalled and is scheduled fairly.
+If that does not help either, it hangs.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Final
+
+from .clock import DAY_S, Clock
+from .points import Place
+
+SPIN_STEPS_MIN: Final = 100
+SPIN_FACTOR: Final = 3
+STALL_TURNS: Final = 8
+
+STEPS_MAX: Final = 200_000
+"""The number of steps without a completed operation after which a run hangs."""
+
+TIMEOUT_STEPS: Final = 10
+POLL_STEPS: Final = 500
+"""The number of steps that a timed wait, and a poll of real file descriptors, count for."""
+
+
+@dataclass
+class Baseline:
+    """What earlier runs have shown about the length of operations.
+
+    Attributes:
+        longest: The most steps that an operation took alone.
+        endless: The places of loops that have reached `STEPS_MAX`. A run that passes no others is ended sooner.
+    """
+
+    longest: int = 0
+    endless: set[Place | None] = field(default_factory=set)
+
+    @property
+    def spin_steps(self) -> int:
+        return max(SPIN_STEPS_MIN, SPIN_FACTOR * self.longest)
+
+
+class Progress:
+    """Counts the steps since an operation last completed.
+
+    Attributes:
+        is_stalled: Whether there were too many for the operations to be merely working.
+        has_yielded: Whether a spinning thread was helped by another, or by a jump of the clock.
+    """
+
+    def __init__(self, baseline: Baseline, spin_steps: int) -> None:
+        self._baseline, self.spin_steps = baseline, spin_steps
+        self._stall_steps = STALL_TURNS * spin_steps
+        self.restart()
+
+    def restart(self) -> None:
+        self._steps = self._turn_start = self._end = 0
+        self.is_stalled = self.has_yielded = False
+        self._places: set[Place | None] = set()
+
+    def complete(self, *, is_alone: bool) -> None:
+        """Note that an operation has completed."""
+        if is_alone and not self.has_yielded:
+            self._baseline.longest = max(self._baseline.longest, self._steps)
+        self.restart()
+
+    def step(self, place: Place | None, count: int = 1) -> None:
+        self._steps += count
+        if self._steps > self._stall_steps:
+            self.is_stalled = True
+            self._places.add(place)
+
+    def start_turn(self) -> None:
+        self._turn_start = self._steps
+
+    def is_spinning(self) -> bool:
+        return self._steps - self._turn_start >= self.spin_steps
+
+    def is_endless(self, clock: Clock | None) -> bool:
+        """Return whether the run hangs. First, `clock` jumps ahead once, in case a loop waits for a distant deadline."""
+        if self._end:
+            return self._steps > self._end
+        if self._steps < 2 * self._stall_steps or (self._steps < STEPS_MAX and self._places - self._baseline.endless):
+            return False
+        self._baseline.endless |= self._places
+        if clock is None:
+            return True
+        clock.advance(DAY_S)
+        self._end, self.has_yielded = self._steps + self._stall_steps, True
+        return False

@@ -1,0 +1,95 @@
+"""Prepares the test of an object against a model, and runs it in a single thread first."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+from ...checkers.assessment import Question
+from ...checkers.isolation.levels import STRICT
+from ...checkers.verdict import Refuted
+from ...histories.errors import UsageError
+from ...specs.model import Model, model_name
+from ...specs.objects import MultiRegister
+from ..transactions import is_about_isolation
+from .caller import Attempt
+from .execution import Runner
+from .modeled.model_check import CALL_ERRORS, broken_action
+from .modeled.programs import sequential_programs
+from .modeled.subject import Invoke, Subject, make_subject
+from .recording import format_error
+from .testbed import CheckedRun, Testbed
+
+
+def levels_of(model: Model[Any], consistency: str | None) -> str | None:
+    """Return the ids of the isolation levels to check, or None for linearizability."""
+    question = Question(model=model, consistency=consistency)
+    if consistency is None:
+        return STRICT if is_about_isolation(question) else None
+    if not (isinstance(model, MultiRegister) and is_about_isolation(question)):
+        raise UsageError(
+            f"cannot check {consistency} of {model_name(model)}: stress takes only isolation levels, with the model "
+            "list-append or rw-register. Omit the level to check linearizability"
+        )
+    return ",".join(question.ids)
+
+
+def inspect_subject(
+    runner: Runner, target: Any, model: Model[Any], calls: dict[str, str], invoke: Invoke | None
+) -> Subject:
+    """Create an object, and return the subject with its methods.
+
+    Raises:
+        UsageError: The object cannot be created, or has no methods for the model.
+    """
+    make = target if callable(target) else lambda: target
+    creator = Subject(make=make, model=model, actions=(), perform=lambda *_: None)
+    if _needs_loop(attempts := runner.probe(creator, ())):
+        attempts = runner.probe(creator := replace(creator, is_async=True), ())
+    instance, error = attempts[0]
+    if error is not None:
+        raise UsageError(f"cannot create the object: {format_error(error)}") from error
+    runner.track_shared_state(creator, ())
+    subject = make_subject(make, instance, model, calls, invoke)
+    methods = [invoke, *(getattr(instance, each.name) for each in subject.bindings.values())]
+    is_async = creator.is_async or any(map(_is_async, filter(callable, methods)))
+    return replace(subject, is_async=is_async)
+
+
+def _is_async(method: Any) -> bool:
+    """Return whether a method is a coroutine function, possibly behind a wrapper."""
+    return any(map(inspect.iscoroutinefunction, (method, inspect.unwrap(method), type(method).__call__)))
+
+
+def _needs_loop(attempts: Sequence[Attempt]) -> bool:
+    for result, _ in attempts:
+        if inspect.iscoroutine(result):
+            result.close()
+    return any(
+        inspect.isawaitable(result) or (isinstance(error, RuntimeError) and "event loop" in str(error))
+        for result, error in attempts
+    )
+
+
+def run_alone(testbed: Testbed, subject: Subject) -> CheckedRun:
+    """Run the object in a single thread, which shows its usual exceptions. Return the failing run, or the last one.
+
+    Raises:
+        UsageError: One action never works although others do, or instances share state.
+    """
+    first, *others = sequential_programs(subject)
+    for number, program in enumerate((first, first, *others)):
+        checked = testbed.run(testbed.plan(program), None)
+        for call in checked.run.calls:
+            if subject.working and isinstance(call.error, CALL_ERRORS) and not isinstance(call.error, subject.definite):
+                raise broken_action(call)
+        if isinstance(checked.verdict, Refuted):
+            if number == 1:
+                raise UsageError(
+                    f"a new {subject.name} starts with the state of the previous one. Make the factory "
+                    "clear the shared state, such as a file or a database"
+                )
+            break
+    return checked

@@ -1,0 +1,137 @@
+"""The oracle for an object with a model.
+
+Models know no exceptions. One that a sequential run raises too means that nothing was found or nothing was done, and
+any other is a failure.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Sequence
+from typing import Any, Final
+
+from msgspec.structs import replace
+
+from ....checkers.verdict import Refuted, Undecided
+from ....histories.errors import UsageError
+from ....histories.event import Event, Kind, Missing
+from ....histories.history import History
+from ....specs.objects import MultiRegister
+from ....specs.objects.lossy_map import LossyMap
+from ..execution import Runner
+from ..oracle import refutation
+from ..plan import StressPlan, ThreadOperation
+from ..recording import CallRecord, StressRun, format_error
+from ..sequential.orders import find_mismatch
+from ..sequential.runs import Inconclusive, SequentialRuns
+from .subject import Subject
+from .verdicts import check_events, history_of
+
+CALL_ERRORS: Final = (TypeError, AttributeError, NameError, ImportError, NotImplementedError)
+"""Exceptions that indicate a wrong call, and are never a valid result of the object."""
+
+
+class ModelCheck:
+    """Implements `Oracle` with a model.
+
+    Attributes:
+        expected_errors: The actions and types of the exceptions that sequential runs raise.
+    """
+
+    def __init__(self, runner: Runner, subject: Subject, template: StressPlan) -> None:
+        self._runner, self._subject, self._template = runner, subject, template
+        self.sequential_runs = SequentialRuns(runner, subject, lambda _: False)
+        self.expected_errors: set[tuple[str, type]] = set()
+
+    def is_fatal(self, call: CallRecord) -> bool:
+        return self._is_undeclared(call) and (call.operation.action, type(call.error)) not in self.expected_errors
+
+    def learn(self, run: StressRun) -> bool:
+        """Accept the run's new exceptions if a sequential run raises them too.
+
+        Raises:
+            UsageError: One of them shows that an action does not work, although others do.
+        """
+        working = self._subject.working
+        working.update(call.operation.action for call in run.calls if call.has_returned)
+        raised = list(filter(self.is_fatal, run.calls))
+        if not raised or not self._raises_alone(run):
+            return False
+        for call in raised:
+            assert call.error is not None
+            if not isinstance(call.error, Exception) or (working and isinstance(call.error, CALL_ERRORS)):
+                raise broken_action(call)
+            self.expected_errors.add((call.operation.action, type(call.error)))
+        return True
+
+    def check(self, run: StressRun) -> Refuted | Undecided | None:
+        model = self._subject.model
+        if raised := list(filter(self.is_fatal, run.calls)):
+            return self._refute_exceptions(run, raised)
+        verdict = check_events(run, run.events(self._completion), model, self._blocks_alone, self._template.consistency)
+        # A model cannot tell whether a refusal was due. Those that allow more than sequential runs do are exempt.
+        refused = [call for call in run.calls if self._is_undeclared(call) and not self._finds_nothing(call)]
+        if (
+            verdict is None
+            and refused
+            and not isinstance(model, LossyMap | MultiRegister)
+            and not self._raises_alone(run)
+        ):
+            return self._refute_exceptions(run, refused)
+        return verdict
+
+    def history(self, run: StressRun) -> History:
+        return history_of(run.events(self._completion), self._subject.model)
+
+    def _is_undeclared(self, call: CallRecord) -> bool:
+        return call.error is not None and not isinstance(call.error, self._subject.definite)
+
+    def _finds_nothing(self, call: CallRecord) -> bool:
+        return self._is_undeclared(call) and self._subject.finds_nothing(call.operation.action)
+
+    def _completion(self, call: CallRecord) -> dict[str, Any]:
+        if call.error is None:
+            return {"kind": Kind.OK, "value": self._subject.to_value(call.operation.action, call.value)}
+        if self.is_fatal(call):
+            return {"kind": Kind.INFO, "error": format_error(call.error)}
+        outcome = {"kind": Kind.OK, "value": None} if self._finds_nothing(call) else {"kind": Kind.FAIL}
+        return {**outcome, "error": type(call.error).__name__}
+
+    def _raises_alone(self, run: StressRun) -> bool:
+        """Return whether some sequential order of the calls raises the same exceptions."""
+        if not run.log.switches and all(call.operation.thread == 0 for call in run.calls):
+            return True
+        calls = [call for call in run.calls if not (call.is_blocked or isinstance(call.error, self._subject.definite))]
+        try:
+            return find_mismatch(dataclasses.replace(run, calls=calls), self.sequential_runs) is None
+        except Inconclusive:
+            return all(type(call.error) in self.sequential_runs.errors for call in filter(self.is_fatal, calls))
+
+    def _refute_exceptions(self, run: StressRun, calls: Sequence[CallRecord]) -> Refuted:
+        lines = list(map(run.describe_error, calls))
+        if isinstance(self._subject.model, MultiRegister):
+            lines.append("if it means that the transaction aborted, name its class with --definite")
+        first = f"an operation raises an exception that it does not raise in a single {run.noun}:"
+        return refutation("exception", first, lines, self.history(run))
+
+    def _blocks_alone(self, additions: Sequence[Event], waiting: Sequence[Event]) -> bool:
+        """Return whether the `waiting` operations also block after a single thread has performed the `additions`."""
+        program = [_to_operation(event, thread=0) for event in additions]
+        program += [_to_operation(event, thread=at, last=True) for at, event in enumerate(waiting)]
+        run = self._runner.execute(self._subject, replace(self._template, operations=tuple(program)))
+        return len(run.stuck) == len(waiting)
+
+
+def broken_action(call: CallRecord) -> UsageError:
+    assert call.error is not None
+    return UsageError(
+        f"{call.operation.action} does not work, even in a single thread: {format_error(call.error)}{call.where}. "
+        "Name another method with --call, or adapt it with --invoke"
+    )
+
+
+def _to_operation(event: Event, *, thread: int, last: bool = False) -> ThreadOperation:
+    """Convert an invocation back to a planned operation."""
+    return ThreadOperation(
+        thread, event.action, event.key, None if isinstance(event.value, Missing) else event.value, last
+    )

@@ -1,0 +1,123 @@
+"""The recording of a run, and its conversion to the events of a history."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import Any, Final
+
+from ...histories.event import MISSING, Event, Kind, Process
+from ...histories.values import Value
+from .control.log import RunLog
+from .control.stuck import Stuck
+from .control.workers import Worker
+from .plan import ThreadOperation
+from .results import ADDRESS, Outcome
+
+NEVER: Final = 1 << 62
+"""The completion time of a call that did not end."""
+
+
+@dataclass(eq=False)
+class CallRecord:
+    """One operation as it was performed.
+
+    Attributes:
+        index: Its position in the plan.
+        invoked, completed: Logical times.
+        start_us, end_us: The clock at those times.
+        outcome: How it ended, or None if it blocked or was cancelled.
+        result, value: The returned object, and its form in a history.
+        error, where: The exception, and its location as a phrase that starts with a space.
+        is_cancelled: Whether its task was cancelled during the call.
+        is_entered: Whether it reached a switch point.
+    """
+
+    index: int
+    operation: ThreadOperation
+    invoked: int = 0
+    completed: int = NEVER
+    start_us: int = 0
+    end_us: int = 0
+    outcome: Outcome | None = None
+    result: Any = None
+    value: Value = None
+    error: BaseException | None = None
+    where: str = ""
+    is_cancelled: bool = False
+    is_entered: bool = False
+
+    @property
+    def worker(self) -> Worker:
+        return worker_of(self.operation)
+
+    @property
+    def is_blocked(self) -> bool:
+        return self.completed == NEVER
+
+    @property
+    def has_returned(self) -> bool:
+        return self.outcome is not None and not self.outcome.is_raised
+
+
+@dataclass(frozen=True)
+class StressRun:
+    """The recording of one run.
+
+    Attributes:
+        argument: The argument with which the object was created.
+        calls: The operations, in the order of their invocations.
+        log: The schedule.
+        stuck: The position of each worker, if none could continue.
+        noun: `thread` or `task`.
+        uses_clock: Whether the object read the clock or set a timer.
+    """
+
+    argument: Value
+    calls: Sequence[CallRecord]
+    log: RunLog
+    stuck: Sequence[Stuck]
+    noun: str
+    uses_clock: bool
+
+    def describe_error(self, call: CallRecord) -> str:
+        assert call.error is not None
+        return f"{call.worker.name(self.noun)}: {call.operation.action} raises {format_error(call.error)}{call.where}"
+
+    def events(self, completion: Callable[[CallRecord], dict[str, Any]], main: Process | None = None) -> list[Event]:
+        """Return the history. After an indeterminate operation, its worker continues as a new process.
+
+        Args:
+            completion: Returns the kind, value and error of the completion of a call that was not cancelled.
+            main: The process of the main worker, if it is not its number.
+        """
+        moments = {time: call for call in self.calls for time in (call.invoked, call.completed) if time != NEVER}
+        stride = 1 + max((call.operation.thread for call in self.calls), default=0)
+        numbers = list(range(stride))
+        events: list[Event] = []
+        fields: dict[str, Any]
+        for time, call in sorted(moments.items()):
+            operation = call.operation
+            if time == call.invoked:
+                fields = {"kind": Kind.INVOKE, "value": MISSING if operation.argument is None else operation.argument}
+            else:
+                fields = {"kind": Kind.INFO, "error": "cancelled"} if call.outcome is None else completion(call)
+            process = numbers[operation.thread] if main is None or operation.is_concurrent else main
+            events.append(
+                Event(index=len(events), process=process, action=operation.action, key=operation.key, **fields)
+            )
+            numbers[operation.thread] += stride * (fields["kind"] is Kind.INFO)
+        return events
+
+
+def worker_of(operation: ThreadOperation) -> Worker:
+    return Worker(operation.thread, not operation.is_concurrent)
+
+
+def format_error(error: BaseException) -> str:
+    """Format an exception, as in `IndexError: pop from an empty deque`."""
+    try:
+        message = ADDRESS.sub("", str(error)).encode(errors="backslashreplace").decode()
+    except Exception:  # noqa: BLE001  # the user's `__str__` may raise anything
+        message = ""
+    return f"{type(error).__name__}: {message}".removesuffix(": ")

@@ -1,0 +1,91 @@
+"""Divides the runs of a test between random schedules of many programs and all schedules of a few small ones."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from itertools import chain, count
+from typing import Final, NamedTuple
+
+from ....impl.node import Rng
+from ...randomness import SeededRng, stream
+from ..caller import Program
+from ..control.choices import Script
+from .exhaustive import Exploration
+from .strategies import Profile, draw_script
+
+SCHEDULES_PER_PROGRAM: Final = 3
+RANDOM_RUNS_PER_EXHAUSTIVE: Final = 3
+PREEMPTIONS: Final = 2
+SMALL_RUNS: Final = 60
+"""The number of first runs whose programs have at most two operations per thread, so that easy failures are cheap."""
+
+REPEATED_PROGRAMS_MAX: Final = 200
+"""The number of draws without a new program after which all small programs count as explored."""
+
+
+class Trial(NamedTuple):
+    """A program, the script of one run, and the name of its strategy."""
+
+    program: Program
+    script: Script
+    strategy: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class Sampler:
+    """Generates the runs of a test.
+
+    Attributes:
+        draw: Returns a program, given the number of threads and the maximum number of operations of each.
+        preemptions: If not None, every program is explored up to this bound, and none is scheduled at random.
+        explored: The number of programs by the number of preemptions up to which all their schedules were run.
+    """
+
+    draw: Callable[[Rng, int, int], Program]
+    threads: int
+    operations: int
+    runs: int
+    seed: int
+    cancel: bool
+    preemptions: int | None
+    explored: Counter[int] = field(default_factory=Counter)
+
+    def __iter__(self) -> Iterator[Trial]:
+        if self.preemptions is not None:
+            yield from self._exhaustive(self.threads, self.operations, self.preemptions, self.runs)
+            return
+        exhaustive = self._exhaustive(min(self.threads, 2), 1, PREEMPTIONS, max(1, self.runs // 10))
+        for number, trial in enumerate(self.random("stress"), 1):
+            yield trial
+            if number % RANDOM_RUNS_PER_EXHAUSTIVE == 0 and (other := next(exhaustive, None)):
+                yield other
+
+    def random(self, purpose: str) -> Iterator[Trial]:
+        """Yield random runs. The first ones cancel nothing, so that a failure that needs no cancellation comes first."""
+        for number in count(step=SCHEDULES_PER_PROGRAM):
+            rng, profile = SeededRng(stream(self.seed, purpose, str(number))), Profile()
+            is_early = number < min(SMALL_RUNS, self.runs // 4)
+            operations = min(self.operations, 2) if is_early or rng.happens(1, 3) else self.operations
+            program = self.draw(rng, self.threads, operations)
+            for _ in range(SCHEDULES_PER_PROGRAM):
+                name, script = draw_script(rng, profile, cancels=self.cancel and not is_early and rng.happens(1, 2))
+                yield Trial(program, script, name)
+
+    def _exhaustive(self, threads: int, operations: int, bound: int, width_max: int) -> Iterator[Trial]:
+        rng, seen, repeats = SeededRng(stream(self.seed, "exhaustive")), set(), 0
+        while repeats < REPEATED_PROGRAMS_MAX:
+            program = self.draw(rng, threads, operations)
+            repeats = repeats + 1 if program in seen else 0
+            if repeats:
+                continue
+            seen.add(program)
+            exploration = Exploration(bound, lambda _, move: self.cancel or move.event != "cancel", width_max)
+            counted = -1
+            for script in chain(exploration, [None]):
+                if exploration.completed > counted:
+                    self.explored.subtract([counted] if counted >= 0 else [])
+                    self.explored[counted := exploration.completed] += 1
+                if script is not None:
+                    yield Trial(program, script, "exhaustive")

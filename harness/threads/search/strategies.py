@@ -1,0 +1,138 @@
+"""Random scheduling strategies. Each finds some races much sooner than the others, so each run draws one.
+
+uniform      Switches at every point with the same probability.
+locks        Switches just before and after a lock is acquired or released.
+attributes   Switches at writes, at accesses to items, and at reads of attributes that some operation writes.
+pct          Runs the thread with the highest priority, and lowers that priority at a few random steps (Burckhardt et
+             al., "A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs", 2010).
+pause        Stops one thread at one place in the code, and runs the others for as long as they can. Places are equally
+             likely however often they are passed, so loops do not use up the runs.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from itertools import count
+from typing import Final
+
+from ....impl.node import Rng
+from ..control.choices import Choice, Move, Script
+from ..control.points import Place
+
+STRATEGIES: Final = ("uniform", "locks", "attributes", "pct", "pause")
+TASK_CHOICES: Final = frozenset({"turn", "next", "idle"})
+
+UNIFORM_RATES: Final = (0.5, 0.2, 0.1, 0.05, 0.02)
+SELECTIVE_RATES: Final = (0.5, 0.3, 0.1)
+PRIORITY_CHANGES_MAX: Final = 3
+
+
+@dataclass
+class Profile:
+    """What earlier runs of one program have shown.
+
+    Attributes:
+        steps: The number of choices between threads in the last run.
+        places: Each operation with each place that it passed, in order of discovery.
+        written: The attributes and variables that were assigned.
+    """
+
+    steps: int = 0
+    places: dict[tuple[int, Place], None] = field(default_factory=dict)
+    written: set[str] = field(default_factory=set)
+
+
+def draw_script(rng: Rng, profile: Profile, *, cancels: bool) -> tuple[str, Script]:
+    """Return the name of a strategy, and a script for one run that follows it and updates the profile."""
+    name = rng.choice(STRATEGIES if profile.places else STRATEGIES[:2])
+    threads, tasks = thread_script(name, rng, profile), _task_script(rng, cancels=cancels)
+    profile.steps = 0
+
+    def script(choice: Choice) -> Move | None:
+        if choice.kind in TASK_CHOICES:
+            return tasks(choice)
+        profile.steps += 1
+        if choice.place is not None and choice.point is not None:
+            profile.places[choice.operation, choice.place] = None
+            if choice.point.access == "write":
+                profile.written.add(choice.point.name)
+        return threads(choice)
+
+    return name, script
+
+
+def thread_script(name: str, rng: Rng, profile: Profile) -> Script:
+    def is_shared(choice: Choice) -> bool:
+        point = choice.point
+        return point is None or (bool(point.access) and (not point.name or point.name in profile.written))
+
+    match name:
+        case "uniform":
+            return _at_random(rng, rng.choice(UNIFORM_RATES), lambda _: True)
+        case "locks":
+            return _at_random(rng, rng.choice(SELECTIVE_RATES), lambda choice: choice.kind != "point")
+        case "attributes":
+            return _at_random(rng, rng.choice(SELECTIVE_RATES), is_shared)
+        case "pct":
+            changes = [rng.below(profile.steps + 1) for _ in range(1 + rng.below(PRIORITY_CHANGES_MAX))]
+            steps = count()
+            return _by_priority(rng, lambda _: next(steps) in changes)
+    return _pause(rng, *rng.choice(list(profile.places)))
+
+
+def _at_random(rng: Rng, rate: float, is_eligible: Callable[[Choice], bool]) -> Script:
+    def script(choice: Choice) -> Move | None:
+        if choice.default is not None:
+            return rng.choice((None, *choice.moves))
+        return rng.choice(choice.moves) if is_eligible(choice) and rng.random() < rate else None
+
+    return script
+
+
+def _by_priority(rng: Rng, is_demoted: Callable[[Choice], bool]) -> Script:
+    priorities: dict[int, float] = defaultdict(rng.random)
+
+    def script(choice: Choice) -> Move | None:
+        if is_demoted(choice) or choice.kind == "yield":
+            priorities[choice.thread] = min(priorities.values(), default=0) - 1
+        default = choice.default or Move(choice.thread)
+        best = max((default, *choice.moves), key=lambda move: priorities[move.to])
+        return None if best == default else best
+
+    return script
+
+
+def _pause(rng: Rng, operation: int, place: Place) -> Script:
+    """Return a script that otherwise switches only between operations and at waits."""
+    paused: int | None = None
+
+    def script(choice: Choice) -> Move | None:
+        nonlocal paused
+        if paused is None and choice.operation == operation and choice.place == place:
+            paused = choice.thread
+            return rng.choice(choice.moves)
+        if choice.point is not None:
+            return None
+        default = choice.default or Move(choice.thread)
+        others = [move for move in (default, *choice.moves) if move.to != paused or choice.kind == "yield"]
+        return None if (move := rng.choice(others)) == default else move
+
+    return script
+
+
+def _task_script(rng: Rng, *, cancels: bool) -> Script:
+    """Return a script that takes each kind of move at its own rate, and cancels at most two operations."""
+    rates = {event: rng.choice((0.8, 0.4, 0.15)) for event in ("start", "delay", "wait")}
+    rates["cancel"], cancellations = rng.choice((0.3, 0.1)), rng.choice((1, 1, 2)) if cancels else 0
+
+    def script(choice: Choice) -> Move | None:
+        nonlocal cancellations
+        moves = [move for move in choice.moves if move.event != "cancel" or cancellations]
+        if not moves or rng.random() >= rates[(move := rng.choice(moves)).event]:
+            return None
+        cancellations -= move.event == "cancel"
+        return move
+
+    return script
