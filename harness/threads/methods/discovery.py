@@ -238,11 +238,12 @@ class _Discovery:
         for name, (method, outcome, attempt) in self._best.items():
             if name not in usable or any(each not in usable for each in method.setup):
                 problem = f"it raised {attempt.error!r}" if attempt.error else "no arguments can be drawn"
-                remedy = f"pass --argument {name}.PARAMETER=VALUES or --exclude {name}"
+                hint = method.signature[0].name if len(method.signature) == 1 else "PARAMETER"
+                remedy = f"pass --argument {name}.{hint}=VALUES or --exclude {name}"
                 self._note(name, "unchecked", f"cannot be called: {problem}", remedy)
                 continue
             methods[name] = method
-            method.works_at_once = outcome == Outcome.RETURNED and not method.setup
+
             method.observes = attempt.result is not None
             for parameter in self._signatures.optional(name, self.members[name].function):
                 signature = (*method.signature, parameter._replace(is_optional=False))
@@ -272,6 +273,8 @@ class _Discovery:
                 steps[len(attempts)].may_block = True
 
         for method in methods:
+            method.works_at_once = all(len(self._run(each, [method])) > 1 for each in dict.fromkeys(self._creations))
+            method.may_block |= not method.works_at_once
             walk([*self._steps(method), *[method] * WALK_LENGTH])
         for _ in range(WALKS):
             rest = [each for each in methods if not each.may_block] or methods

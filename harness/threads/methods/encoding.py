@@ -21,7 +21,7 @@ from fractions import Fraction
 from functools import reduce
 from math import isfinite
 from pathlib import Path, PurePosixPath, PureWindowsPath
-from typing import Any, Final
+from typing import Any, Final, cast
 from uuid import UUID
 
 from ....histories.errors import UsageError
@@ -104,7 +104,7 @@ class Codec:
     def encode(self, value: Any) -> Value:
         """Return `value` as JSON. Parts that cannot be saved stay in this codec, and the JSON refers to them."""
         try:
-            return self._encode(value, NESTING_MAX)
+            return cast("Value", self._encode(value, NESTING_MAX))
         except RecursionError:
             return self._keep(value)
 

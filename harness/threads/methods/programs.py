@@ -31,7 +31,7 @@ class Method:
 
     Attributes:
         setup: The methods after which it works, if it fails or blocks on a new object.
-        works_at_once: Whether it returns on a new object.
+        works_at_once: Whether it ends without blocking on a new object.
         may_block: Whether it blocked in any probe.
         observes: Whether it returned anything but None.
     """

@@ -56,7 +56,7 @@ GUESSES: Final[tuple[Any, ...]] = (
     tuple[int, int],
     Callable[..., Awaitable[int]],
 )
-COMBINATIONS_MAX: Final = 120
+COMBINATIONS_MAX: Final = 300
 
 
 class Parameter(NamedTuple):
