@@ -269,7 +269,7 @@ def test_methods_are_announced_before_they_run():
         ("Job", {Job}),
         (Pair, {Pair}),
         (Color, {Color}),
-        (date, {date}),
+        pytest.param(date, {date}, marks=pytest.mark.long),
     ],
     ids=str,
 )

@@ -14,7 +14,7 @@ from .encoding import Stub
 CALL: Final = "__call__"
 OPERATORS: Final = ("__getitem__", "__setitem__", "__delitem__", "__contains__", "__len__", CALL)
 PLAIN_DATA: Final = (Number, str, bytes, bytearray, list, tuple, dict, set, frozenset, deque, type(None))
-WRAPPER_METHODS: Final = ("clear", "invalidate", "close", "delete", "evict", "reset")
+WRAPPER_METHODS: Final = ("clear", "invalidate", "delete", "evict", "reset")
 """Words in the names of the members of a decorated function that are called by default."""
 
 
@@ -94,7 +94,7 @@ def list_members(target: Any) -> dict[str, Member]:
     if is_function(target):
         for name, member in members.items():
             if member.kind != "method" or not any(word in name for word in WRAPPER_METHODS):
-                members[name] = member._replace(left_out="is a statistic or setting of the decorator")
+                members[name] = member._replace(left_out="inspects, configures or closes the decorator")
         members[CALL] = Member("method", target)
     return members
 
