@@ -5,9 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
+from ..histories.errors import UsageError
 from .options import STORE, StoreOption
-from .output import Output
-from .parameters import Argument
+from .output import Output, write
+from .parameters import Argument, Option
 from .status import Status
 from .worlds import PRINTERS, print_verdict
 
@@ -22,6 +23,9 @@ def replay(
         Argument(metavar="[MODULE]...", help="Modules that define the system. Default: the one in the plan."),
     ] = None,
     *,
+    as_test: Annotated[
+        bool, Option("--as-test", help="Print a failure of `stress` as a pytest test; run nothing.")
+    ] = False,
     store: StoreOption = STORE,
 ) -> Status:
     """Run a saved plan again and report whether it still fails.
@@ -37,8 +41,22 @@ def replay(
     if not plan.exists() and plan.suffix != ".json":
         plan = Store(store).find(str(plan))
     saved = find_plan(plan)
+    if as_test:
+        if saved.world != "threads":
+            raise UsageError(f"--as-test: {plan} is not a run of `upheld stress`; `upheld runs` lists the saved runs")
+        return _print_test(output, saved.path, modules or [])
     options = ReplayOptions(store=store, modules=modules or (), warn=output.print_error)
     with output.progress(f"replaying {saved.path}"):
         result = load_world(saved.world, options.modules).replay(saved.path, options)
     printer = PRINTERS.get(saved.world, print_verdict)
     return printer(output, saved.path, result)
+
+
+def _print_test(output: Output, path: Path, modules: list[str]) -> Status:
+    from ..harness.threads.world import as_test
+
+    source = as_test(path, modules)
+    if not output.json:
+        write(source)
+    output.emit_json({"plan": str(path.absolute()), "test": source})
+    return Status.UPHELD

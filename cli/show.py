@@ -62,7 +62,7 @@ def show(
     """Draw a history as a timeline.
 
     Time runs down, with one column per process. Faults span all columns, the operations of the counterexample have bold
-    lines, and pending operations have an open end.
+    lines, and pending operations have an open end. A run of `stress` also shows its source lines.
     """
     start_quickly()
     from ..checkers.assessment import Question
@@ -106,11 +106,16 @@ def load_subject(subject: str, store: Path, reading: Reading, question: Question
     from ..histories.formats.third_party import etcd
     from ..reports.inputs import load_run
 
+    is_in_run = Path(subject).name in {"history.jsonl", "stress.json"}
+    if is_in_run and Path(subject).with_name("stress.json").is_file():
+        return _load_stress_failure(Path(subject).parent, reading, question)
     if subject == "-" or Path(subject).is_file() or etcd.is_report(subject):
         return _read_and_check(subject, reading, question)
     folder = Path(subject)
     if not (folder / "history.jsonl").is_file():
         folder = _in_store(subject, store)
+    if (folder / "stress.json").is_file():
+        return _load_stress_failure(folder, reading, question)
     path = str(folder / "history.jsonl")
     if not (folder / "verdicts.json").is_file():  # a run that was killed
         return _read_and_check(path, reading, question)
@@ -118,6 +123,20 @@ def load_subject(subject: str, store: Path, reading: Reading, question: Question
         return load_run(folder, reading.read(path))
     checked = _read_and_check(path, reading, question)
     return replace(load_run(folder, checked.history), verdicts=checked.verdicts, frontier=checked.frontier)
+
+
+def _load_stress_failure(folder: Path, reading: Reading, question: Question) -> ReportInput:
+    """Load a run of `upheld stress`. Its history is checked again only on request, and never with a guessed model."""
+    from ..reports.stress import load_failure
+
+    path = str(folder / "history.jsonl")
+    saved = load_failure(folder, reading.read(path))
+    if question.model is None:
+        if question.consistency is None and question.condition is None and question.outside != "anything":
+            return saved
+        if saved.stress and not saved.stress.plan.model:
+            raise UsageError(f"{folder}: this run has no model; to check its history again, pass --model")
+    return replace(_read_and_check(path, reading, question), stress=saved.stress)
 
 
 def _in_store(name: str, store: Path) -> Path:
@@ -145,7 +164,7 @@ def _render(report_input: ReportInput, view: View) -> RenderableType:
     from rich.text import Text
 
     from ..harness.modules import display_path
-    from ..reports.text import subject, tally, unwrapped
+    from ..reports.text import indented, subject, tally, unwrapped
     from ..reports.timeline import HistoryTimeline
     from ..reports.verdicts import render_frontier, render_verdict
 
@@ -160,6 +179,10 @@ def _render(report_input: ReportInput, view: View) -> RenderableType:
     ]
     if report_input.frontier:
         explanations += filter(None, [render_frontier(report_input.frontier, ())])
+    if report_input.stress:
+        from ..harness.threads.rows import format_rows
+
+        explanations.append(indented(format_rows(report_input.stress.interleaving)))
     drawing = HistoryTimeline(
         report_input.history,
         marked=report_input.marked,

@@ -147,7 +147,7 @@ def print_stress_result(output: Output, subject: str, result: StressResult) -> S
     from ..checkers.verdict import describe
 
     verdict: dict[str, Any] = describe(result.verdict)
-    output.show(lambda: _render(subject, verdict, result))
+    output.show(lambda: _render(subject, result))
     history = str(result.folder / "history.jsonl") if result.folder else None
     output.emit_json(
         {
@@ -157,35 +157,16 @@ def print_stress_result(output: Output, subject: str, result: StressResult) -> S
             "history": history,
             "replay": result.replay,
             "calls": dict(result.calls),
+            "interleaving": result.interleaving,
         }
     )
     return status_of(verdict["verdict"])
 
 
-def _describe_runs(result: StressResult) -> list[str]:
-    """Return the calls, what was left out or guessed, and the schedules."""
-    lines = [f"calls: {', '.join(result.calls.values())}"] if result.calls else []
-    for entry in result.verdict.coverage:
-        if entry.kind == "run":
-            lines.append(entry.reason)
-        elif entry.treatment in {"ignored", "interpreted"} and result.plan is None:
-            lines.append(f"{entry.treatment}: {entry}")
-    return lines
-
-
-def _render(subject: str, verdict: dict[str, Any], result: StressResult) -> RenderableType:
-    from rich.console import Group
-    from rich.text import Text
-
+def _render(subject: str, result: StressResult) -> RenderableType:
+    from ..reports.stress import render_stress_result
     from ..reports.summaries import short_replay
-    from ..reports.text import command_line, indented
-    from ..reports.timeline import HistoryTimeline
-    from ..reports.verdicts import render_verdict
 
-    parts: list[RenderableType] = [render_verdict(subject, verdict), indented(_describe_runs(result), "dim")]
-    if result.replay and result.folder:
-        parts += [Text("replay it:"), command_line(short_replay(result.folder))]
-    if result.history is not None and verdict["anomaly"]:
-        marked = verdict["anomaly"]["operations"]
-        parts += [Text(), HistoryTimeline(result.history, marked=marked)]
-    return Group(*parts)
+    is_new = result.replay or result.calls  # a replay saves nothing
+    run = short_replay(result.folder).removeprefix("upheld replay ") if result.folder and is_new else ""
+    return render_stress_result(subject, result, run)

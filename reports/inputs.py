@@ -6,7 +6,9 @@ import json
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+import msgspec
 
 from ..claims.results import ClaimResult
 from ..harness.campaigns.store import read_verdicts
@@ -17,7 +19,18 @@ from ..histories.history import History
 from ..histories.trace import Note, Trace
 from ..histories.values import Map
 
+if TYPE_CHECKING:
+    from ..harness.threads.plan import StressPlan
+    from ..harness.threads.rows import Row
+
 NO_TRACE: Final = Trace()
+
+
+class StressFailure(NamedTuple):
+    """The plan and the interleaving of a run of `upheld stress`."""
+
+    plan: StressPlan
+    interleaving: Sequence[Row]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -31,6 +44,7 @@ class ReportInput:
         trace: The internal events of the nodes; empty for a history recorded by clients.
         plan: The plan of the run, if known.
         frontier: The strongest upheld and weakest refuted models, as in `check --json`; None if not computed.
+        stress: The details of a run of `upheld stress`, or None for any other history.
     """
 
     path: str
@@ -39,6 +53,7 @@ class ReportInput:
     trace: Trace = NO_TRACE
     plan: Plan | None = None
     frontier: dict[str, Any] | None = None
+    stress: StressFailure | None = None
 
     @property
     def marked(self) -> frozenset[int]:
@@ -71,6 +86,7 @@ class ReportInput:
             "marked": sorted(self.marked),
             "verdicts": list(self.verdicts),
             "frontier": self.frontier,
+            **({"interleaving": msgspec.to_builtins(self.stress.interleaving)} if self.stress else {}),
         }
 
 

@@ -23,6 +23,9 @@ STYLES: Final = {"upheld": "green", "refuted": "bold red", "undecided": "yellow"
 TEXT_MIN: Final = 20
 """Minimum width at which lines are wrapped."""
 
+LABEL: Final = r"^ +(?:T\d+(?: {2,}| -\w+-> T\d+: )|(?:main |own )?(?:thread|task|callback)(?: \d+)? {2,})?"
+"""The start of an indented line, to the right of which the line wraps."""
+
 WORD_WIDTH: Final = len("? undecided")
 """The width of a verdict in a table."""
 
@@ -127,7 +130,7 @@ class Passage(Prose):
 class Indented(Prose):
     """Lines indented by `by` spaces plus their own leading spaces. Wrapped lines keep their indentation.
 
-    A line about a transaction or a dependency wraps to the right of its label, such as `T1` or `T1 -rw-> T2:`.
+    A line about a transaction, dependency or thread wraps to the right of its label, such as `T1` or `T1 -rw-> T2:`.
     """
 
     lines: Sequence[str]
@@ -141,7 +144,7 @@ class Indented(Prose):
         from rich.text import Text
 
         for line in self.lines:
-            text = re.sub(r"^ +(?:T\d+(?: {2,}| -\w+-> T\d+: ))?", "", line)
+            text = re.sub(LABEL, "", line)
             indent = " " * self.by + line[: len(line) - len(text)]
             for part in Text(plain(text)).wrap(console, max(options.max_width - len(indent), TEXT_MIN)) or [Text()]:
                 yield Text(indent, style=self.style).append_text(part)

@@ -36,6 +36,7 @@ from ..histories.errors import UpheldError, UsageError
 from ..histories.files import read_history, write_history
 from ..histories.history import History
 from ..histories.recorder import Recorder, record
+from ..reports.stress import render_stress_result
 from ..reports.verdicts import render_verdict
 from ..specs.model import Model, model_name
 from ..specs.objects import MODELS
@@ -282,5 +283,5 @@ class Stress:
             raise pytest.fail.Exception(f"upheld: {error}") from None
         if not isinstance(result.verdict, Upheld):
             subject = factory if isinstance(factory, str) else getattr(factory, "__qualname__", repr(factory))
-            command_lines = ["replay it:", f"    {result.replay}"] if result.replay else []
-            pytest.fail("\n".join([render_text([render_verdict(subject, describe(result.verdict))]), *command_lines]))
+            run = shlex.quote(str(result.folder)) if result.folder else ""
+            pytest.fail(render_text([render_stress_result(subject, result, run, result.replay)]))

@@ -1,29 +1,248 @@
-"""Describes the schedule of a failing run."""
+"""Turns the steps of a failing run into its interleaving: who ran which source lines, and where each one stopped.
+
+Only lines with a switch point are recorded. They are ranked by how likely they are to explain the failure, and the best
+are shown. The scheduler does not know which objects a line uses, so the names of attributes stand in for them.
+"""
 
 from __future__ import annotations
+
+import dis
+import linecache
+import sys
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from enum import IntEnum
+from functools import cache
+from pathlib import Path
+from typing import Final
 
 from msgspec.structs import replace
 
 from ...checkers.verdict import Refuted
 from .caller import describe_call
-from .control.points import format_place
+from .control.log import TraceStep
+from .control.points import Place
+from .plan import Switch
+from .recording import CallRecord, format_error
+from .rows import Row, fold_lines, fold_loops, fold_middle, format_rows
 from .testbed import CheckedRun, Testbed, with_explanation
+
+BRIEF_LINES_MAX: Final = 16
+BRIEF_ROWS_MAX: Final = 48
+FULL_LINES_MAX: Final = 400
+FULL_ROWS_MAX: Final = 900
+"""The number of source lines, and of all rows, in an explanation and in a saved run."""
+
+CONTEXT_LINES: Final = 2
+TEXT_MAX: Final = 160
+MUTATORS: Final = (
+    "add",
+    "append",
+    "clear",
+    "discard",
+    "extend",
+    "insert",
+    "move",
+    "pop",
+    "put",
+    "remove",
+    "set",
+    "update",
+)
+"""The prefixes of methods that probably change their object."""
+
+
+class Rank(IntEnum):
+    """The reasons to show a line, strongest first."""
+
+    AT_SWITCH = 0
+    WRITES_SAME_DATA = 1
+    NEAR_SWITCH = 2
+    READS_SAME_DATA = 3
+    WRITES = 4
+    CONCURRENT = 5
+    SEQUENTIAL = 6
 
 
 def with_interleaving(checked: CheckedRun, testbed: Testbed) -> CheckedRun:
-    """Append the interleaving to the explanation of a failure that was run with `traces`."""
-    if not isinstance(checked.verdict, Refuted):
-        return checked
-    points, lines = testbed.runner.points, ["The interleaving:"]
+    """Append the brief interleaving to the explanation of a failure that was run with `traces`."""
+    points = testbed.runner.points
     switches = tuple(
         replace(switch, before=points.describe(choice.place) if choice.place else "")
         for switch, choice in zip(checked.plan.switches, checked.run.log.choices, strict=True)
     )
-    for step in checked.run.log.steps or ():
-        if step.operation is not None:
-            call = describe_call(testbed.caller, checked.plan.operations[step.operation])
-            lines.append(f"  {step.actor} {step.kind} {call}")
-        elif step.kind != "point" and step.place is not None:
-            lines.append(f"  {step.actor} {step.kind} {format_place(step.place)}")
-    plan = replace(checked.plan, switches=switches, anomaly=checked.verdict.anomaly.kind)
-    return checked._replace(plan=plan, verdict=with_explanation(checked.verdict, lines[:40]))
+    plan = replace(checked.plan, switches=switches)
+    if not isinstance(checked.verdict, Refuted):
+        return checked._replace(plan=plan)
+    lines = format_rows(Interleaving(checked, testbed).brief()) or describe_switches(switches)
+    plan = replace(plan, anomaly=checked.verdict.anomaly.kind)
+    return checked._replace(plan=plan, verdict=with_explanation(checked.verdict, lines))
+
+
+def describe_switches(switches: Sequence[Switch]) -> list[str]:
+    """Describe the preemptions of a run whose steps were not recorded."""
+    return [f"A thread is preempted at {switch.before}." for switch in switches if switch.before]
+
+
+class Interleaving:
+    """The interleaving of one run. It is empty unless the run was made with `traces`."""
+
+    def __init__(self, checked: CheckedRun, testbed: Testbed) -> None:
+        self._testbed, self._line = testbed, cache(_read_line)
+        self._calls = {call.index: call for call in checked.run.calls}
+        self._in_progress: dict[str, CallRecord] = {}
+        self._names: defaultdict[Row, set[str]] = defaultdict(set)
+        self._writes: set[Row] = set()
+        self._failures: set[Row] = set()
+        rows: list[Row] = []
+        for step in checked.run.log.steps or ():
+            for row in self._rows_of(step):
+                if not rows or row != rows[-1]:
+                    rows.append(row)
+        rows += [self._result(actor, call) for actor, call in self._in_progress.items()]
+        self._rows = fold_loops(fold_loops(rows))  # the second pass folds outer loops, and threads that spin in turn
+        self._ranks = self._rank_lines()
+
+    def brief(self) -> list[Row]:
+        is_short = sum(rank <= Rank.CONCURRENT for rank in self._ranks.values()) <= BRIEF_LINES_MAX
+        return fold_middle(self._select(Rank.CONCURRENT if is_short else Rank.WRITES, BRIEF_LINES_MAX), BRIEF_ROWS_MAX)
+
+    def full(self) -> list[Row]:
+        return fold_middle(self._select(Rank.SEQUENTIAL, FULL_LINES_MAX), FULL_ROWS_MAX)
+
+    def _select(self, rank_max: Rank, lines_max: int) -> list[Row]:
+        ranks, rows = self._ranks, list(_mark_resumed(self._rows))
+        best = sorted((at for at in ranks if ranks[at] <= rank_max), key=ranks.__getitem__)
+        kept = {*best[:lines_max], *(at for at in best if ranks[at] is Rank.AT_SWITCH)}
+        for at in kept:
+            rows[at] = replace(rows[at], is_key=ranks[at] <= Rank.WRITES_SAME_DATA)
+        is_complete = True  # the fold of a loop refers to the rows above it
+        for at, row in enumerate(rows):
+            is_complete = row.kind == "call" or (is_complete and (row.kind != "line" or at in kept))
+            is_located = at - 1 in kept or rows[at - 1].kind != "line" or not row.actor.startswith("main ")
+            if (row.kind == "fold" and is_complete) or (row.kind == "stop" and is_located):
+                kept.add(at)
+        return fold_lines(rows, kept)
+
+    def _rows_of(self, step: TraceStep) -> Iterator[Row]:
+        actor = step.actor.removeprefix("the ").removeprefix("object's ").removeprefix("a ")
+        points, place = self._testbed.runner.points, step.place
+        call = None if step.operation is None else self._calls.get(step.operation)
+        if call is not None and step.kind == "invokes":
+            self._in_progress[actor] = call
+            yield Row(actor, "call", _shorten(describe_call(self._testbed.caller, call.operation)))
+        elif call is not None and step.kind == "completes":
+            self._in_progress.pop(actor, None)
+            if call.error is not None and (place := points.raised(call.error)):
+                yield self._line(actor, place[0].co_filename, place)
+            yield self._result(actor, call)
+        elif step.kind == "cancelled":
+            yield Row(actor, "stop", "gets a cancellation request")
+        elif place is not None:
+            yield (line := self._line(actor, place[0].co_filename, place))
+            if step.kind == "point":
+                point = points.at(place)
+                self._names[line].update({point.name} - {"", "self"})
+                if point.access == "write" or point.name.startswith(MUTATORS):
+                    self._writes.add(line)
+            elif step.kind == "preempted":
+                access = "leaves the block" if _leaves_block(place) else points.at(place).does
+                yield Row(actor, "stop", f"preempted in {line.function}, before it {access}")
+            else:
+                yield Row(actor, "stop", f"{step.kind} in {line.function}")
+        elif actor in self._in_progress:
+            yield Row(actor, "stop", step.kind)
+
+    def _result(self, actor: str, call: CallRecord) -> Row:
+        if call.error is not None:
+            ending = f"raises {format_error(call.error)}"
+        else:
+            ending = call.outcome.describe() if call.outcome else "never returns" if call.is_blocked else "is cancelled"
+        name = describe_call(self._testbed.caller, call.operation)
+        row = Row(actor, "result", f"{_shorten(name)} {_shorten(ending)}")
+        if call.is_blocked or (call.error is not None and not call.operation.first):
+            self._failures.add(row)
+        return row
+
+    def _rank_lines(self) -> dict[int, Rank]:
+        """Return the rank of each source line, by its index."""
+        rows, distances = self._rows, self._distances()
+        users: defaultdict[str, set[str]] = defaultdict(set)
+        for at in distances:
+            for name in self._names[rows[at]]:
+                users[name].add(rows[at].actor)
+        ranks, seen = {}, set[Row]()
+        for at, row in enumerate(rows):
+            if row.kind == "call":
+                seen = {each for each in seen if each.actor != row.actor}
+            if row.kind != "line":
+                continue
+            is_concurrent = not row.actor.startswith("main ")
+            is_new = is_concurrent and row not in seen
+            is_shared = is_new and any(users[name] - {row.actor} for name in self._names[row])
+            reasons = {
+                Rank.AT_SWITCH: distances.get(at) == 0,
+                Rank.WRITES_SAME_DATA: is_shared and row in self._writes,
+                Rank.NEAR_SWITCH: at in distances,
+                Rank.READS_SAME_DATA: is_shared,
+                Rank.WRITES: is_new and row in self._writes,
+                Rank.CONCURRENT: is_concurrent,
+            }
+            ranks[at] = next((rank for rank, applies in reasons.items() if applies), Rank.SEQUENTIAL)
+            seen.add(row)
+        return ranks
+
+    def _distances(self) -> dict[int, int]:
+        """Return the lines near a stop or a failure of their call, each with the number of rows in between."""
+        rows, distances = self._rows, dict[int, int]()
+        by_actor = defaultdict(list)
+        for at, row in enumerate(rows):
+            by_actor[row.actor].append(at)
+        for actor, indices in by_actor.items():
+            for position, at in enumerate(indices):
+                if rows[at] not in self._failures and (rows[at].kind != "stop" or actor.startswith("main ")):
+                    continue
+                before = indices[max(0, position - 1 - CONTEXT_LINES) : position]
+                for side in (reversed(before), indices[position + 1 : position + 2 + CONTEXT_LINES]):
+                    for distance, index in enumerate(side):
+                        if rows[index].kind in {"call", "result"}:
+                            break
+                        distances[index] = min(distance, distances.get(index, distance))
+        return distances
+
+
+def _mark_resumed(rows: Sequence[Row]) -> Iterator[Row]:
+    """Mark the second part of each interrupted line, which would otherwise seem to run twice."""
+    interrupted: dict[str, Row] = {}
+    for at, row in enumerate(rows):
+        is_resumed = interrupted.pop(row.actor, None) == row and row.kind == "line"
+        yield replace(row, text=f"{row.text}  (resumed)") if is_resumed else row
+        if row.kind == "stop":
+            interrupted[row.actor] = rows[at - 1]
+
+
+def _read_line(actor: str, file: str, place: Place) -> Row:
+    """Return the row of a source line. `file` is a parameter because code objects of different files can be equal."""
+    code, offset = place
+    if file.startswith("<frozen "):
+        file = getattr(sys.modules.get(file.removeprefix("<frozen ").removesuffix(">")), "__file__", None) or file
+    numbers = [line for begin, _, line in code.co_lines() if begin <= offset and line]
+    number, path = numbers[-1] if numbers else code.co_firstlineno, Path(file)
+    text = _shorten(linecache.getline(file, number).strip()) or f"(in {code.co_name})"
+    name = f"{path.parent.name}/{path.name}" if path.stem == "__init__" else path.name
+    return Row(actor, "line", text + "  (exit)" * _leaves_block(place), _shorten(f"{name}:{number}"), code.co_name)
+
+
+def _leaves_block(place: Place) -> bool:
+    """Return whether the instruction is the call of `__exit__`, which has three Nones but counts two arguments."""
+    code, offset = place
+    if code.co_code[offset : offset + 2] != bytes([dis.opmap["CALL"], 2]):
+        return False
+    before = [each for each in dis.get_instructions(code) if each.offset < offset and each.opname != "PRECALL"]
+    return all(each.opname == "LOAD_CONST" and each.argval is None for each in before[-3:])
+
+
+def _shorten(text: str) -> str:
+    """Return one line of limited length that can be encoded as UTF-8."""
+    text = text.replace("\n", "\\n").encode(errors="backslashreplace").decode()
+    return text if len(text) <= TEXT_MAX else f"{text[:TEXT_MAX]}..."

@@ -1,19 +1,26 @@
-"""Finds the location from which a saved plan can import a class or function."""
+"""Finds the locations from which a saved plan can import the user's code."""
 
 from __future__ import annotations
 
 import sys
 import sysconfig
+from collections.abc import Callable, Iterable, Iterator
+from functools import reduce
 from pathlib import Path
-from typing import Any, Final
+from types import MethodType, ModuleType
+from typing import Any, Final, get_origin
+
+from msgspec.structs import replace
 
 from ..modules import load_object
+from .control.points import PACKAGE, is_user_module
+from .plan import StressPlan
 
 LIBRARIES: Final = tuple(sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib"))
 
 
 def source_of(target: Any) -> str:
-    """Return a location from which another process, in any folder, can import a class, function or named source.
+    """Return a location from which another process, in any folder, can import an object or a named source.
 
     Return "" if there is none, as for a definition that is local to a function.
     """
@@ -22,17 +29,67 @@ def source_of(target: Any) -> str:
         if not origin or origin.endswith(".py"):
             return f"{Path(origin).resolve()}:{name}" if origin else name
         load_object(target)
-        module = sys.modules.get(origin)
-    else:
-        name, module = (
-            getattr(target, "__qualname__", "<none>"),
-            sys.modules.get(getattr(target, "__module__", None) or ""),
-        )
-    if module is None or "<" in name:
+        return _location(sys.modules[origin], name)
+    if isinstance(target, MethodType) and (owner := source_of(target.__self__)):
+        return f"{owner}.{target.__name__}"
+    return next(filter(None, (_location(*each) for each in _names_of(get_origin(target) or target))), "")
+
+
+def _names_of(target: Any) -> Iterator[tuple[ModuleType, str]]:
+    """Yield the modules and names that refer to `target`. A wrapper's own name may be that of the function it wraps."""
+    home, name = str(getattr(target, "__module__", "")), str(getattr(target, "__qualname__", ""))
+    if reduce(lambda owner, part: getattr(owner, part, None), name.split("."), sys.modules.get(home)) is target:
+        yield sys.modules[home], name
+    # A module moves to the end of `sys.modules` when its import ends, so it comes before those that import from it.
+    for each in sorted([home, *sys.modules], key=lambda each: each == "__main__"):
+        if issubclass(type(module := sys.modules.get(each)), ModuleType):
+            names = [name for name, value in list(vars(module).items()) if value is target and name.isidentifier()]
+            if names and (each == home or is_user_module(each)):
+                yield sys.modules[each], names[0]
+
+
+def _location(module: ModuleType, name: str) -> str:
+    file, origin = getattr(module, "__file__", None), getattr(module.__spec__, "name", module.__name__)
+    if origin == "__main__" and not (file or "").endswith(".py"):  # defined interactively
         return ""
-    file = getattr(module, "__file__", None)
-    if file is None and module.__name__ == "__main__":  # defined interactively
-        return ""
-    if file is None or "." in module.__name__ or file.startswith(LIBRARIES):
-        return f"{module.__name__}:{name}"
+    is_package = "." in origin or (hasattr(module, "__path__") and not origin.startswith("__init__"))
+    is_importable = is_package and all(map(str.isidentifier, origin.split(".")))
+    if file is None or is_importable or file.startswith(LIBRARIES) or not file.endswith(".py"):
+        return f"{origin}:{name}"
     return f"{Path(file).resolve()}:{name}"
+
+
+def sources_of(plan: StressPlan) -> list[str]:
+    """Return the locations of code in a plan, except those in arguments."""
+    return [each for each in (plan.factory, plan.model, plan.invoke, *plan.definite) if ":" in each]
+
+
+def files_of(plan: StressPlan) -> list[Path]:
+    return [Path(origin) for each in sources_of(plan) if (origin := each.rpartition(":")[0]).endswith(".py")]
+
+
+def with_sources(plan: StressPlan, convert: Callable[[str, Path], str], folder: Path) -> StressPlan:
+    """Return the plan with each location of code converted for `folder`."""
+    sources = {name: convert(getattr(plan, name), folder) for name in ("factory", "model", "invoke")}
+    return replace(plan, **sources, definite=tuple(convert(each, folder) for each in plan.definite))
+
+
+def find_import_paths(plan: StressPlan) -> tuple[Path, ...]:
+    """Return the project's folders on `sys.path`, such as a `src` that pytest added, from which modules were imported."""
+    files = {name: getattr(module, "__dict__", {}).get("__file__") for name, module in list(sys.modules.items())}
+    roots = {
+        name: Path(file.removesuffix("__init__.py")).parents[name.count(".") :][:1]
+        for name, file in files.items()
+        if isinstance(file, str)
+        and not file.startswith(LIBRARIES)
+        and name.partition(".")[0] not in {PACKAGE, "__main__"}
+    }
+    used = {root for each in roots.values() for root in each}
+    named = {root for each in sources_of(plan) for root in roots.get(each.rpartition(":")[0], ())}
+    named.update(parent for file in files_of(plan) for parent in file.parents)
+    paths = (path for each in sys.path if (path := Path(each).absolute()) in used)
+    return tuple(dict.fromkeys(path.resolve() for path in paths if path in named or path.is_relative_to(Path.cwd())))
+
+
+def add_import_paths(paths: Iterable[Path]) -> None:
+    sys.path += [str(path) for path in paths if str(path) not in sys.path and path.is_dir()]

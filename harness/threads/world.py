@@ -3,60 +3,41 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, field, replace
-from hashlib import blake2b
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Final
 
 import msgspec
 
 from ...checkers.assess import assess
-from ...checkers.verdict import Refuted, Verdict
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from ...histories.errors import UsageError
-from ...histories.formats.json import jsonl
-from ...histories.history import History
-from ..campaigns.store import Store, StoredRun
-from ..locations import absolute_source, locate_source, relative_source
+from ...specs.objects import MODELS
+from ..campaigns.store import Store
+from ..locations import absolute_source, locate_source
+from ..modules import display_path
 from ..transactions import with_levels
 from ..world import ReplayOptions, World
-from .control.choices import script_of
-from .coverage import Coverage
-from .interleaving import with_interleaving
 from .methods import MethodCaller
 from .modeled.subject import Subject
-from .plan import StressPlan, read_stress_plan, write_stress_plan
-from .preparation import prepare_replay
+from .plan import StressPlan
+from .regression import write_test
+from .rerun import rerun, run_schedule
+from .saved import (
+    PLAN_FILE,
+    SYSTEM,
+    encode_files,
+    list_saved_failures,
+    name_run,
+    read_explanation,
+    read_import_paths,
+    read_plan,
+)
+from .sources import add_import_paths, files_of, find_import_paths, source_of, sources_of
+from .stress_result import StressResult, result_of
 from .testbed import CheckedRun, Testbed
 
-SYSTEM: Final = "stress"
-PLAN_FILE: Final = "stress.json"
-"""The plan file. It is not called plan.json, because it does not hold a `Plan`."""
-
-
-@dataclass(frozen=True, kw_only=True)
-class StressResult:
-    """The result of `stress`.
-
-    Attributes:
-        verdict: Refuted if a run failed, with the thread schedule at the end of the explanation. Otherwise upheld, or
-            undecided if the runs prove nothing.
-        runs: The number of runs made.
-        history: The history of the shrunk failure, or None if no run failed.
-        plan: The plan that reproduces the failure, or None if no run failed.
-        folder: The folder in which the plan and history are saved, or None if they are not.
-        replay: The command that replays the failure, or "" if there is none.
-        calls: A description of each action or method that the runs could call.
-    """
-
-    verdict: Verdict
-    runs: int
-    history: History | None = None
-    plan: StressPlan | None = None
-    folder: Path | None = None
-    replay: str = ""
-    calls: Mapping[str, str] = field(default_factory=dict)
-
+__all__ = ["StressResult", "Stressed", "ThreadsWorld", "as_test", "list_saved_failures", "replay", "report_failure"]
 
 Stressed = StressResult
 
@@ -70,93 +51,100 @@ class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
     testbed: Testbed
 
     def run(self, plan: StressPlan, /) -> CheckedRun:
-        return with_interleaving(self.testbed.run(plan, script_of(plan.switches), traces=True), self.testbed)
+        return run_schedule(self.testbed, plan)
 
     @classmethod
     def save(cls, checked: StressResult, store: Path, name: str, /) -> Path:
-        assert checked.plan is not None, "only failures are saved"
-        assert checked.history is not None
-        plan = _with_sources(checked.plan, relative_source, store / SYSTEM / name)
-        files = {PLAN_FILE: write_stress_plan(plan), "history.jsonl": b"".join(jsonl.write(checked.history))}
+        files = encode_files(checked, store / SYSTEM / name)
         return Store(store).write(SYSTEM, name, files, world=cls.name, plan_file=PLAN_FILE)
 
     @classmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> StressResult:
         """Run the plan against the current code. The new run is not saved."""
-        plan = _read_plan(path)
-        sources = (plan.factory, plan.model, plan.invoke, *plan.definite)
-        options.announce(imports=[locate_source(each, path.parent) for each in sources])
+        plan, paths = _read_runnable(path, options.modules), read_import_paths(path.parent)
+        located = [locate_source(each, path.parent) for each in sources_of(plan)]
+        homes = [file.parent for file in files_of(plan)]
+        options.announce(imports=[*located, *(f"modules from {each}" for each in paths if each not in homes)])
         options.announce(imports=() if plan.model else MethodCaller.imports(plan.operations))
-        return replay(path)
-
-
-def _with_sources(plan: StressPlan, convert: Callable[[str, Path], str], folder: Path) -> StressPlan:
-    """Return the plan with each location of code converted for the `folder` of its run."""
-    sources = {name: convert(getattr(plan, name), folder) for name in ("factory", "model", "invoke")}
-    return msgspec.structs.replace(plan, **sources, definite=tuple(convert(each, folder) for each in plan.definite))
-
-
-def _read_plan(path: Path) -> StressPlan:
-    return _with_sources(read_stress_plan(path), absolute_source, path.parent)
+        add_import_paths(paths)
+        try:
+            result, is_outdated = rerun(plan, plan.factory)
+        except UsageError as error:
+            raise UsageError(f"{display_path(path)}: {error}") from error
+        verdict = result.verdict
+        if is_outdated and isinstance(verdict, Upheld):
+            reason = f"{verdict.notes[0]}; search again: {_search_command(plan)}"
+            names = ("checker", "model", "consistency", "method", "operations", "evidence", "coverage")
+            verdict = Undecided(reason, is_vacuous=True, **{name: getattr(verdict, name) for name in names})
+        return replace(result, verdict=verdict, folder=path.parent, import_paths=paths)
 
 
 def replay(path: Path) -> StressResult:
-    """Run a saved plan again and check it.
+    """Run a saved plan again and check it. If its schedule passes, run other schedules of its calls.
 
     Raises:
-        UsageError: The plan cannot be read, or its object cannot be found.
+        UsageError: The plan is invalid, or its object cannot be found.
     """
-    plan = _read_plan(path)
-    if not plan.factory:
+    return ThreadsWorld.replay(path, ReplayOptions(store=path.parent))
+
+
+def as_test(path: Path, modules: Sequence[str] = ()) -> str:
+    """Return a saved plan as the source of a pytest module, without running any of the user's code."""
+    plan, folder = _read_runnable(path, modules), path.parent
+    explanation, paths = read_explanation(folder, plan), read_import_paths(folder)
+    try:
+        return write_test(plan, explanation, paths, folder)
+    except UsageError as error:
+        raise UsageError(f"{display_path(path)}: {error}") from error
+
+
+def _read_runnable(path: Path, modules: Sequence[str]) -> StressPlan:
+    """Read a plan. A `file.py:name` or `module:name` among the `modules` replaces its factory."""
+    plan = read_plan(path)
+    factory = next((absolute_source(each, Path()) for each in modules if ":" in each), plan.factory)
+    if not factory:
         raise UsageError(
-            f"{path}: cannot replay an object whose factory is local to a function; define it at module level"
+            f"{path}: cannot replay an object whose factory, model or invoke function is local to a function; define "
+            "it at module level. To name another factory, run `upheld replay RUN file.py:name`"
         )
-    with prepare_replay(plan, plan.factory) as testbed:
-        checked = ThreadsWorld(testbed).run(plan)
-    coverage = Coverage(testbed)
-    coverage.add(checked)
-    options = {"--model": [plan.model], "--consistency": [plan.consistency or ""], "--definite": plan.definite}
+    return msgspec.structs.replace(plan, factory=factory)
+
+
+def _search_command(plan: StressPlan) -> str:
+    options = {
+        "--model": [plan.model],
+        "--call": [f"{action}={method}" for action, method in plan.calls.items()],
+        "--invoke": [plan.invoke],
+        "--consistency": [plan.consistency or ""],
+        "--definite": plan.definite,
+        "--ignore-result": plan.ignore_results,
+        "--allow": plan.allow,
+    }
     words = [word for option, values in options.items() for value in values if value for word in (option, value)]
-    command = shlex.join(["upheld", "stress", plan.factory, *words])
-    is_switched = any(switch.before for switch in plan.switches)
-    more = f"Its code has changed since the plan was saved; search again: {command}" if is_switched else ""
-    verdict = checked.verdict if isinstance(checked.verdict, Refuted) else coverage.verdict(more=more)
-    history = testbed.oracle.history(checked.run)
-    return StressResult(verdict=verdict, runs=1, history=history, plan=checked.plan, folder=path.parent)
+    return shlex.join(["upheld", "stress", plan.factory, *words])
 
 
 def report_failure(checked: CheckedRun, testbed: Testbed, runs: int, store: Path | None) -> StressResult:
     """Return the result for a failing run, and save it if there is a store."""
     assert isinstance(checked.verdict, Refuted), "only failures are saved"
-    plan, history = checked.plan, testbed.oracle.history(checked.run)
+    plan = _with_model_source(checked.plan, testbed.caller) if isinstance(testbed.caller, Subject) else checked.plan
     verdict: Verdict = checked.verdict
     if verdict.checker == "isolation":  # a shrunk run says nothing about the levels that the object upholds
         assert isinstance(testbed.caller, Subject)
+        history = testbed.oracle.history(checked.run)
         assessment = assess(history, model=testbed.caller.model, consistency=plan.consistency, frontier=True)
         verdict = with_levels(verdict, {"refuted": assessment.models.frontier().refuted, "upheld": (), "undecided": ()})
-    result = StressResult(verdict=verdict, runs=runs, history=history, plan=plan)
+    result = replace(result_of(checked, verdict, testbed, runs), plan=plan, import_paths=find_import_paths(plan))
     if store is None:
         return result
-    digest = blake2b(write_stress_plan(plan), digest_size=4).hexdigest()
-    folder = ThreadsWorld.save(result, store, f"{plan.factory.rpartition(':')[2] or 'object'}-{digest}")
+    folder = ThreadsWorld.save(result, store, name_run(plan))
     command = f"upheld stress --replay {shlex.quote(str(folder / PLAN_FILE))}" if plan.factory else ""
     return replace(result, folder=folder, replay=command)
 
 
-def list_saved_failures(store: Store) -> Iterator[StoredRun]:
-    """Yield the saved thread failures, sorted by name.
-
-    Raises:
-        UsageError: A plan cannot be read.
-    """
-    for path in sorted(store.root.absolute().glob(f"{SYSTEM}/*/{PLAN_FILE}")):
-        plan = _read_plan(path)
-        yield StoredRun(
-            system=SYSTEM,
-            run=path.parent.name,
-            folder=path.parent,
-            variant=plan.factory,
-            operations=len(plan.operations),
-            verdicts={plan.model or "linearizable": "refuted"},
-            anomalies={plan.model or "linearizable": plan.anomaly},
-        )
+def _with_model_source(plan: StressPlan, subject: Subject) -> StressPlan:
+    """Locate a user's model that was passed as an instance. Drop the factory if a replay would test something else."""
+    is_named = ":" in plan.model or type(subject.model) is MODELS.get(plan.model)
+    model = plan.model if is_named else source_of(subject.model) or source_of(type(subject.model))
+    is_complete = model and (subject.bindings or plan.invoke)
+    return msgspec.structs.replace(plan, model=model or plan.model, factory=plan.factory if is_complete else "")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import groupby
 from pathlib import Path
 from typing import Any, Final
 
@@ -47,6 +48,7 @@ class Case:
         verdicts: The verdicts with an anomaly, or the only verdict.
         others: The names of the other verdicts, by outcome.
         frontier: The strongest upheld, weakest refuted and undecided models, each with its definition or reason.
+        actors, turns: For a run of `stress`, its threads or tasks, and the rows that each runs without interruption.
         replay: The replay command, or "".
         plan: The plan as JSON, or "".
         data: The diagram data, as JSON that is safe to embed.
@@ -62,6 +64,8 @@ class Case:
     verdicts: Sequence[Mapping[str, Any]]
     others: Mapping[str, Sequence[str]]
     frontier: Sequence[Mapping[str, Any]]
+    actors: Sequence[str]
+    turns: Sequence[tuple[str, Sequence[object]]]
     replay: str
     plan: str
     data: str
@@ -89,8 +93,10 @@ def cases_of(
 
 
 def _replay(item: ReportInput) -> str:
-    plan = Path(item.path).absolute().with_name("plan.json")
-    return shlex.join(["upheld", "replay", str(plan)]) if item.plan else ""
+    plan = Path(item.path).absolute().with_name("stress.json" if item.stress else "plan.json")
+    return (
+        shlex.join(["upheld", "replay", str(plan)]) if item.plan or (item.stress and item.stress.plan.factory) else ""
+    )
 
 
 def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult], replay: str) -> Case:
@@ -99,6 +105,9 @@ def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | Claim
     explained = verdicts if len(verdicts) == 1 else [verdict for verdict in verdicts if verdict["has_anomaly"]]
     claims = [verdict["claim"] for verdict in explained if verdict["claim"]]
     title = f"A run of {plan.system}" if plan else Path(item.path).name
+    rows = item.stress.interleaving if item.stress else ()
+    if item.stress:
+        title = f"A stress test of {item.stress.plan.factory.rpartition(':')[2] or 'an object'}"
     return Case(
         id=name,
         back=claims[0] if claims and isinstance(claims_by_id.get(claims[0]), ClaimResult) else INDEX,
@@ -113,6 +122,8 @@ def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | Claim
             for word in ("upheld", "undecided")
         },
         frontier=_frontier(item.frontier) if item.frontier else (),
+        actors=list(dict.fromkeys(row.actor for row in rows if row.actor)),
+        turns=[(actor, list(turn)) for actor, turn in groupby(rows, lambda row: row.actor)],
         replay=replay,
         plan=write_plan(plan).decode() if plan else "",
         data=_to_embeddable_json(drawing(item)),

@@ -18,8 +18,7 @@ def test_a_lost_addition_is_told_with_who_ran_when(upheld: Callable[..., Any]) -
     result = upheld("stress", f"{OBJECTS}:Counter", "--model", "counter")
     assert result.status == 1
     assert "read() must return 2; it returned 1." in result.out
-    assert re.search(r"thread 0 stops in add at shared_objects\.py:\d+ \(self\.value \+= 1\)", result.out)
-    assert "┏ add()" in result.out
+    assert re.search(r"shared_objects\.py:\d+  self\.value \+= 1\s+-- preempted in increment", result.out)
 
 
 def test_the_line_below_a_failure_shows_it_again_from_another_folder(
@@ -58,7 +57,7 @@ def test_what_proves_nothing_is_undecided(upheld: Callable[..., Any]) -> None:
 
 
 MISUSE = {
-    "no model": (("queue:Queue",), "pass a factory and a model, as in `upheld stress"),
+    "no factory": ((), "pass a class or a factory, as in `upheld stress"),
     "no object": ((f"{OBJECTS}:Nothing", "--model", "queue"), "has no 'Nothing'; it defines Counter"),
     "no module": (("nowhere:Queue", "--model", "queue"), "no module named nowhere"),
     "no name": ((str(OBJECTS), "--model", "queue"), "use file.py:Name or module:Name"),

@@ -1,0 +1,127 @@
+"""The files of a saved failure. Reading them imports none of the user's code.
+
+Runs of earlier releases have only the plan and the history.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator
+from hashlib import blake2b
+from pathlib import Path
+from typing import Any, Final
+
+import msgspec
+
+from ...checkers.verdict import describe
+from ...histories.errors import UsageError
+from ...histories.formats.json import jsonl
+from ..campaigns.store import Store, StoredRun
+from ..locations import absolute_source, relative_source
+from .interleaving import describe_switches
+from .plan import StressPlan, read_stress_plan, write_stress_plan
+from .rows import Row
+from .sources import sources_of, with_sources
+from .stress_result import StressResult
+
+SYSTEM: Final = "stress"
+PLAN_FILE: Final = "stress.json"
+"""The plan file. It is not called plan.json, because it does not hold a `Plan`."""
+
+VERDICTS_FILE: Final = "verdicts.json"
+INTERLEAVING_FILE: Final = "interleaving.json"
+PATHS_FILE: Final = "paths.json"
+NAME_MAX: Final = 60
+
+
+class _Anomaly(msgspec.Struct):
+    kind: str
+    story: list[str]
+    operations: list[int]
+
+
+class _Verdict(msgspec.Struct):
+    """The fields of a saved verdict that reports need."""
+
+    verdict: str
+    checker: str
+    method: str
+    operations: int
+    reason: str
+    notes: list[str]
+    anomaly: _Anomaly
+
+
+def name_run(plan: StressPlan) -> str:
+    """Return a folder name that does not depend on the location of the project."""
+    portable = with_sources(plan, lambda source, _: Path(source).name, Path())
+    name = re.sub(r"[^\w.]+", "_", plan.factory.rpartition(":")[2], flags=re.ASCII).strip("._")[:NAME_MAX]
+    return f"{name or 'object'}-{blake2b(write_stress_plan(portable), digest_size=4).hexdigest()}"
+
+
+def encode_files(result: StressResult, folder: Path) -> dict[str, bytes]:
+    """Return the contents of each file of a failure that is saved in `folder`."""
+    assert result.plan is not None, "only failures are saved"
+    assert result.history is not None
+    values = {
+        VERDICTS_FILE: [describe(result.verdict)],
+        INTERLEAVING_FILE: msgspec.to_builtins(result.interleaving),
+        PATHS_FILE: [Path(os.path.relpath(path, folder.resolve())).as_posix() for path in result.import_paths],
+    }
+    return {
+        PLAN_FILE: write_stress_plan(with_sources(result.plan, relative_source, folder)),
+        "history.jsonl": b"".join(jsonl.write(result.history)),
+        **{name: msgspec.json.format(msgspec.json.encode(value)) + b"\n" for name, value in values.items()},
+    }
+
+
+def read_plan(path: Path) -> StressPlan:
+    """Read a plan, and make its locations absolute."""
+    plan = read_stress_plan(path)
+    try:
+        return with_sources(plan, absolute_source, path.parent)
+    except (OSError, ValueError) as error:
+        raise UsageError(f"{path}: invalid location in {sources_of(plan)}; use file.py:Name or module:Name") from error
+
+
+def read_import_paths(folder: Path) -> tuple[Path, ...]:
+    paths = (folder / each for each in _read(folder / PATHS_FILE, list[str]))
+    return tuple(path.resolve() for path in paths if os.path.isdir(path))  # noqa: PTH112  # accepts any name
+
+
+def read_interleaving(folder: Path) -> list[Row]:
+    return _read(folder / INTERLEAVING_FILE, list[Row])
+
+
+def read_explanation(folder: Path, plan: StressPlan) -> list[str]:
+    """Return the saved explanation, or else what the plan says about the failure."""
+    if verdicts := _read(folder / VERDICTS_FILE, tuple[_Verdict]):
+        return list(verdicts[0].anomaly.story)
+    return [f"The run failed: {plan.anomaly or 'unknown anomaly'}.", *describe_switches(plan.switches)]
+
+
+def _read(path: Path, kind: Any) -> list[Any]:
+    try:
+        return list(msgspec.json.decode(path.read_bytes(), type=kind)) if path.exists() else []
+    except (OSError, ValueError, msgspec.DecodeError, RecursionError) as error:
+        raise UsageError(f"{path}: cannot be read: {error}; delete it, or run `upheld stress` again") from error
+
+
+def list_saved_failures(store: Store) -> Iterator[StoredRun]:
+    """Yield the saved thread failures, sorted by name.
+
+    Raises:
+        UsageError: A plan cannot be read.
+    """
+    for path in sorted(store.root.absolute().glob(f"{SYSTEM}/*/{PLAN_FILE}")):
+        plan = read_plan(path)
+        yield StoredRun(
+            system=SYSTEM,
+            run=path.parent.name,
+            folder=path.parent,
+            variant=plan.factory,
+            operations=len(plan.operations),
+            verdicts={plan.model or "linearizable": "refuted"},
+            anomalies={plan.model or "linearizable": plan.anomaly},
+        )

@@ -1,0 +1,58 @@
+"""Rejects plans that are damaged, or that do not fit the object."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Iterator
+from typing import Final
+
+from ...histories.errors import UsageError
+from .caller import CREATE, SLEEP
+from .methods import MethodCaller
+from .modeled.subject import Subject
+from .plan import StressPlan
+from .testbed import Testbed
+
+THREADS_MAX: Final = 1_000
+SLEEP_MAX_S: Final = 1_000_000_000
+ADVICE: Final = "correct the plan, or run `upheld stress` again"
+
+
+def validate_plan(plan: StressPlan) -> None:
+    """Raise `UsageError` if no object could run the plan."""
+    if problem := next(_find_problems(plan), ""):
+        raise UsageError(f"{problem}; {ADVICE}")
+
+
+def _find_problems(plan: StressPlan) -> Iterator[str]:
+    if all(each.action == CREATE for each in plan.operations) and plan.anomaly != "background-exception":
+        yield "the plan has no operations"
+    for at, each in enumerate(plan.operations):
+        if not 0 <= each.thread < THREADS_MAX:
+            yield f"operations[{at}]: thread must be from 0 to {THREADS_MAX - 1}, got {each.thread}"
+        if each.first and each.last:
+            yield f"operations[{at}] is both first and last"
+        if each.action == CREATE and at:
+            yield f"operations[{at}]: only the first operation can be {CREATE}"
+        if each.action == SLEEP and not (type(each.argument) in {int, float} and 0 <= each.argument <= SLEEP_MAX_S):
+            yield f"operations[{at}]: {SLEEP} takes 0 to {SLEEP_MAX_S:,} seconds, got {each.argument!r}"
+    for at, switch in enumerate(plan.switches):
+        if abs(switch.to) >= THREADS_MAX:
+            yield f"switches[{at}]: there is no thread {switch.to}"
+        if switch.step < 0:
+            yield f"switches[{at}]: step must be at least 0, got {switch.step}"
+
+
+def validate_actions(plan: StressPlan, testbed: Testbed) -> None:
+    """Raise `UsageError` if the object lacks a method. Its calls would raise in every order, and so would pass."""
+    caller, creation = testbed.caller, [each for each in plan.operations if each.action == CREATE]
+    for action, operation in {each.action: each for each in plan.operations}.items():
+        if action in {CREATE, SLEEP}:
+            continue
+        is_missing = isinstance(caller, Subject) and action not in caller.actions
+        if isinstance(caller, MethodCaller):
+            created, *calls = testbed.runner.probe(caller, [*creation, operation])
+            is_undefined = inspect.getattr_static(created.result, action, caller) is caller
+            is_missing = is_undefined and any(isinstance(each.error, AttributeError) for each in calls)
+        if is_missing:
+            raise UsageError(f"the plan calls {action!r}, which {testbed.name} does not have; {ADVICE}")

@@ -1,0 +1,82 @@
+"""Reports on `upheld stress`: its result, and its saved failures."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, Final
+
+from ..checkers.assess import assess
+from ..checkers.verdict import Anomaly, Refuted, describe
+from ..harness.campaigns.store import read_verdicts
+from ..harness.threads import StressResult, saved
+from ..harness.threads.plan import StressPlan
+from ..harness.threads.rows import without_interleaving
+from ..histories.errors import UpheldError
+from ..histories.history import History
+from ..specs.objects import MODELS
+from .inputs import ReportInput, StressFailure
+from .text import Passage, Prose, StyledLine, command_line, indented
+from .verdicts import render_verdict
+
+NO_INTERLEAVING_NOTE: Final = "this run was saved without its interleaving; `upheld replay` prints it"
+
+
+def render_stress_result(subject: str, result: StressResult, run: str = "", replay: str = "") -> Prose:
+    """Render the verdict, the calls, what was left out or guessed, and the commands for a saved failure.
+
+    Args:
+        subject: The name of the object.
+        result: The result.
+        run: The saved run as an argument of a shell command, or "" to show no commands.
+        replay: The replay command. Default: `upheld replay RUN`.
+    """
+    lines = [f"calls: {', '.join(result.calls.values())}"] if result.calls else []
+    for entry in result.verdict.coverage:
+        if entry.kind == "run":
+            lines.append(entry.reason)
+        elif entry.treatment in {"ignored", "interpreted"} and result.plan is None:
+            lines.append(f"{entry.treatment}: {entry}")
+    parts = [render_verdict(subject, describe(result.verdict)), indented(lines, "dim")]
+    commands = {
+        "replay it:": result.replay and (replay or f"upheld replay {run}"),
+        "print it as a regression test:": result.replay and f"upheld replay {run} --as-test",
+        "see more source lines:": f"upheld show {run}",
+    }
+    for label, command in commands.items():
+        parts += [StyledLine((label, "")), command_line(command)] if run and command else []
+    return Passage(*parts)
+
+
+def load_failure(folder: Path, history: History) -> ReportInput:
+    """Load a saved failure, without importing the user's code.
+
+    Raises:
+        UsageError: One of its files cannot be read.
+    """
+    plan, rows = saved.read_plan(folder / saved.PLAN_FILE), saved.read_interleaving(folder)
+    explanation = saved.read_explanation(folder, plan)
+    has_verdict = (folder / saved.VERDICTS_FILE).is_file()
+    verdict = read_verdicts(folder)[0] if has_verdict else _recover_verdict(plan, history, explanation)
+    if rows:
+        verdict = _with_story(verdict, without_interleaving(verdict["anomaly"]["story"]))
+    failure = StressFailure(plan, rows)
+    return ReportInput(path=str(folder / "history.jsonl"), history=history, verdicts=[verdict], stress=failure)
+
+
+def _recover_verdict(plan: StressPlan, history: History, explanation: Sequence[str]) -> dict[str, Any]:
+    """Return the refutation of a run that was saved without it. A history alone shows no hang or exception."""
+    pending = tuple(each for each in history.operations if each.is_pending)
+    anomaly = Anomaly(plan.anomaly, tuple(explanation), operations=pending, history=history)
+    verdict = describe(Refuted(anomaly, checker="stress", model=plan.model, operations=len(history.operations)))
+    if plan.model in MODELS and plan.anomaly not in {"hang", "exception"}:
+        with suppress(UpheldError):
+            verdicts = assess(history, model=plan.model, consistency=plan.consistency).verdicts
+            if found := [each for each in verdicts if isinstance(each, Refuted)]:
+                verdict = _with_story(describe(found[0]), [*found[0].anomaly.explanation, *explanation[1:]])
+    return {**verdict, "notes": [NO_INTERLEAVING_NOTE]}
+
+
+def _with_story(verdict: Mapping[str, Any], story: Sequence[str]) -> dict[str, Any]:
+    return {**verdict, "anomaly": {**verdict["anomaly"], "story": story}}

@@ -1,0 +1,71 @@
+"""What the regression tests of `upheld replay RUN --as-test` call."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from ..checkers.verdict import Upheld
+from ..harness.locations import absolute_source
+from ..harness.plan import frozen
+from ..harness.threads.plan import StressPlan, Switch
+from ..harness.threads.plan import ThreadOperation as Operation
+from ..harness.threads.rerun import RUNS, rerun
+from ..harness.threads.sources import add_import_paths, files_of, with_sources
+from ..reports.stress import render_stress_result
+
+__all__ = ["Operation", "Switch", "check_program"]
+
+__tracebackhide__ = True  # pytest shows the test's frame and hides those of this module
+
+
+def check_program(
+    factory: Any,
+    *,
+    operations: Sequence[Operation] = (),
+    switches: Sequence[Switch] = (),
+    model: str = "",
+    near: Path | str = ".",
+    paths: Sequence[str] = (),
+    runs: int = RUNS,
+    **fields: Any,
+) -> None:
+    """Run concurrent calls under one given schedule, and then under others.
+
+    Args:
+        factory: As for `upheld.stress`: a class, a function or a location.
+        operations: The calls of each thread or task.
+        switches: The schedule to run first.
+        model: The name or location of the model. Default: the object itself, run sequentially.
+        near: A file in the project. Relative paths start at the nearest folder above it that has the code, or else at
+            the working directory.
+        paths: The project's folders from which modules are imported.
+        runs: The maximum number of other schedules.
+        **fields: Other fields of a `stress.json`, such as `tasks` or `ignore_results`.
+
+    Raises:
+        AssertionError: The verdict is refuted or undecided.
+        UsageError: The object cannot be found, or the calls do not fit it.
+    """
+    source = factory if isinstance(factory, str) else ""
+    fields = {"scheduler": 2} | {name: tuple(each) if isinstance(each, list) else each for name, each in fields.items()}
+    plan = StressPlan(
+        factory=source, model=model, operations=frozen(tuple(operations)), switches=tuple(switches), **fields
+    )
+    folders = (*Path(near).resolve().parents, Path.cwd(), *map(Path, sys.path))
+    root = next((each for each in folders if _has_code(each, plan, paths)), Path.cwd())
+    add_import_paths(root / each for each in paths)
+    plan = with_sources(plan, absolute_source, root)
+    result = rerun(plan, plan.factory or factory, runs).result
+    if not isinstance(result.verdict, Upheld):
+        subject = source or getattr(factory, "__qualname__", type(factory).__name__)
+        raise AssertionError("\n".join(render_stress_result(subject, result).unbroken()))  # noqa: TRY004  # a failed test
+
+
+def _has_code(root: Path, plan: StressPlan, paths: Sequence[str]) -> bool:
+    if files := files_of(plan):
+        return all((root / file).is_file() for file in files)
+    module = plan.factory.rpartition(":")[0].replace(".", "/")
+    return any((root / path / name).is_file() for path in paths for name in (f"{module}.py", f"{module}/__init__.py"))
