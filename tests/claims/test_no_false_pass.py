@@ -355,6 +355,17 @@ def test_an_error_leaves_a_worker_with_its_kind_or_its_location() -> None:
     assert all(HERE in str(error.usage_error) for error in users)
 
 
+def fail_with_local_class(seed: int) -> None:
+    throw(type("Local", ([UsageError, Exception][seed],), {})("no"))
+
+
+def test_an_error_that_cannot_be_pickled_leaves_a_worker() -> None:
+    replies = (SeedRunner().run(pickle.dumps(fail_with_local_class), seed) for seed in range(2))
+    ours, users = (pickle.loads(pickle.dumps(reply)).error for reply in replies)
+    assert (type(ours), str(ours)) == (UsageError, "no")
+    assert "raised Local: no" in str(users.usage_error)
+
+
 def test_an_exit_while_importing_is_no_pass(upheld: Callable[..., Any], tmp_path: Path) -> None:
     (tmp_path / "leaves.py").write_text("import sys\nsys.exit(0)\n")
     result = upheld("run", "leaves.py")

@@ -12,8 +12,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any, Final
 
-from ....histories.errors import UpheldError
-from ...guards.user_code import as_usage_error, find_user_line, format_exception
+from ....histories.errors import UpheldError, UsageError
+from ...guards.user_code import as_usage_error, find_user_line, format_exception, message_of
 from .backlog import Backlog
 from .contract import SeedResult
 
@@ -92,6 +92,8 @@ def _make_picklable(error: BaseException, *, is_users: bool) -> Exception:
     portable = error if isinstance(error, Exception) and _survives_pickling(error) else None
     if portable is None:
         portable = _Copy(error) if isinstance(error, UpheldError) else RuntimeError(format_exception(error))
+        if not _survives_pickling(portable):  # the user's subclass of one of our errors
+            portable = UsageError(message_of(error))
     if is_users:
         vars(portable)["usage_error"] = as_usage_error(error)
     return portable
@@ -99,7 +101,9 @@ def _make_picklable(error: BaseException, *, is_users: bool) -> Exception:
 
 def _survives_pickling(error: Exception) -> bool:
     try:
-        return str(pickle.loads(pickle.dumps(error))) == str(error)  # noqa: S301  # our own
+        copy = pickle.loads(pickle.dumps(error))  # noqa: S301  # our own
+        copy.add_note("")  # as the parent will; a frozen class refuses
+        return str(copy) == str(error)
     except Exception:  # noqa: BLE001  # its constructor may do anything
         return False
 
