@@ -8,12 +8,12 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.verdict import Upheld
-from ..harness.locations import absolute_source
+from ..harness.locations import absolute_source, locate_source
 from ..harness.plan import frozen
 from ..harness.threads.plan import StressPlan, Switch
 from ..harness.threads.plan import ThreadOperation as Operation
 from ..harness.threads.rerun import RUNS, rerun
-from ..harness.threads.sources import add_import_paths, files_of, with_sources
+from ..harness.threads.sources import add_import_paths, files_of, sources_of, with_sources
 from ..reports.stress import render_stress_result
 
 __all__ = ["Operation", "Switch", "check_program"]
@@ -58,6 +58,8 @@ def check_program(
     root = next((each for each in folders if _has_code(each, plan, paths)), Path.cwd())
     add_import_paths(root / each for each in paths)
     plan = with_sources(plan, absolute_source, root)
+    for each in sources_of(plan):
+        locate_source(each, Path(near))
     result = rerun(plan, plan.factory or factory, runs).result
     if not isinstance(result.verdict, Upheld):
         subject = source or getattr(factory, "__qualname__", type(factory).__name__)

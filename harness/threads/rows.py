@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from itertools import dropwhile, groupby
 from typing import Final, Literal
 
@@ -84,7 +84,17 @@ def fold_lines(rows: Sequence[Row], kept: Collection[int]) -> list[Row]:
             folded.append(Row(actor, "fold", "more lines, with a loop"))
         else:
             folded += part if len(part) == 1 else [Row(actor, "fold", counted(len(part), "line"))]
-    return folded
+    return list(_merge_folds(folded))
+
+
+def _merge_folds(rows: Sequence[Row]) -> Iterator[Row]:
+    """Merge the folds of actors that spin in turn."""
+    for is_fold, group in groupby(rows, lambda row: row.kind == "fold"):
+        part = list(group)
+        if is_fold and len(part) >= REPETITIONS_MIN:
+            actors = " and ".join(sorted({row.actor for row in part}))
+            part[1:] = [Row("", "fold", f"{actors} keep taking turns")]
+        yield from part
 
 
 def fold_middle(rows: Sequence[Row], rows_max: int) -> list[Row]:

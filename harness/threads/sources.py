@@ -75,7 +75,7 @@ def with_sources(plan: StressPlan, convert: Callable[[str, Path], str], folder: 
 
 
 def find_import_paths(plan: StressPlan) -> tuple[Path, ...]:
-    """Return the project's folders on `sys.path`, such as a `src` that pytest added, from which modules were imported."""
+    """Return the project's folders from which modules were imported, such as a `src` that pytest added."""
     files = {name: getattr(module, "__dict__", {}).get("__file__") for name, module in list(sys.modules.items())}
     roots = {
         name: Path(file.removesuffix("__init__.py")).parents[name.count(".") :][:1]
@@ -85,10 +85,11 @@ def find_import_paths(plan: StressPlan) -> tuple[Path, ...]:
         and name.partition(".")[0] not in {PACKAGE, "__main__"}
     }
     used = {root for each in roots.values() for root in each}
-    named = {root for each in sources_of(plan) for root in roots.get(each.rpartition(":")[0], ())}
-    named.update(parent for file in files_of(plan) for parent in file.parents)
-    paths = (path for each in sys.path if (path := Path(each).absolute()) in used)
-    return tuple(dict.fromkeys(path.resolve() for path in paths if path in named or path.is_relative_to(Path.cwd())))
+    named = [root for each in sources_of(plan) for root in roots.get(each.rpartition(":")[0], ())]
+    above = {parent for file in files_of(plan) for parent in file.parents}
+    paths = [path for each in sys.path if (path := Path(each).absolute()) in used]
+    paths = [path for path in paths if path in above or path.is_relative_to(Path.cwd())]
+    return tuple(dict.fromkeys(path.resolve() for path in (*paths, *named)))
 
 
 def add_import_paths(paths: Iterable[Path]) -> None:

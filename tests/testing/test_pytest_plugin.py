@@ -202,6 +202,8 @@ def test_a_recording_that_is_refuted_can_be_checked_again(section: Callable[[str
 def test_what_threads_did_wrong_can_be_shown_again(section: Callable[[str], str]) -> None:
     told = section("test_of_threads")
     assert "✗ refuted    Tally" in told
+    for part in ("Interleaving:", "calls: add", "--as-test"):
+        assert part in told
     assert re.search(r"upheld stress --replay /.*/stress\.json$", told, re.MULTILINE)
 
 
