@@ -166,6 +166,8 @@ class Coverage:
         ]
         yield entry("run", "schedules", "checked", text + (f"; exhaustive {', '.join(bounds)}" if bounds else ""))
         yield entry("run", "uncontrolled", "interpreted", "each call into C or the standard library counts as one step")
+        if atomic := sorted(self._succeeded - self.entered):
+            yield entry("run", "atomic", "interpreted", f"no switch point was reached in {', '.join(atomic)}")
         if self.external_block:
             yield entry("run", "blocked", "interpreted", f"real time decided the schedule {self.external_block}")
         for action in sorted(self.by_identity):
@@ -219,8 +221,6 @@ class Coverage:
                 yield "no call was ever suspended, so the tasks ran one call at a time"
         elif subject and (in_c := sorted((self._succeeded & subject.in_c) - self.entered)):
             yield f"no thread can be switched inside {' and '.join(in_c)}: that part of {name} is written in C"
-        elif not subject and (atomic := sorted(self._succeeded - self.entered)):
-            yield f"no thread can be switched inside {', '.join(atomic)}: each is an attribute, is written in C or accesses no shared state"
         if not self.has_result:
             yield f"no call of {name} returned a value, so only exceptions and hangs were checked"
         if self.external_block:

@@ -98,8 +98,7 @@ class Runner:
             scheduler.script = None
             stuck = [] if is_finished else session.workers.describe_stuck()
             session.finish_background_work()
-        noun = "task" if caller.is_async else "thread"
-        return StressRun(argument, session.calls, scheduler.log, stuck, noun, scheduler.clock.is_used)
+        return StressRun(argument, session.calls, scheduler.log, stuck, session.noun, scheduler.clock.is_used)
 
     def track_shared_state(self, caller: Caller, program: Sequence[ThreadOperation]) -> object:
         """Return a new object, and track the state of its class. A singleton is tracked itself."""
@@ -129,6 +128,7 @@ class Session:
     def __init__(self, caller: Caller, scheduler: Scheduler, snapshots: Snapshots) -> None:
         self._caller, self.scheduler, self._snapshots = caller, scheduler, snapshots
         self.workers: Workers = TaskWorkers(scheduler) if caller.is_async else ThreadWorkers(scheduler)
+        self.noun = "task" if caller.is_async else "thread"
         self.calls: list[CallRecord] = []
         self.is_fatal: Callable[[CallRecord], bool] = lambda _: False
         self.is_probe = self._is_alone = False
@@ -205,12 +205,13 @@ class Session:
     def _job(self, record: CallRecord) -> Job:
         assert self._instance is not None
         instance, operation, log, clock = self._instance, record.operation, self.scheduler.log, self.scheduler.clock
-        actor, points_before = record.worker.name("task" if self._caller.is_async else "thread"), 0
+        actor, points_before = record.worker.name(self.noun), 0
 
         def call() -> Any:
             nonlocal points_before
             record.invoked, record.start_us, points_before = log.tick(), clock.now_us, log.points
             self.calls.append(record)
+            clock.readings[actor] = record.readings
             log.trace(actor, "invokes", operation=record.index)
             return clock.advance(operation.argument) if operation.action == SLEEP else instance.perform(operation)
 
@@ -223,6 +224,8 @@ class Session:
             log.trace(actor, "completes", operation=record.index)
             self.scheduler.progress.complete(is_alone=self._is_alone)
             clock.reads = 0
+            clock.readings.pop(actor, None)
+            clock.replayed.pop(actor, None)
             return self._problem is None and not self.is_fatal(record)
 
         return Job(record.index, call, finish, lambda: setattr(record, "is_cancelled", True))

@@ -47,7 +47,7 @@ def load(source: Any) -> Any:
 @contextmanager
 def take_control(template: StressPlan, *roots: object) -> Iterator[Runner]:
     """Yield a runner for plans like `template`. The state that is reachable from `roots` is restored before each run."""
-    points, substitute = Points(), make_substitute()
+    points, substitute = Points(template.scheduler), make_substitute()
     user_modules = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
     shared_state = SharedState(substitute)
     with ExitStack() as stack:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Final
 
 from ...histories.event import MISSING, Event, Kind, Process
@@ -26,6 +26,7 @@ class CallRecord:
         index: Its position in the plan.
         invoked, completed: Logical times.
         start_us, end_us: The clock at those times.
+        readings: The times that it read from the clock.
         outcome: How it ended, or None if it blocked or was cancelled.
         result, value: The returned object, and its form in a history.
         error, where: The exception, and its location as a phrase that starts with a space.
@@ -39,6 +40,7 @@ class CallRecord:
     completed: int = NEVER
     start_us: int = 0
     end_us: int = 0
+    readings: list[int] = field(default_factory=list)
     outcome: Outcome | None = None
     result: Any = None
     value: Value = None

@@ -80,7 +80,7 @@ class Snapshots:
         return Outcome("self") if result is target else self._take(result, ())
 
     def _take(self, value: Any, parents: tuple[int, ...]) -> Outcome:
-        kind: Any = type(value)
+        kind: type[Any] = type(value)
         if issubclass(kind, SCALARS):
             return Outcome(hex(value) if kind is int and value.bit_length() > 4_000 else repr(value))
         if len(parents) > DEPTH_MAX or id(value) in parents:
@@ -103,7 +103,7 @@ class Snapshots:
             return _join(opening, [take(item) for item in list(value)], closing)
         if issubclass(kind, type | BaseException | MappingView):
             return Outcome(f"<{value.__name__ if issubclass(kind, type) else kind.__name__}>")
-        if kind.__eq__ is object.__eq__:
+        if not any("__eq__" in vars(each) for each in kind.__mro__[:-1]):
             number, _ = self._numbers.setdefault(id(value), (len(self._numbers) + 1, value))
             return Outcome(f"<{kind.__name__} \0>", (number,))
         if dataclasses.is_dataclass(kind):

@@ -18,7 +18,8 @@ from upheld.checkers.staleness import measure
 from upheld.cli.limits import _parse
 from upheld.harness.simulator import kernel
 from upheld.harness.threads import campaign
-from upheld.harness.threads.control import scheduler
+from upheld.harness.threads.control import progress
+from upheld.harness.threads.sequential import orders
 from upheld.histories.formats import sampling
 from upheld.histories.io.limits import DEFAULT_LIMITS, FIELDS_BY_NAME, Limits
 from upheld.histories.values import DEPTH_CEILING
@@ -77,8 +78,8 @@ def test_the_page_lists_every_option_that_stops_a_search() -> None:
 def test_the_page_gives_the_constants_of_the_code() -> None:
     phrases = [
         f"{subhistory.STEPS_MAX:,}, or 8", f"{measure.STEPS_MAX:,}, or 8", f"`--memory` | {transitions.MEMORY_MAX >> 30}G",
-        f"{kernel.EVENTS_MAX:,} events", f"{scheduler.STEPS_MAX:,} switch points", f"{scheduler.MOVES_MAX:,} in one run",
-        f"{campaign.HANGING_MAX} runs that hang", f"{registers.CHOICES_MAX:,} choices of surviving",
+        f"{kernel.EVENTS_MAX:,} events", f"{progress.STEPS_MAX:,} switch points", f"{orders.RUNS_MAX:,} sequential runs",
+        f"{campaign.UNDECIDED_MAX} undecided runs", f"{registers.CHOICES_MAX:,} choices of surviving",
         f"{counters.SUMS_MAX:,} sums", f"{list_order.CHOICES_MAX:,} choices of a list", f"at most {DEPTH_CEILING}",
         f"{sampling.LOG_LINES_MAX:,} distinct",
     ]  # fmt: skip

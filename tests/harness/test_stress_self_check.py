@@ -164,6 +164,10 @@ class Stopwatch:
     def is_late(self):
         return time.time() - self._start > 60
 
+    def stamp(self):
+        time.sleep(1)
+        return time.time()
+
 
 @pytest.mark.parametrize(
     ("factory", "kind", "size"),

@@ -11,8 +11,8 @@ from upheld import Undecided, Upheld, stress
 
 
 @functools.lru_cache(maxsize=2)
-def digits(number: int):
-    return tuple(str(number**number))
+def square(number: int):
+    return number * number
 
 
 PRIMITIVES = ("Event", "Semaphore", "BoundedSemaphore", "Barrier", "Condition")
@@ -20,7 +20,7 @@ SAFE = [
     *(getattr(module, name) for module in (queue, asyncio) for name in ("Queue", "LifoQueue", "PriorityQueue")),
     *(getattr(module, name) for module in (threading, asyncio) for name in PRIMITIVES),
     asyncio.Lock,
-    digits,
+    square,
 ]
 
 

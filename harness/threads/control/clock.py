@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from math import ceil
 from time import time_ns
 from typing import Final
@@ -31,23 +32,34 @@ class Clock:
         now_us: The time since the start of the run.
         reads: The number of readings since an operation last completed.
         is_used: Whether the object has read the clock or set a timer.
+        readings: For each thread or task, by name, the times that its current operation has read.
+        replayed: For a thread or task, the times to which its next readings set the clock.
     """
 
     def __init__(self, *, is_frozen: bool) -> None:
         self.is_frozen, self.is_used = is_frozen, False
         self.now_us = self.reads = 0
+        self.readings: dict[str, list[int]] = {}
+        self.replayed: dict[str, Iterator[int]] = {}
         self._wall_start_ns = WALL_START_NS if is_frozen else time_ns()
 
     def advance(self, duration_s: float) -> None:
         self.now_us += duration_us(duration_s)
 
-    def monotonic_ns(self) -> int:
-        return MONOTONIC_START_NS + self._read_ns()
+    def monotonic_ns(self, reader: str) -> int:
+        return MONOTONIC_START_NS + self._read_ns(reader)
 
-    def wall_ns(self) -> int:
-        return self._wall_start_ns + self._read_ns()
+    def wall_ns(self, reader: str) -> int:
+        return self._wall_start_ns + self._read_ns(reader)
 
-    def _read_ns(self) -> int:
+    def _read_ns(self, reader: str) -> int:
         self.reads, self.is_used = self.reads + 1, True
         self.now_us += 1_000 if self.reads > BUSY_READS else 0 if self.is_frozen else 1
+        self.note_reading(reader)
         return self.now_us * 1_000
+
+    def note_reading(self, reader: str) -> None:
+        if reader in self.replayed:
+            self.now_us = next(self.replayed[reader], self.now_us)
+        if reader in self.readings:
+            self.readings[reader].append(self.now_us)

@@ -6,7 +6,6 @@ import _thread
 import asyncio
 import selectors
 from collections.abc import Callable
-from contextlib import suppress
 from typing import Any, Final
 
 from .clock import MONOTONIC_START_NS
@@ -14,8 +13,6 @@ from .locks import WAITERS, VisibleLock, Waiter
 
 POLL_S: Final = 0.01
 """The real time for which the loop waits for file descriptors before it lets other threads run."""
-
-CLEANUP_ITERATIONS_MAX: Final = 20
 
 
 class _Selector(selectors.SelectSelector):
@@ -56,6 +53,8 @@ class ControlledLoop(asyncio.SelectorEventLoop):
         self.set_debug(False)
 
     def time(self) -> float:
+        if asyncio.current_task(self) is not None:
+            self._creator.clock.note_reading(str(self._creator))
         return MONOTONIC_START_NS / 1e9 + self._creator.clock.now_us / 1e6
 
     def call_at(self, when: float, callback: Any, *arguments: Any, context: Any = None) -> asyncio.TimerHandle:  # type: ignore[override]  # the stub is generic
@@ -66,17 +65,6 @@ class ControlledLoop(asyncio.SelectorEventLoop):
         error = context.get("exception")
         if error is not None and "handle" in context:
             self._creator.report("callback", error)
-
-    def abandon(self) -> None:
-        """Cancel the remaining tasks and close the loop, so that no coroutine is finalized in a later run."""
-        for _ in range(CLEANUP_ITERATIONS_MAX):
-            if not [task.cancel() for task in asyncio.all_tasks(self)]:
-                break
-            self.stop()
-            with suppress(BaseException):
-                self.run_forever()
-        with suppress(BaseException):
-            self.close()
 
     def _write_to_self(self) -> None:
         self.selector.wakeup.reset(is_taken=False)

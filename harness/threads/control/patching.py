@@ -42,12 +42,12 @@ class _Replacement:
 
 FUNCTIONS: Final[Mapping[Callable[..., Any], Callable[..., Any]]] = {
     time.sleep: lambda waiter, duration_s: waiter.sleep(duration_s),
-    time.time: lambda waiter: waiter.clock.wall_ns() / 1e9,
-    time.time_ns: lambda waiter: waiter.clock.wall_ns(),
-    time.monotonic: lambda waiter: waiter.clock.monotonic_ns() / 1e9,
-    time.monotonic_ns: lambda waiter: waiter.clock.monotonic_ns(),
-    time.perf_counter: lambda waiter: waiter.clock.monotonic_ns() / 1e9,
-    time.perf_counter_ns: lambda waiter: waiter.clock.monotonic_ns(),
+    time.time: lambda waiter: waiter.clock.wall_ns(str(waiter)) / 1e9,
+    time.time_ns: lambda waiter: waiter.clock.wall_ns(str(waiter)),
+    time.monotonic: lambda waiter: waiter.clock.monotonic_ns(str(waiter)) / 1e9,
+    time.monotonic_ns: lambda waiter: waiter.clock.monotonic_ns(str(waiter)),
+    time.perf_counter: lambda waiter: waiter.clock.monotonic_ns(str(waiter)) / 1e9,
+    time.perf_counter_ns: lambda waiter: waiter.clock.monotonic_ns(str(waiter)),
     asyncio.new_event_loop: ControlledLoop,
 }
 

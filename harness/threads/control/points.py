@@ -45,6 +45,8 @@ SHARED: Final = {
 OPERATORS: Final = {"=": "changes it in place", "[]": "reads an item"}
 """The BINARY_OP instructions that are switch points, by the suffix of their operator."""
 
+RETURNS: Final = ("RETURN_VALUE", "RETURN_CONST")
+
 GIL_RELEASE_OPCODES: Final = ("RESUME", "CALL")
 """The prefixes of instructions after which CPython may release the GIL. It also does so at backward jumps."""
 
@@ -85,9 +87,13 @@ class Points:
 
     This covers its class, the base classes and everything that they call, including code that has no file. upheld and
     the standard library are excluded, except for the object's own classes.
+
+    Args:
+        version: The version of the scheduling rules.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, version: int) -> None:
+        self._version = version
         self._cache: dict[int, tuple[CodeType, dict[int, Point] | None]] = {}
         self._included: set[type] = set()
 
@@ -98,7 +104,7 @@ class Points:
         self._included.add(kind)
         for each in kind.__mro__:
             for code in codes(vars(each).values()):
-                self._cache[id(code)] = code, _find_points(code)
+                self._cache[id(code)] = code, _find_points(code, self._version)
         if sys.version_info >= (3, 12):
             sys.monitoring.restart_events()  # its code may have been seen and excluded
 
@@ -113,7 +119,7 @@ class Points:
         try:
             return self._cache[id(code)][1]
         except KeyError:
-            points = _find_points(code) if is_user_file(code.co_filename) else None
+            points = _find_points(code, self._version) if is_user_file(code.co_filename) else None
             self._cache[id(code)] = code, points  # holds the code, so that its id is not reused
             return points
 
@@ -199,7 +205,7 @@ def _line(place: Place) -> str:
     return f"{Path(code.co_filename).name}:{line}" + (f" ({text})" if text else "")
 
 
-def _find_points(code: CodeType) -> dict[int, Point]:
+def _find_points(code: CodeType, version: int) -> dict[int, Point]:
     """Return the switch points of `code`. Whether the GIL could have been released is propagated along jumps."""
     instructions = list(dis.get_instructions(code))
     gil_release_targets = {each.argval for each in instructions if "BACKWARD" in each.opname}
@@ -214,7 +220,10 @@ def _find_points(code: CodeType) -> dict[int, Point]:
         if is_possible_with_gil and instruction.opcode in dis.hasjrel:
             gil_release_targets.add(instruction.argval)
         is_possible_with_gil = is_possible_with_gil or instruction.opname.startswith(GIL_RELEASE_OPCODES)
-    return points
+    if points or version == 1:
+        return points
+    # C code such as `lru_cache` may call a pure function between two accesses to its own state.
+    return {each.offset: Point("returns", True, "", "") for each in instructions if each.opname in RETURNS}
 
 
 def _access(instruction: dis.Instruction) -> Literal["", "read", "write", "lock"]:

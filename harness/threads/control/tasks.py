@@ -11,6 +11,7 @@ import asyncio
 import inspect
 from collections import deque
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, Final
 
@@ -24,6 +25,8 @@ from .workers import Job, Worker
 
 BUSY_MAX_S: Final = 0.0101
 """The most time that may pass between two ready callbacks. More would cause timeouts that a real loop does not have."""
+
+CLEANUP_ITERATIONS_MAX: Final = 12
 
 TIMEOUT_CALLBACKS: Final = frozenset({"_on_timeout", "_release_waiter", "_timeout", "cancel"})
 """The names of the timer callbacks with which asyncio, async-timeout and AnyIO end a wait."""
@@ -146,7 +149,25 @@ class TaskWorkers:
                     self._loop.run_forever()
                 except (SystemExit, KeyboardInterrupt) as error:  # the loop passes these on from callbacks
                     thread.report("callback", error)
-            self._loop.abandon()
+            self._close_loop()
+
+    def _close_loop(self) -> None:
+        """End the remaining tasks while their loop runs, so that no coroutine is finalized in a later run."""
+        tasks = dict.fromkeys([*(each.task for each in self._tasks.values()), *self._own_tasks])
+        for iteration in range(CLEANUP_ITERATIONS_MAX):
+            tasks.update(dict.fromkeys(map(_task_of, self._ready)))
+            self._ready += (each.held.pop() for each in self._tasks.values() if each.held)
+            pending = [task for task in tasks if task is not None and task.cancel()]
+            if not pending:
+                break
+            if iteration >= CLEANUP_ITERATIONS_MAX // 2:  # they ignore cancellation
+                for task in pending:
+                    self._loop.call_soon(getattr(task.get_coro(), "close", int))
+            self._loop.stop()
+            with suppress(BaseException):
+                self._loop.run_forever()
+        with suppress(BaseException):
+            self._loop.close()
 
     async def _serve(self, state: _Task) -> None:
         assert state.task is not None

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import threading
 from collections import deque
 from functools import partial
 from numbers import Number
@@ -96,6 +97,10 @@ def list_members(target: Any) -> dict[str, Member]:
             if member.kind != "method" or not any(word in name for word in WRAPPER_METHODS):
                 members[name] = member._replace(left_out="inspects, configures or closes the decorator")
         members[CALL] = Member("method", target)
+    if isinstance(
+        target, threading.Barrier
+    ):  # it is read without the lock, and counts a thread that only passes through
+        members["n_waiting"] = members["n_waiting"]._replace(left_out="is approximate by design")
     return members
 
 

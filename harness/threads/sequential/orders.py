@@ -9,8 +9,8 @@ that blocks may stay waiting while others run, as in the dual data structures of
 and stolen wakeups from passing, such a call must either continue as soon as it is woken, or its waiting must change the
 result of a call that ran in the meantime.
 
-Sleeps overlap in a concurrent run but add up in a sequential one. So if time passed, the search is repeated with each
-call starting at the recorded time of its invocation, and then of its completion.
+Sleeps overlap in a concurrent run but add up in a sequential one. So if time passed, the search is repeated with the
+clock as an input: each call gets its recorded readings, or starts at the recorded time of its invocation or completion.
 
 Cost: exponential in the number of overlapping calls. The first order tried is usually the right one.
 """
@@ -69,25 +69,29 @@ def find_mismatch(run: StressRun, runs: SequentialRuns) -> Mismatch | None:
     times = {
         time for call in calls if not call.operation.first for time in (call.start_us, call.end_us or call.start_us)
     }
-    clocks = ("", "start_us", "end_us") if len(times) > 1 and run.uses_clock else ("",)
-    searches = [_Search(runs, clock, is_strict=is_strict) for is_strict in (True, False) for clock in clocks]
+    clocks = ("", "readings", "invocation", "completion") if len(times) > 1 and run.uses_clock else ("",)
+    likely_clocks = sorted(clocks, key=lambda clock: clock != runs.last_clock)
+    searches = {
+        (clock, each): _Search(runs, clock, is_strict=each) for each in (True, False) for clock in likely_clocks
+    }
     try:
-        for search in searches:
+        for (clock, _), search in searches.items():
             if (end := search.extend(_State(runs.root(run.argument), calls, (), {}, {}))) is not None:
+                runs.last_clock = clock or runs.last_clock
                 if run.log.errors:
                     runs.finish(end)
                 return None
     finally:
         runs.close()
-    assert searches[0].mismatch is not None
-    return searches[0].mismatch
+    assert searches["", True].mismatch is not None
+    return searches["", True].mismatch
 
 
 class _Search:
     """A depth-first search.
 
     Args:
-        clock: The attribute of a call that holds the time at which it starts, or "".
+        clock: Which recorded times each call gets: `readings`, `invocation`, `completion`, or "" for none.
         is_strict: Whether calls run one at a time, and background work finishes between them.
     """
 
@@ -133,11 +137,15 @@ class _Search:
                 continue
             before = state.node
             if self._clock and not call.operation.first:
-                before = self._runs.after(before, Step("clock", time_us=getattr(call, self._clock) or call.start_us))
+                time_us = call.end_us if self._clock == "completion" and not call.is_blocked else call.start_us
+                before = self._runs.after(before, Step("clock", time_us=time_us))
+            readings = tuple(call.readings) if self._clock == "readings" else ()
             rest = tuple(each for each in state.remaining if each is not call)
             for node in self._settled(before, is_optional=call.operation.is_concurrent or call.operation.last):
                 started = state._replace(remaining=rest, waiting={**state.waiting, call: node})
-                yield from self._take(started, node, call, Step("start", call.worker, call.operation))
+                yield from self._take(
+                    started, node, call, Step("start", call.worker, call.operation, readings=readings)
+                )
 
     def _settled(self, node: Node, *, is_optional: bool = True) -> Iterator[Node]:
         if node.has_background_work:

@@ -34,12 +34,14 @@ class Step(NamedTuple):
         kind: `start` begins an operation, `resume` continues one that was woken, and `cancel` cancels one; each runs
             until the operation ends or waits. `expire` is like `resume`, but lets time pass. `settle` runs the
             background work until it waits, and `clock` sets the time.
+        readings: For `start`, the times that the operation reads from the clock.
     """
 
     kind: Literal["start", "resume", "expire", "cancel", "settle", "clock"]
     worker: Worker | None = None
     operation: ThreadOperation | None = None
     time_us: int = 0
+    readings: tuple[int, ...] = ()
 
 
 @dataclass(eq=False, slots=True)
@@ -84,11 +86,13 @@ class SequentialRuns:
     Attributes:
         count: The number of objects created.
         errors: The types of all exceptions that were raised, in operations or in the background.
+        last_clock: The treatment of time that was last needed to match a run; see `orders`.
     """
 
     def __init__(self, runner: Runner, caller: Caller, is_compared: Callable[[str], bool]) -> None:
         self._runner, self._caller, self._is_compared = runner, caller, is_compared
         self.count = self._size = 0
+        self.last_clock = ""
         self.errors: set[type] = set()
         self._roots: dict[Hashable, Node] = {}
         self._stack = ExitStack()
@@ -163,6 +167,7 @@ class SequentialRuns:
             session.settle()
         else:
             if step.operation is not None:
+                session.scheduler.clock.replayed[worker.name(session.noun)] = iter(step.readings)
                 (self._waiting[worker],) = session.submit(worker, [(0, step.operation)])
             elif step.kind == "cancel":
                 session.workers.cancel(worker)
