@@ -19,6 +19,7 @@ from .caller import Caller, Program, ProgramSource
 from .control.patching import make_substitute, patch_modules
 from .control.points import Points, is_user_module
 from .control.shared_state import SharedState
+from .control.side_effects import SideEffectGuard
 from .control.tracing import monitor_threads
 from .execution import Runner
 from .methods import MethodCaller, discover
@@ -52,6 +53,7 @@ def take_control(template: StressPlan, *roots: object) -> Iterator[Runner]:
     shared_state = SharedState(substitute)
     with ExitStack() as stack:
         stack.callback(random.setstate, random.getstate())
+        stack.enter_context(guard := SideEffectGuard(("all",) if template.model else template.allow))
         stack.enter_context(monitor_threads(points))
         stack.enter_context(patch_modules(substitute, [*user_modules, pools]))
         stack.enter_context(shared_state.restore_on_exit())
@@ -61,7 +63,7 @@ def take_control(template: StressPlan, *roots: object) -> Iterator[Runner]:
             shared_state=shared_state,
             is_clock_frozen=not template.model,
             version=template.scheduler,
-            check_side_effects=lambda: None,
+            check_side_effects=guard.check,
         )
 
 
