@@ -1,10 +1,11 @@
 """Without a model, an object that threads share is compared with its own sequential runs."""
 
+import contextlib
 import dataclasses
 import functools
-import pathlib
 import queue
 import random
+import socket
 import threading
 import time
 import uuid
@@ -228,16 +229,15 @@ def test_a_method_that_never_returns_is_unchecked():
     assert isinstance(stress(Unfinished, runs=20, accept=["reset"]).verdict, Upheld)
 
 
-def test_a_drawn_call_cannot_write_to_the_working_directory(tmp_path, monkeypatch):
-    class Journal:
-        def log(self):
-            pathlib.Path("journal.txt").write_text("entry")
+def test_a_side_effect_stops_the_test_even_if_the_object_catches_the_error():
+    class Client:
+        def open(self):
+            with contextlib.suppress(Exception):
+                socket.socket().close()
 
-    monkeypatch.chdir(tmp_path)
-    with pytest.raises(UsageError, match="--allow files"):
-        stress(Journal)
-    assert not list(tmp_path.iterdir())
-    assert isinstance(stress(Journal, allow=["files"], runs=10).verdict, Upheld)
+    with pytest.raises(UsageError, match="--allow network"):
+        stress(Client, runs=10)
+    assert isinstance(stress(Client, allow=["network"], runs=10).verdict, Upheld)
 
 
 @pytest.mark.parametrize(("model", "options"), [(None, {"calls": {"a": "b"}}), ("queue", {"methods": ["put"]})])
