@@ -39,13 +39,15 @@ def render_stress_result(subject: str, result: StressResult, run: str = "", repl
         elif entry.treatment in {"ignored", "interpreted"} and result.plan is None:
             lines.append(f"{entry.treatment}: {entry}")
     parts = [render_verdict(subject, describe(result.verdict)), indented(lines, "dim")]
+    target = run if result.replay else f"{run} FILE.py:FACTORY"
+    condition = "" if result.replay else ", after moving the factory to the top level of a module"
     commands = {
-        "replay it:": result.replay and (replay or f"upheld replay {run}"),
-        "print it as a regression test:": result.replay and f"upheld replay {run} --as-test",
+        f"replay it{condition}:": replay or f"upheld replay {target}",
+        "print it as a regression test:": f"upheld replay {target} --as-test",
         "see more source lines:": f"upheld show {run}",
     }
     for label, command in commands.items():
-        parts += [StyledLine((label, "")), command_line(command)] if run and command else []
+        parts += [StyledLine((label, "")), command_line(command)] if run else []
     return Passage(*parts)
 
 

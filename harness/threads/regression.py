@@ -15,7 +15,7 @@ from typing import Any, Final
 from ...histories.errors import UsageError
 from ..locations import relative_source
 from .plan import StressPlan, write_stress_plan
-from .sources import files_of, with_sources
+from .sources import factory_name, files_of, with_sources
 from .validation import validate_plan
 
 TEMPLATE: Final = '''\
@@ -54,11 +54,11 @@ def write_test(plan: StressPlan, explanation: Sequence[str], paths: Sequence[Pat
     for name, kind in lists.items():
         calls = [", ".join(f"{key}={_literal(each[key])}" for key in each) for each in fields.get(name, ())]
         lines += [f"{name}=[", *(f"    {kind}({each})," for each in calls), "],"] if calls else []
-    words = re.findall(r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+", f"{plan.factory.rpartition(':')[2]} under concurrency")
+    words = re.findall(r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+", f"{factory_name(plan)} under concurrency")
     return TEMPLATE.format(
         imports=f"Operation, {'Switch, ' * bool(plan.switches)}check_program",
         comment="".join(f"# {_printable(line)}\n" for line in explanation),
-        name="_".join(words).lower(),
+        name="_".join(words).lower().removeprefix("test_"),
         arguments="\n".join(f"        {line}" for line in lines),
     )
 

@@ -26,6 +26,7 @@ from .preparation import prepare_replay
 from .search.exhaustive import Exploration
 from .search.sampling import PREEMPTIONS, Sampler, Trial
 from .search.shrink import shrink
+from .sources import load_factory
 from .stress_result import StressResult, result_of
 from .testbed import CheckedRun, Testbed
 from .validation import validate_actions, validate_plan
@@ -52,6 +53,7 @@ def rerun(plan: StressPlan, factory: Any, runs: int = RUNS) -> RerunResult:
         UsageError: The plan is invalid, or does not fit the object.
     """
     validate_plan(plan)
+    factory = load_factory(factory)
     with prepare_replay(plan, factory) as testbed:
         validate_actions(plan, testbed)
         saved = run_schedule(testbed, plan)

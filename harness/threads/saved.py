@@ -22,7 +22,7 @@ from ..locations import absolute_source, relative_source
 from .interleaving import describe_switches
 from .plan import StressPlan, read_stress_plan, write_stress_plan
 from .rows import Row
-from .sources import sources_of, with_sources
+from .sources import factory_name, sources_of, with_sources
 from .stress_result import StressResult
 
 SYSTEM: Final = "stress"
@@ -56,7 +56,7 @@ class _Verdict(msgspec.Struct):
 def name_run(plan: StressPlan) -> str:
     """Return a folder name that does not depend on the location of the project."""
     portable = with_sources(plan, lambda source, _: Path(source).name, Path())
-    name = re.sub(r"[^\w.]+", "_", plan.factory.rpartition(":")[2], flags=re.ASCII).strip("._")[:NAME_MAX]
+    name = re.sub(r"[^\w.]+", "_", factory_name(plan), flags=re.ASCII).strip("._")[:NAME_MAX]
     return f"{name or 'object'}-{blake2b(write_stress_plan(portable), digest_size=4).hexdigest()}"
 
 

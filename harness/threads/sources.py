@@ -2,27 +2,30 @@
 
 from __future__ import annotations
 
+import inspect
 import sys
 import sysconfig
 from collections.abc import Callable, Iterable, Iterator
 from functools import reduce
 from pathlib import Path
-from types import MethodType, ModuleType
+from types import CodeType, FunctionType, MethodType, ModuleType
 from typing import Any, Final, get_origin
 
 from msgspec.structs import replace
 
+from ...histories.errors import UsageError
 from ..modules import load_object
-from .control.points import PACKAGE, is_user_module
+from .control.points import PACKAGE, codes, is_user_module
 from .plan import StressPlan
 
+LOCALS: Final = ".<locals>."
 LIBRARIES: Final = tuple(sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib"))
 
 
 def source_of(target: Any) -> str:
     """Return a location from which another process, in any folder, can import an object or a named source.
 
-    Return "" if there is none, as for a definition that is local to a function.
+    Return "" if there is none, as for a local class or a closure.
     """
     if isinstance(target, str):
         origin, _, name = target.rpartition(":")
@@ -32,13 +35,43 @@ def source_of(target: Any) -> str:
         return _location(sys.modules[origin], name)
     if isinstance(target, MethodType) and (owner := source_of(target.__self__)):
         return f"{owner}.{target.__name__}"
-    return next(filter(None, (_location(*each) for each in _names_of(get_origin(target) or target))), "")
+    locations = (_location(*each) for each in _names_of(get_origin(target) or target))
+    return next(filter(None, locations), "") or _local_source(target)
+
+
+def _local_source(target: Any) -> str:
+    """Locate a local function that can be rebuilt from its code alone, such as `lambda: Cache(2)` in a test."""
+    if not isinstance(target, FunctionType) or target.__defaults__ or target.__kwdefaults__ or vars(target):
+        return ""
+    module, name = sys.modules.get(target.__module__), target.__qualname__
+    is_found = _local_code(_look_up(module, name.partition(LOCALS)[0]), name) is target.__code__
+    return _location(module, name) if module and is_found and LOCALS in name else ""
+
+
+def _local_code(outer: Any, name: str) -> CodeType | None:
+    found = [code for code in codes([inspect.unwrap(outer)]) if code.co_qualname == name]
+    return found[0] if len(found) == 1 and not found[0].co_freevars else None
+
+
+def load_factory(factory: Any) -> Any:
+    """Rebuild the local function that a result of `source_of` names. Anything else is returned as it is."""
+    if not (isinstance(factory, str) and LOCALS in factory):
+        return factory
+    outer = inspect.unwrap(load_object(factory.partition(LOCALS)[0]))
+    code = _local_code(outer, factory.rpartition(":")[2])
+    if code is None or not isinstance(outer, FunctionType):
+        raise UsageError(f"{factory} is gone, is ambiguous or uses local variables; name a factory at module level")
+    return FunctionType(code, outer.__globals__)
+
+
+def _look_up(module: object, name: str) -> Any:
+    return reduce(lambda owner, part: getattr(owner, part, None), name.split("."), module)
 
 
 def _names_of(target: Any) -> Iterator[tuple[ModuleType, str]]:
     """Yield the modules and names that refer to `target`. A wrapper's own name may be that of the function it wraps."""
     home, name = str(getattr(target, "__module__", "")), str(getattr(target, "__qualname__", ""))
-    if reduce(lambda owner, part: getattr(owner, part, None), name.split("."), sys.modules.get(home)) is target:
+    if home in sys.modules and _look_up(sys.modules[home], name) is target:
         yield sys.modules[home], name
     # A module moves to the end of `sys.modules` when its import ends, so it comes before those that import from it.
     for each in sorted([home, *sys.modules], key=lambda each: each == "__main__"):
@@ -57,6 +90,11 @@ def _location(module: ModuleType, name: str) -> str:
     if file is None or is_importable or file.startswith(LIBRARIES) or not file.endswith(".py"):
         return f"{origin}:{name}"
     return f"{Path(file).resolve()}:{name}"
+
+
+def factory_name(plan: StressPlan) -> str:
+    """Return the name of the factory or, if it is local, of the function that contains it."""
+    return plan.factory.rpartition(":")[2].partition(LOCALS)[0]
 
 
 def sources_of(plan: StressPlan) -> list[str]:

@@ -33,7 +33,7 @@ from .saved import (
     read_import_paths,
     read_plan,
 )
-from .sources import add_import_paths, files_of, find_import_paths, source_of, sources_of
+from .sources import LOCALS, add_import_paths, files_of, find_import_paths, source_of, sources_of
 from .stress_result import StressResult, result_of
 from .testbed import CheckedRun, Testbed
 
@@ -111,6 +111,8 @@ def _read_runnable(path: Path, modules: Sequence[str]) -> StressPlan:
 
 
 def _search_command(plan: StressPlan) -> str:
+    if LOCALS in plan.factory:
+        return "run the test that found it"
     options = {
         "--model": [plan.model],
         "--call": [f"{action}={method}" for action, method in plan.calls.items()],
@@ -146,5 +148,5 @@ def _with_model_source(plan: StressPlan, subject: Subject) -> StressPlan:
     """Locate a user's model that was passed as an instance. Drop the factory if a replay would test something else."""
     is_named = ":" in plan.model or type(subject.model) is MODELS.get(plan.model)
     model = plan.model if is_named else source_of(subject.model) or source_of(type(subject.model))
-    is_complete = model and (subject.bindings or plan.invoke)
+    is_complete = model and (subject.bindings or plan.invoke) and LOCALS not in plan.invoke
     return msgspec.structs.replace(plan, model=model or plan.model, factory=plan.factory if is_complete else "")

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from upheld import UsageError, stress
+from upheld.harness.modules import load_object
 from upheld.harness.threads.rows import Row, fold_loops
 
 PROMISES = Path(__file__).parents[1] / "promises"
@@ -50,7 +51,7 @@ def write_code(source, file="hits.py"):
 
 def run_test(source):
     scope = {"__file__": str(Path("tests/test_hits.py").absolute())}
-    exec(source, scope)  # noqa: S102
+    exec(source, scope)
     scope["test_hits_under_concurrency"]()
 
 
@@ -138,12 +139,19 @@ def test_a_plan_of_an_earlier_release_becomes_a_test(upheld):
 
 def test_a_local_factory_can_be_replaced(upheld):
     write_code(THREADS)
-    exec(THREADS, scope := {})  # noqa: S102
+    exec(THREADS, scope := {})
     result = stress(scope["Hits"], "counter", store=Path("runs"))
     with pytest.raises(UsageError, match="factory="):
         result.as_test()
     assert '"hits.py:Hits"' in result.as_test(factory="hits.py:Hits")
     assert [upheld("replay", "latest", *more).status for more in ((), ("hits.py:Hits",))] == [2, 1]
+
+
+def test_a_lambda_replays_unless_it_is_a_closure(upheld):
+    write_code(THREADS + "def plain(): return lambda: Hits()\ndef closure(kind=Hits): return lambda: kind()")
+    for name, status in (("plain", 1), ("closure", 2)):
+        stress(load_object(f"hits.py:{name}")(), "counter", store=Path("runs"))
+        assert upheld("replay", "latest").status == status
 
 
 def test_a_run_has_the_same_name_in_any_folder():
