@@ -8,10 +8,10 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from concurrent.futures import thread as pools
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ...histories.coverage import ACCEPT_ALL
-from ...histories.errors import no_such
+from ...histories.errors import UsageError, no_such
 from ...specs.model import Model, model_name
 from ..modules import load_exception_class, load_object, resolve_model
 from ..randomness import SeededRng, stream
@@ -22,6 +22,7 @@ from .control.shared_state import SharedState
 from .control.side_effects import SideEffectGuard
 from .control.tracing import monitor_threads
 from .execution import Runner
+from .machines import is_machine
 from .methods import MethodCaller, discover
 from .model_setup import inspect_subject, run_alone
 from .modeled.model_check import ModelCheck
@@ -30,6 +31,9 @@ from .modeled.subject import Invoke
 from .plan import StressPlan
 from .self_check import SelfCheck
 from .testbed import CheckedRun, Testbed
+
+if TYPE_CHECKING:
+    from .machines.testbed import MachineTestbed
 
 
 class Prepared(NamedTuple):
@@ -46,9 +50,9 @@ def load(source: Any) -> Any:
 
 
 @contextmanager
-def take_control(template: StressPlan, *roots: object) -> Iterator[Runner]:
+def take_control(template: StressPlan, *roots: object, points: Points | None = None) -> Iterator[Runner]:
     """Yield a runner for plans like `template`. The state that is reachable from `roots` is restored before each run."""
-    points, substitute = Points(template.scheduler), make_substitute()
+    points, substitute = points or Points(template.scheduler), make_substitute()
     user_modules = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
     shared_state = SharedState(substitute)
     with ExitStack() as stack:
@@ -101,6 +105,16 @@ def prepare_without_model(
 ) -> Iterator[Prepared]:
     """Prepare a test of an object against itself. The arguments are those of `campaign.stress`."""
     target = load(factory)
+    if is_machine(target):
+        from .machines.programs import MachinePrograms  # noqa: PLC0415  # imports Hypothesis
+
+        if arguments:
+            raise UsageError("--argument cannot be used with a state machine, whose rules have their own strategies")
+        with prepare_machine(template, target) as testbed:
+            rules = MachinePrograms(testbed.caller, methods=methods, exclude=exclude, seed=seed)
+            announce(list(rules.calls))
+            yield Prepared(testbed, rules)
+        return
     with take_control(template, target) as runner:
         caller, programs = discover(
             target, runner.probe, methods=methods, exclude=exclude, arguments=arguments, seed=seed, announce=announce
@@ -113,6 +127,15 @@ def prepare_without_model(
 
 
 @contextmanager
+def prepare_machine(template: StressPlan, machine: type) -> Iterator[MachineTestbed]:
+    """Prepare a test of a Hypothesis state machine."""
+    from .machines import own_code, testbed  # noqa: PLC0415  # they import Hypothesis
+
+    with take_control(template, machine, points=own_code.MachinePoints(template.scheduler)) as runner:
+        yield testbed.make_testbed(runner, machine, template)
+
+
+@contextmanager
 def prepare_replay(plan: StressPlan, factory: Any) -> Iterator[Testbed]:
     """Prepare the replay of a plan on the objects that `factory` creates."""
     if plan.model:
@@ -120,6 +143,11 @@ def prepare_replay(plan: StressPlan, factory: Any) -> Iterator[Testbed]:
             yield prepared.testbed
         return
     target = load(factory)
+    if is_machine(target):
+        with prepare_machine(plan, target) as machine_testbed:
+            machine_testbed.runner.probe(machine_testbed.caller, plan.operations)
+            yield machine_testbed
+        return
     with take_control(plan, target) as runner:
         caller = MethodCaller(target, is_async=plan.tasks)
         testbed = self_checked_testbed(runner, caller, plan, plan.operations)

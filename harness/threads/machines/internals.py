@@ -1,0 +1,97 @@
+"""All uses of Hypothesis's private API, for versions from 6.100 on."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Mapping
+from typing import Any, Final, NamedTuple
+
+from hypothesis import control, stateful
+from hypothesis.internal.conjecture.data import ConjectureData
+from hypothesis.strategies._internal.lazy import unwrap_strategies
+
+CONTEXT_OPTIONS: Final[dict[str, Any]] = (
+    {"wrapped_test": lambda: None} if "wrapped_test" in inspect.signature(control.BuildContext).parameters else {}
+)
+
+
+class BundleUse(NamedTuple):
+    """An argument that comes from a bundle. Each step is `filter` or `map`, with its function."""
+
+    name: str
+    consumes: bool
+    steps: tuple[tuple[str, Callable[[Any], Any]], ...]
+
+
+class Rule(NamedTuple):
+    """A rule, initializer or invariant.
+
+    Attributes:
+        strategies, bundles, runners: The parameters that receive a drawn value, a value of a bundle, and the machine.
+        targets: The bundles that receive the result.
+    """
+
+    function: Callable[..., Any]
+    preconditions: tuple[Callable[[Any], Any], ...]
+    strategies: Mapping[str, Any]
+    bundles: Mapping[str, BundleUse]
+    runners: tuple[str, ...]
+    targets: tuple[str, ...]
+    check_during_init: bool
+
+
+def read_rules(machine: type) -> list[dict[str, Rule]]:
+    """Return the initializers, the rules and the invariants, each by name."""
+    members = inspect.getmembers(machine, callable)
+    return [
+        {name: _read_rule(getattr(member, marker)) for name, member in members if hasattr(member, marker)}
+        for marker in (stateful.INITIALIZE_RULE_MARKER, stateful.RULE_MARKER, stateful.INVARIANT_MARKER)
+    ]
+
+
+def _read_rule(rule: Any) -> Rule:
+    arguments = getattr(rule, "arguments", {})
+    bundles = {name: use for name, each in arguments.items() if (use := _read_bundle(each))}
+    runners = [name for name, each in arguments.items() if type(unwrap_strategies(each)).__name__ == "RunnerStrategy"]
+    return Rule(
+        function=rule.function,
+        preconditions=rule.preconditions,
+        strategies={name: each for name, each in arguments.items() if name not in (*bundles, *runners)},
+        bundles=bundles,
+        runners=tuple(runners),
+        targets=getattr(rule, "targets", ()),
+        check_during_init=getattr(rule, "check_during_init", False),
+    )
+
+
+def _read_bundle(strategy: Any) -> BundleUse | None:
+    """Read a bundle with its filters and maps, which newer versions store in it and older ones wrap around it."""
+    fields = vars(strategy)
+    if isinstance(strategy, stateful.Bundle):
+        steps = tuple(each[:2] for each in fields.get("_transformations", ()))
+        return BundleUse(strategy.name, fields.get("_Bundle__reference_strategy", strategy).consume, steps)
+    if "mapped_strategy" in fields and (use := _read_bundle(strategy.mapped_strategy)):
+        return use._replace(steps=(*use.steps, ("map", strategy.pack)))
+    if "filtered_strategy" in fields and (use := _read_bundle(strategy.filtered_strategy)):
+        return use._replace(steps=(*use.steps, *(("filter", each) for each in strategy.flat_conditions)))
+    return None
+
+
+def split_multiple(result: Any) -> list[Any] | None:
+    """Return the values of `multiple(...)`, or None for any other result."""
+    return list(result.values) if isinstance(result, stateful.MultipleResults) else None
+
+
+def new_context() -> Callable[[], None]:
+    """Return a function that makes `assume`, `note`, `event` and `target` work in the thread that calls it."""
+    kind: Any = ConjectureData
+    data = kind.for_choices([]) if hasattr(kind, "for_choices") else kind.for_buffer(b"")
+    context = control.BuildContext(data, **CONTEXT_OPTIONS)
+    return lambda: setattr(control._current_build_context, "value", context)  # noqa: SLF001  # it is thread-local
+
+
+def identify_test(test: Any, key: str, *owners: type) -> None:
+    """Give a test its own entry in the example database, and the `@seed` of the first owner that has one."""
+    test.hypothesis.inner_test._hypothesis_internal_add_digest = key.encode()  # noqa: SLF001
+    name = "_hypothesis_internal_use_seed"
+    setattr(test, name, next((getattr(owner, name) for owner in owners if hasattr(owner, name)), None))

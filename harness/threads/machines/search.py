@@ -1,0 +1,145 @@
+"""The search in which Hypothesis draws and shrinks programs and their schedules.
+
+An example is a program, a seed for the scheduling strategies, and a limit on the number of switches. It is run under
+several schedules, so a narrow window is as likely to be hit as by `stress`. What Hypothesis cannot remove from a
+failure is then removed switch by switch (`search.shrink`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Final
+
+import hypothesis
+from hypothesis import strategies as st
+from hypothesis.errors import Unsatisfiable
+
+from ....checkers.verdict import Refuted, Undecided
+from ....histories.errors import UpheldError
+from ...randomness import SeededRng, stream
+from ..caller import Program
+from ..campaign import UNDECIDED_MAX
+from ..control.choices import Choice, Move, Script
+from ..coverage import Coverage
+from ..failures import FREE_THREADED_NOTE, confirm
+from ..search.shrink import shrink
+from ..search.strategies import Profile, draw_script
+from ..testbed import CheckedRun
+from ..world import StressResult, report_failure
+from .internals import identify_test
+from .programs import MachinePrograms
+from .testbed import MachineTestbed
+
+SCHEDULES_PER_EXAMPLE: Final = 8
+SWITCHES_MAX: Final = 100
+SHRINK_EXAMPLES_MAX: Final = 300
+"""The number of examples that are run after the first failure. Hypothesis is told that further ones pass."""
+
+
+class _Failed(Exception):
+    """Tells Hypothesis that an example fails."""
+
+
+@dataclass
+class Search:
+    """One test of a machine."""
+
+    testbed: MachineTestbed
+    programs: MachinePrograms
+    coverage: Coverage
+    threads: int
+    operations: int
+    _failure: CheckedRun | None = None
+    _failing_schedule: int = 0
+    _shrink_results: dict[Hashable, CheckedRun | None] = field(default_factory=dict)
+
+    def run(self, settings: hypothesis.settings, owner: type, store: Path | None) -> StressResult:
+        """Run the examples, and report the smallest failure. `owner` is the test case, which may have a `@seed`."""
+        testbed, coverage, machine = self.testbed, self.coverage, self.testbed.caller.machine
+        errors: list[UpheldError] = []
+
+        @hypothesis.settings(
+            settings,
+            deadline=None,
+            suppress_health_check=list(hypothesis.HealthCheck),
+            phases=[phase for phase in settings.phases if phase is not hypothesis.Phase.explain],
+        )
+        @hypothesis.given(st.data())
+        def test(data: st.DataObject) -> None:
+            try:
+                self._try_example(data)
+            except UpheldError as error:
+                errors.append(error)
+                raise _Aborted from None
+
+        key = (machine.__module__, machine.__qualname__, self.threads, self.operations, self.programs.entries)
+        identify_test(test, repr(key), owner, machine)
+        with suppress(_Failed, _Aborted, Unsatisfiable):
+            test()
+        if errors:
+            raise errors[0]
+        if self._failure is None:
+            return StressResult(verdict=coverage.verdict(more="Increase max_examples"), runs=coverage.runs)
+        failure, first = shrink(testbed, self._failure), testbed.findings.failure
+        assert first is not None
+        if len(first.plan.operations) < len(failure.plan.operations) or testbed.explain_own_race(failure):
+            failure = first
+        failure = confirm(testbed, failure if failure.is_possible_with_gil else failure.with_note(FREE_THREADED_NOTE))
+        if isinstance(failure.verdict, Undecided):
+            return StressResult(verdict=coverage.attach(failure.verdict), runs=coverage.runs)
+        result = report_failure(failure, testbed, coverage.runs, store)
+        return replace(result, verdict=coverage.attach(result.verdict))
+
+    def _try_example(self, data: st.DataObject) -> None:
+        seed, limit = data.draw(st.binary(min_size=2, max_size=2)), data.draw(st.integers(0, SWITCHES_MAX))
+        program = self.programs.build(
+            lambda count: data.draw(st.integers(0, count - 1)),
+            lambda action, strategy: self.programs.encode(action, data.draw(strategy)),
+            self.threads,
+            self.operations,
+        )
+        key, results = (repr(program), seed, limit), self._shrink_results
+        if key not in results and len(results) < SHRINK_EXAMPLES_MAX:
+            failure = self._run_schedules(program, int.from_bytes(seed), limit)
+            if failure or self._failure:
+                results[key] = failure
+        if failure := results.get(key):
+            self._failure = failure
+            raise _Failed
+
+    def _run_schedules(self, program: Program, seed: int, limit: int) -> CheckedRun | None:
+        """Return the first failing run. Each schedule depends only on the first, so shrinking can skip the others."""
+        if self.coverage.undecided - len(self.testbed.findings.own_races) >= UNDECIDED_MAX:
+            return None
+        plan, first, is_valid = self.testbed.plan(program), Profile(), False
+        for number in sorted({0, self._failing_schedule}) if self._failure else range(SCHEDULES_PER_EXAMPLE):
+            profile = replace(first, places=dict(first.places), written=set(first.written)) if number else first
+            name, script = draw_script(SeededRng(stream(seed, "schedule", str(number))), profile, cancels=False)
+            checked = self.testbed.run(plan, _limited(script, limit))
+            is_valid |= bool(checked.run.calls)
+            if self._failure is None and checked.run.calls:
+                self.coverage.add(checked, name)
+            if isinstance(checked.verdict, Refuted):
+                self._failing_schedule = number
+                return checked
+            hypothesis.assume(is_valid)
+        return None
+
+
+class _Aborted(BaseException):
+    """Ends the search without shrinking."""
+
+
+def _limited(script: Script, limit: int) -> Script:
+    """Return a script that makes only the first `limit` moves of another."""
+
+    def limited(choice: Choice) -> Move | None:
+        nonlocal limit
+        move = script(choice)
+        limit -= move is not None
+        return move if limit >= 0 else None
+
+    return limited

@@ -1,0 +1,96 @@
+"""Runs a Hypothesis state machine from several threads or asyncio tasks, under pytest or unittest."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import unittest
+from collections.abc import Collection
+from pathlib import Path
+from typing import Any, ClassVar
+
+import hypothesis
+from rich.console import Console
+
+from ..checkers.verdict import Upheld, describe
+from ..harness.threads.campaign import as_names
+from ..harness.threads.coverage import Coverage
+from ..harness.threads.machines import is_machine
+from ..harness.threads.machines.programs import MachinePrograms
+from ..harness.threads.machines.search import Search
+from ..harness.threads.plan import StressPlan
+from ..harness.threads.preparation import prepare_machine
+from ..harness.threads.sources import source_of
+from ..histories.errors import UpheldError, UsageError
+from ..reports.verdicts import render_verdict
+
+__all__ = ["concurrent_test_case"]
+
+__tracebackhide__ = True  # pytest hides the frames of this module
+
+
+def concurrent_test_case(
+    machine: type[Any],
+    *,
+    threads: int = 3,
+    operations: int = 4,
+    sequential: Collection[str] = (),
+    exclude: Collection[str] = (),
+    ignore_results: Collection[str] = (),
+    accept: Collection[str] = (),
+    settings: hypothesis.settings | None = None,
+    store: Path | str | None = None,
+) -> type[unittest.TestCase]:
+    """Return a test case that runs the rules of a machine concurrently, and fails unless the verdict is upheld.
+
+    Args:
+        machine: A subclass of `hypothesis.stateful.RuleBasedStateMachine`.
+        threads: The maximum number of threads, or of tasks if a rule is a coroutine function.
+        operations: The maximum number of rules that each of them runs.
+        sequential: The rules that run only before and after the threads, such as those with a `@precondition`.
+        exclude: The rules that never run.
+        ignore_results: The rules whose return values are not compared, or `all`.
+        accept: The rules that may remain unchecked, or `all`.
+        settings: The Hypothesis settings. Default: those of `machine.TestCase`.
+        store: The folder in which to save a failure. Default: `$UPHELD_STORE`, or else `runs`.
+
+    Raises:
+        UsageError: `machine` is not a state machine, or a number is too small.
+    """
+    if not is_machine(machine):
+        raise UsageError(
+            f"expected a subclass of RuleBasedStateMachine, got {machine!r}; for other classes, use stress"
+        )
+    for name, number, least in (("threads", threads, 2), ("operations", operations, 1)):
+        if number < least:
+            raise UsageError(f"{name} must be at least {least}, got {number}")
+
+    class ConcurrentTestCase(unittest.TestCase):
+        settings: ClassVar[hypothesis.settings | None] = None
+
+        def runTest(self) -> None:  # noqa: N802  # the name in unittest
+            ignored = as_names(ignore_results)
+            plan = StressPlan(factory=source_of(machine), model="", scheduler=2, ignore_results=ignored, allow=("all",))
+            try:
+                with prepare_machine(plan, machine) as testbed:
+                    programs = MachinePrograms(
+                        testbed.caller, exclude=as_names(exclude), sequential=as_names(sequential)
+                    )
+                    search = Search(
+                        testbed, programs, Coverage(testbed, programs, as_names(accept)), threads, operations
+                    )
+                    folder = Path(store or os.environ.get("UPHELD_STORE") or "runs")
+                    result = search.run(self.settings or settings or machine.TestCase.settings, type(self), folder)
+            except UpheldError as error:
+                raise self.failureException(f"upheld: {error}") from error.__cause__
+            if not isinstance(result.verdict, Upheld):
+                console = Console(color_system=None, width=100_000)  # `campaign.render_text` would need pytest
+                with console.capture() as captured:
+                    console.print(render_verdict(machine.__name__, describe(result.verdict)))
+                text = "\n".join(map(str.rstrip, captured.get().splitlines()))
+                replay = f"\nreplay it:\n    upheld replay {shlex.quote(str(result.folder))}" if result.replay else ""
+                self.fail(text + replay)
+
+    ConcurrentTestCase.__module__ = machine.__module__
+    ConcurrentTestCase.__qualname__ = f"{machine.__qualname__}.ConcurrentTestCase"
+    return ConcurrentTestCase
