@@ -66,13 +66,12 @@ def install(package, version):
     return folder
 
 
-def run_test(source, folders, *options, cpu_max_s, wall_max_s=None, plugin=UPHELD_PLUGIN, variables=()):
+def run_test(source, folders, *options, cpu_max_s, wall_max_s=None, plugin=UPHELD_PLUGIN):
     """Run the source of a test file with pytest, in a new project that imports from `folders`."""
     environment = {
         **os.environ,
         "PYTHONPATH": os.pathsep.join(map(str, [*folders, CASES])),
         "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
-        **dict(variables),
     }
     with tempfile.TemporaryDirectory() as project:
         Path(project, "test_case.py").write_text(source)

@@ -1,7 +1,7 @@
 """A pytest plugin that puts a lock around `TTLCache`. cachetools leaves locking to its users, so no release does."""
 
+import threading
 from functools import wraps
-from threading import RLock
 
 import cachetools
 
@@ -17,7 +17,7 @@ def locked(method):
 
 class LockedCache(cachetools.TTLCache):
     def __init__(self, maxsize, ttl):
-        self._lock = RLock()
+        self._lock = threading.RLock()
         super().__init__(maxsize, ttl)
 
 

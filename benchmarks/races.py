@@ -1,0 +1,101 @@
+"""Compare the time to the first failure of `stress` and frontrun on the published bugs of `tests/races`.
+
+    python benchmarks/races.py [--seeds 5] [--limit 20] [--verbose] [PACKAGE...]
+
+Installs frontrun and the packages from PyPI. Each tool runs one test as a whole pytest command. upheld draws the calls,
+and its time includes shrinking. frontrun is given the calls that race and an invariant (`frontrun_cases/`), runs with
+each of its recommended strategies, and does not replay the failure. Each strategy that fails the broken release also
+runs once on the fixed one, where a failure would be a false alarm.
+"""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from pathlib import Path
+from statistics import median
+
+sys.path.append(str(Path(__file__).parents[1] / "tests/races"))
+
+from bugs import BUGS, CASES, Bug, TestResult, install, run_test
+
+FRONTRUN_VERSION = "0.7.0"
+FRONTRUN_CASES = Path(__file__).parent / "frontrun_cases"
+
+THREAD_STRATEGIES = {
+    "dpor": "reproduce_on_failure=0",
+    "bit-reversal": "search='bit-reversal:{seed}', reproduce_on_failure=0",
+    "random": "strategy='random', seed={seed}, max_attempts=1000, reproduce_on_failure=0",
+}
+TASK_STRATEGIES = {
+    "dpor": "reproduce_on_failure=0",
+    "dpor, virtual clock": "clock='virtual', reproduce_on_failure=0",
+    "random": "strategy='random', seed={seed}, max_attempts=1000",
+}
+
+TEST = """
+def test_case():
+    import asyncio, frontrun
+    result = frontrun.explore(**CASE, trace_packages=["{module}", "{module}.*"], {options})
+    result = asyncio.run(result) if asyncio.iscoroutine(result) else result
+    result.assert_holds()
+"""
+
+
+def run_frontrun(bug: Bug, options: str, limit_s: int, *, is_fixed: bool = False) -> TestResult:
+    """Run frontrun's test. Its pytest option saves the start-up of its launcher, which only adds tracing of C I/O."""
+    source = (FRONTRUN_CASES / bug.case).read_text() + TEST.format(
+        module=bug.package.replace("-", "_"), options=options
+    )
+    folders = [install(bug.package, bug.fixed if is_fixed else bug.broken), install("frontrun", FRONTRUN_VERSION)]
+    flags = ["--frontrun-patch-locks", *(bug.fix_options if is_fixed else ())]
+    return run_test(source, folders, *flags, plugin="frontrun.pytest_plugin", cpu_max_s=limit_s, wall_max_s=limit_s)
+
+
+def run_upheld(bug: Bug, seed: int, limit_s: int) -> TestResult:
+    source, folders = (CASES / bug.case).read_text(), [install(bug.package, bug.broken)]
+    return run_test(source, folders, f"--upheld-seed={seed}", cpu_max_s=limit_s, wall_max_s=limit_s)
+
+
+def outcome_of(result: TestResult) -> str:
+    """Return what frontrun's test reported."""
+    if result.status == 1:
+        return "inconclusive" if "inconclusive" in result.output.lower() else "failure"
+    return "stopped at the limit" if result.status < 0 else "passed" if result.status == 0 else "error"
+
+
+def print_row(name: str, results: list[TestResult], found: int, note: str = "") -> None:
+    wall_s, cpu_s = median(each.wall_s for each in results), median(each.cpu_s for each in results)
+    print(f"  {name:30}{wall_s:6.2f} s{cpu_s:7.2f} CPU s  found {found} of {len(results)}  {note}", flush=True)
+
+
+def main() -> None:
+    """Print the median times of each tool and strategy on each bug."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("packages", nargs="*", help="default: all")
+    parser.add_argument("--seeds", type=int, default=5, help="runs of each command")
+    parser.add_argument("--limit", type=int, default=20, help="seconds after which a command is stopped")
+    parser.add_argument("--verbose", action="store_true", help="print frontrun's output for the first seed")
+    options = parser.parse_args()
+    bugs, seeds = {bug.package: bug for bug in BUGS}, range(options.seeds)
+    if set(options.packages) - set(bugs):
+        parser.error(f"the packages are {', '.join(bugs)}")
+    for bug in (bugs[name] for name in options.packages or bugs):
+        print(bug.package, bug.broken)
+        results = [run_upheld(bug, seed, options.limit) for seed in seeds]
+        print_row("upheld", results, sum(each.is_refuted for each in results))
+        has_tasks = "async def" in (FRONTRUN_CASES / bug.case).read_text()
+        for name, strategy in (TASK_STRATEGIES if has_tasks else THREAD_STRATEGIES).items():
+            results = [run_frontrun(bug, strategy.format(seed=seed), options.limit) for seed in seeds]
+            outcomes = [outcome_of(each) for each in results]
+            notes = sorted(set(outcomes) - {"failure"})
+            if "failure" in outcomes:
+                fixed = run_frontrun(bug, strategy.format(seed=0), options.limit, is_fixed=True)
+                notes.append(f"fixed release: {outcome_of(fixed)}")
+            print_row(f"frontrun {name}", results, outcomes.count("failure"), "; ".join(notes))
+            if options.verbose:
+                print(results[0].output)
+
+
+if __name__ == "__main__":
+    main()
