@@ -56,12 +56,14 @@ class Rank(IntEnum):
     """The reasons to show a line, strongest first."""
 
     AT_SWITCH = 0
-    WRITES_SAME_DATA = 1
-    NEAR_SWITCH = 2
-    READS_SAME_DATA = 3
-    WRITES = 4
-    CONCURRENT = 5
-    SEQUENTIAL = 6
+    RAISES = 1
+    WRITES_DATA_OF_ERROR = 2
+    WRITES_SAME_DATA = 3
+    NEAR_SWITCH = 4
+    READS_SAME_DATA = 5
+    WRITES = 6
+    CONCURRENT = 7
+    SEQUENTIAL = 8
 
 
 def with_interleaving(checked: CheckedRun, testbed: Testbed) -> CheckedRun:
@@ -94,6 +96,10 @@ class Interleaving:
         self._names: defaultdict[Row, set[str]] = defaultdict(set)
         self._writes: set[Row] = set()
         self._failures: set[Row] = set()
+        errors = [error for _, error in checked.run.log.errors]
+        errors += [call.error for call in checked.run.calls if call.error is not None and not call.operation.first]
+        places = filter(None, map(testbed.runner.points.raised, errors))
+        self._raising = {self._line("", place[0].co_filename, place).place for place in places}
         rows: list[Row] = []
         for step in checked.run.log.steps or ():
             for row in self._rows_of(step):
@@ -143,7 +149,7 @@ class Interleaving:
             if step.kind == "point":
                 point = points.at(place)
                 self._names[line].update({point.name} - {"", "self"})
-                if point.access == "write" or point.name.startswith(MUTATORS):
+                if line.function != "__init__" and (point.access == "write" or point.name.startswith(MUTATORS)):
                     self._writes.add(line)
             elif step.kind == "preempted":
                 access = "leaves the block" if _leaves_block(place) else points.at(place).does
@@ -171,6 +177,7 @@ class Interleaving:
         for at in distances:
             for name in self._names[rows[at]]:
                 users[name].add(rows[at].actor)
+        of_errors = {name for row, names in self._names.items() if row.place in self._raising for name in names}
         ranks, seen = {}, set[Row]()
         for at, row in enumerate(rows):
             if row.kind == "call":
@@ -182,6 +189,8 @@ class Interleaving:
             is_shared = is_new and any(users[name] - {row.actor} for name in self._names[row])
             reasons = {
                 Rank.AT_SWITCH: distances.get(at) == 0,
+                Rank.RAISES: is_new and row.place in self._raising and not row.actor.startswith(("thread", "task")),
+                Rank.WRITES_DATA_OF_ERROR: is_new and row in self._writes and bool(of_errors & self._names[row]),
                 Rank.WRITES_SAME_DATA: is_shared and row in self._writes,
                 Rank.NEAR_SWITCH: at in distances,
                 Rank.READS_SAME_DATA: is_shared,

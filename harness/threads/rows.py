@@ -24,7 +24,7 @@ class Row(msgspec.Struct, frozen=True):
         kind: A `call` begins, has a `result`, runs a source `line` or comes to a `stop`. A `fold` replaces other rows.
         text: The source text of a line, and a description otherwise.
         place, function: The `file:line` and the function of a line.
-        is_key: Whether the line is next to a switch, or changes data that another actor uses near one.
+        is_key: Whether the line is next to a switch or an exception, or changes data that is used near one.
     """
 
     actor: str
