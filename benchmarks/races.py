@@ -91,7 +91,7 @@ def main() -> None:
             notes = sorted(set(outcomes) - {"failure"})
             if "failure" in outcomes:
                 fixed = run_frontrun(bug, strategy.format(seed=0), options.limit, is_fixed=True)
-                notes.append(f"fixed release: {outcome_of(fixed)}")
+                notes.append(f"fixed release: {outcome_of(fixed)}".replace("failure", "false alarm"))
             print_row(f"frontrun {name}", results, outcomes.count("failure"), "; ".join(notes))
             if options.verbose:
                 print(results[0].output)

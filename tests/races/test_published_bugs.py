@@ -59,3 +59,11 @@ def test_fixed_release_has_another_race(package, restriction, replacement, sympt
     print(f"\n{package} {bug.fixed}, another race:\n{result.output.partition('Interleaving:')[0]}")
     assert result.is_refuted
     assert re.search(symptom, result.output)
+
+
+def test_reported_symptom_of_cachetools():
+    """The missing lock first shows as a half-written entry. The report has a KeyError while an entry expires."""
+    source = (CASES / "expired_entry.py").read_text()
+    result = run_test(source, [install("cachetools", "8.0.5")], cpu_max_s=CPU_MAX_S)
+    assert result.is_refuted
+    assert "expire() raises KeyError" in result.output
