@@ -62,6 +62,7 @@ nav:
       - programs.md
       - stress.md
       - stress-methods.md
+      - hypothesis.md
       - stress-failures.md
       - servers.md
       - exhaust.md

@@ -50,11 +50,16 @@ def load(source: Any) -> Any:
 
 
 @contextmanager
-def take_control(template: StressPlan, *roots: object, points: Points | None = None) -> Iterator[Runner]:
+def take_control(
+    template: StressPlan,
+    *roots: object,
+    points_type: type[Points] = Points,
+    state_type: type[SharedState] = SharedState,
+) -> Iterator[Runner]:
     """Yield a runner for plans like `template`. The state that is reachable from `roots` is restored before each run."""
-    points, substitute = points or Points(template.scheduler), make_substitute()
+    points, substitute = points_type(template.scheduler), make_substitute()
     user_modules = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
-    shared_state = SharedState(substitute)
+    shared_state = state_type(substitute)
     with ExitStack() as stack:
         stack.callback(random.setstate, random.getstate())
         stack.enter_context(guard := SideEffectGuard(("all",) if template.model else template.allow))
@@ -131,7 +136,9 @@ def prepare_machine(template: StressPlan, machine: type) -> Iterator[MachineTest
     """Prepare a test of a Hypothesis state machine."""
     from .machines import own_code, testbed  # noqa: PLC0415  # they import Hypothesis
 
-    with take_control(template, machine, points=own_code.MachinePoints(template.scheduler)) as runner:
+    with take_control(
+        template, machine, points_type=own_code.MachinePoints, state_type=own_code.MachineState
+    ) as runner:
         yield testbed.make_testbed(runner, machine, template)
 
 

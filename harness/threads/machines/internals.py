@@ -52,7 +52,7 @@ def read_rules(machine: type) -> list[dict[str, Rule]]:
 def _read_rule(rule: Any) -> Rule:
     arguments = getattr(rule, "arguments", {})
     bundles = {name: use for name, each in arguments.items() if (use := _read_bundle(each))}
-    runners = [name for name, each in arguments.items() if type(unwrap_strategies(each)).__name__ == "RunnerStrategy"]
+    runners = [name for name, each in arguments.items() if type(unwrap_strategies(each)).__name__ == "RunnerStrategy"]  # type: ignore[no-untyped-call]
     return Rule(
         function=rule.function,
         preconditions=rule.preconditions,

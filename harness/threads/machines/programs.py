@@ -117,6 +117,9 @@ class MachinePrograms:
         filled: set[str] = set()
         left = list(self._caller.initializers)
         prefix = [call(left.pop(below(len(left))), filled) for _ in range(len(left))]
+        for _ in self._rules:  # workers share only those values of a bundle that the prefix adds
+            producers = [name for name in self._rules if not filled.issuperset(rules[name].targets)]
+            prefix += calls(producers, filled, 0, 1) if producers else []
         prefix += calls(self._rules, filled, 0, PREFIX_MAX)
         views = [set(filled) for _ in range(threads)]
         workers = [calls(self._concurrent, view, int(thread < 2), operations) for thread, view in enumerate(views)]
@@ -141,8 +144,8 @@ class MachinePrograms:
         def alone(calls: list[Any], **phase: bool) -> Iterator[ThreadOperation]:
             check = [ThreadOperation(0, INVARIANTS, **phase)] if self._caller.invariants else []
             yield from check
-            for each in calls:
-                yield from (operation(0, *each, **phase), *check)
+            for action, arguments in calls:
+                yield from (operation(0, action, arguments, **phase), *check)
 
         yield from alone(prefix, first=True)
         yield from (operation(thread, *each) for thread, calls in enumerate(workers) for each in calls)

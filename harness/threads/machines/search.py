@@ -24,8 +24,8 @@ from ..caller import Program
 from ..campaign import UNDECIDED_MAX
 from ..control.choices import Choice, Move, Script
 from ..coverage import Coverage
-from ..failures import FREE_THREADED_NOTE, confirm
-from ..search.shrink import shrink
+from ..failures import confirm, minimize
+from ..search.sampling import Sampler
 from ..search.strategies import Profile, draw_script
 from ..testbed import CheckedRun
 from ..world import StressResult, report_failure
@@ -58,7 +58,7 @@ class Search:
 
     def run(self, settings: hypothesis.settings, owner: type, store: Path | None) -> StressResult:
         """Run the examples, and report the smallest failure. `owner` is the test case, which may have a `@seed`."""
-        testbed, coverage, machine = self.testbed, self.coverage, self.testbed.caller.machine
+        coverage, machine = self.coverage, self.testbed.caller.machine
         errors: list[UpheldError] = []
 
         @hypothesis.settings(
@@ -81,13 +81,23 @@ class Search:
             test()
         if errors:
             raise errors[0]
-        if self._failure is None:
-            return StressResult(verdict=coverage.verdict(more="Increase max_examples"), runs=coverage.runs)
-        failure, first = shrink(testbed, self._failure), testbed.findings.failure
+        if self._failure is not None:
+            return self._report(self._failure, store)
+        if not coverage.runs:
+            reason = "nothing was proven: no example was run to its end; check each assume and filter, and the phases"
+            return StressResult(verdict=Undecided(reason, is_vacuous=True, checker="stress"), runs=0)
+        return StressResult(verdict=coverage.verdict(more="Increase max_examples"), runs=coverage.runs)
+
+    def _report(self, failure: CheckedRun, store: Path | None) -> StressResult:
+        testbed, coverage, program = self.testbed, self.coverage, failure.plan.operations
+        sampler = Sampler(
+            draw=lambda *_: program, threads=0, operations=0, runs=0, seed=0, cancel=False, preemptions=None
+        )
+        failure, first = minimize(testbed, failure, sampler), testbed.findings.failure
         assert first is not None
         if len(first.plan.operations) < len(failure.plan.operations) or testbed.explain_own_race(failure):
-            failure = first
-        failure = confirm(testbed, failure if failure.is_possible_with_gil else failure.with_note(FREE_THREADED_NOTE))
+            failure = minimize(testbed, first, replace(sampler, draw=lambda *_: first.plan.operations))
+        failure = confirm(testbed, failure)
         if isinstance(failure.verdict, Undecided):
             return StressResult(verdict=coverage.attach(failure.verdict), runs=coverage.runs)
         result = report_failure(failure, testbed, coverage.runs, store)

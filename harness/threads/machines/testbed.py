@@ -159,13 +159,12 @@ class MachineTestbed(Testbed):
 
 
 def make_testbed(runner: Runner, machine: type, template: StressPlan) -> MachineTestbed:
-    """Return the testbed of a machine. The runner must have `MachinePoints`."""
+    """Return the testbed of a machine. The runner must have `MachinePoints` and `MachineState`."""
     caller = MachineCaller(machine, runner.points)
     for name in template.ignore_results:
         if name != ACCEPT_ALL and name not in caller.actions:
             raise no_such("rule", name, caller.actions)
-    bases = [base for base in machine.__mro__[:-1] if not base.__module__.startswith("hypothesis.")]
-    runner.shared_state.track_reachable(*caller.functions, *(each for base in bases for each in vars(base).values()))
+    runner.shared_state.track_reachable(*caller.functions)
     runner.track_shared_state(caller, ())
     oracle = MachineCheck(runner, caller, template.ignore_results)
     return MachineTestbed(runner=runner, caller=caller, oracle=oracle, template=template, name=machine.__name__)
@@ -189,7 +188,9 @@ def _symptom(checked: CheckedRun) -> Hashable:
         return None
     call = _first_error(checked.run)
     return (
-        checked.verdict.anomaly.kind if call is None else (type(call.error), call.where, call.operation.is_concurrent)
+        checked.verdict.anomaly.kind
+        if call is None
+        else (type(call.error).__name__, call.where, call.operation.is_concurrent)
     )
 
 
