@@ -104,7 +104,12 @@ def test_unrelated_lines_are_folded():
     ("code", "edit", "fix"),
     [
         (THREADS, "if [self._lock.locked(), self._lock.locked(), self._lock.locked()]:", "with self._lock:"),
-        (TASKS, "if [await asyncio.sleep(1), await asyncio.sleep(0)]:", "async with self._lock:"),
+        pytest.param(
+            TASKS,
+            "if [await asyncio.sleep(1), await asyncio.sleep(0)]:",
+            "async with self._lock:",
+            marks=pytest.mark.long,
+        ),
     ],
     ids=["threads", "tasks"],
 )
@@ -127,6 +132,7 @@ def test_a_regression_test_fails_until_the_race_is_fixed(code, edit, fix, model,
         run_test(source)
 
 
+@pytest.mark.long
 def test_a_plan_of_an_earlier_release_becomes_a_test(upheld):
     shutil.copytree(PROMISES / "kept/store/stress", "runs/stress")
     shutil.copytree(PROMISES / "programs/shop", "shop")
@@ -137,6 +143,7 @@ def test_a_plan_of_an_earlier_release_becomes_a_test(upheld):
     run_test(source)
 
 
+@pytest.mark.long
 def test_a_local_factory_can_be_replaced(upheld):
     write_code(THREADS)
     exec(THREADS, scope := {})
@@ -154,6 +161,7 @@ def test_a_lambda_replays_unless_it_is_a_closure(upheld):
         assert upheld("replay", "latest").status == status
 
 
+@pytest.mark.long
 def test_a_run_has_the_same_name_in_any_folder():
     Path("other").mkdir()
     names = set()
