@@ -12,6 +12,8 @@ from typing import NamedTuple
 CASES = Path(__file__).parent / "cases"
 PACKAGES = Path(os.environ.get("UPHELD_OLD_LIBRARIES", Path(__file__).parents[2] / ".tox/releases")).resolve()
 UPHELD_PLUGIN = "upheld.testing.pytest_plugin"
+KILL_MARGIN_S = 2
+"""On a busy machine, the kernel may kill a process before its measured CPU time reaches the limit."""
 
 
 class Bug(NamedTuple):
@@ -45,7 +47,7 @@ BUGS = (
 
 
 class TestResult(NamedTuple):
-    """The result of a pytest process. The status is negative if it was killed at a limit."""
+    """The result of a pytest process. The status is negative if it exceeded a limit."""
 
     status: int
     output: str
@@ -85,12 +87,13 @@ def run_test(source, folders, *options, cpu_max_s, wall_max_s=None, plugin=UPHEL
                 text=True,
                 check=False,
                 timeout=wall_max_s,
-                preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_CPU, (cpu_max_s, cpu_max_s)),
+                preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_CPU, (cpu_max_s + KILL_MARGIN_S,) * 2),
             )
             status, output = done.returncode, done.stdout + done.stderr
         except subprocess.TimeoutExpired:
             status, output = -1, ""
-        return TestResult(status, output, _children_cpu_s() - cpu_before_s, time.perf_counter() - start_s)
+        cpu_s = _children_cpu_s() - cpu_before_s
+        return TestResult(status if cpu_s <= cpu_max_s else -1, output, cpu_s, time.perf_counter() - start_s)
 
 
 def _children_cpu_s():

@@ -27,7 +27,7 @@ def test_broken_release_is_refuted(bug, tmp_path):
         result = run_test(source, [folder], f"--upheld-seed={seed}", cpu_max_s=CPU_MAX_S)
         (tmp_path / f"seed-{seed}.txt").write_text(result.output)
         is_found = result.is_refuted and re.search(bug.symptom, result.output) is not None
-        outcome = "found" if is_found else "another failure" if result.status > 0 else "not found"
+        outcome = "found" if is_found else {0: "not found", -1: "over the limit"}.get(result.status, "another failure")
         print(f"  seed {seed}  {result.cpu_s:4.1f} CPU s  {outcome}")
         found += is_found
     assert found >= FOUND_MIN

@@ -8,4 +8,4 @@ def refuse(*arguments, **options):
 def test_requests(stress, monkeypatch):
     monkeypatch.setattr("urllib3.util.connection.create_connection", refuse)
     arguments = {"method": ["GET"], "url": ["http://a.invalid", "http://b.invalid"]}
-    stress(lambda: PoolManager(num_pools=1, retries=False), methods=["urlopen"], arguments=arguments, operations=1)
+    stress(lambda: PoolManager(num_pools=1, retries=False), methods=["urlopen"], arguments=arguments)
