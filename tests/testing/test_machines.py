@@ -282,6 +282,7 @@ def test_correct_machines_pass(tmp_path: Path) -> None:
     assert isinstance(stress(LockedTasks, runs=10).verdict, Upheld)
 
 
+@pytest.mark.long
 def test_race_of_a_shadow_model_is_not_blamed_on_the_object() -> None:
     assert OWN_RACE in stress(Shadowed, runs=40).verdict.reason
 

@@ -30,7 +30,7 @@ class MachinePoints(Points):
         return None if code.co_filename.startswith(HYPOTHESIS_FOLDER) else super().of(code)
 
     def include(self, kind: type) -> None:
-        if kind is not Counter:
+        if kind is not Counter and not str(kind.__module__).startswith("hypothesis."):
             super().include(kind)
 
     def include_attributes(self, instance: object) -> None:

@@ -1,7 +1,7 @@
 """The search in which Hypothesis draws and shrinks programs and their schedules.
 
 An example is a program, a seed for the scheduling strategies, and a limit on the number of switches. It is run under
-several schedules, so a narrow window is as likely to be hit as by `stress`. What Hypothesis cannot remove from a
+several schedules, each from one of the strategies that `stress` uses. What Hypothesis cannot remove from a
 failure is then removed switch by switch (`search.shrink`).
 """
 
@@ -15,7 +15,7 @@ from typing import Final
 
 import hypothesis
 from hypothesis import strategies as st
-from hypothesis.errors import Unsatisfiable
+from hypothesis.errors import Flaky, Unsatisfiable
 
 from ....checkers.verdict import Refuted, Undecided
 from ....histories.errors import UpheldError
@@ -77,8 +77,12 @@ class Search:
 
         key = (machine.__module__, machine.__qualname__, self.threads, self.operations, self.programs.entries)
         identify_test(test, repr(key), owner, machine)
-        with suppress(_Failed, _Aborted, Unsatisfiable):
-            test()
+        try:
+            with suppress(_Failed, _Aborted, Unsatisfiable):
+                test()
+        except Flaky:
+            if self._failure is None:  # otherwise its plan reproduces it without Hypothesis
+                raise
         if errors:
             raise errors[0]
         if self._failure is not None:
