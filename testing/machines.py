@@ -17,12 +17,12 @@ from ..harness.threads.campaign import as_names
 from ..harness.threads.coverage import Coverage
 from ..harness.threads.machines import is_machine
 from ..harness.threads.machines.programs import MachinePrograms
-from ..harness.threads.machines.search import Search
 from ..harness.threads.plan import StressPlan
 from ..harness.threads.preparation import prepare_machine
 from ..harness.threads.sources import source_of
 from ..histories.errors import UpheldError, UsageError
 from ..reports.verdicts import render_verdict
+from .machine_search import Search
 
 __all__ = ["concurrent_test_case"]
 

@@ -17,21 +17,23 @@ import hypothesis
 from hypothesis import strategies as st
 from hypothesis.errors import Flaky, Unsatisfiable
 
-from ....checkers.verdict import Refuted, Undecided
-from ....histories.errors import UpheldError
-from ...randomness import SeededRng, stream
-from ..caller import Program
-from ..campaign import UNDECIDED_MAX
-from ..control.choices import Choice, Move, Script
-from ..coverage import Coverage
-from ..failures import confirm, minimize
-from ..search.sampling import Sampler
-from ..search.strategies import Profile, draw_script
-from ..testbed import CheckedRun
-from ..world import StressResult, report_failure
-from .internals import identify_test
-from .programs import MachinePrograms
-from .testbed import MachineTestbed
+from ..checkers.verdict import Refuted, Undecided
+from ..harness.randomness import SeededRng, stream
+from ..harness.threads.caller import Program
+from ..harness.threads.campaign import UNDECIDED_MAX
+from ..harness.threads.control.choices import Choice, Move, Script
+from ..harness.threads.coverage import Coverage
+from ..harness.threads.failures import confirm, minimize
+from ..harness.threads.machines.internals import identify_test
+from ..harness.threads.machines.programs import MachinePrograms
+from ..harness.threads.machines.testbed import MachineTestbed
+from ..harness.threads.search.sampling import Sampler
+from ..harness.threads.search.strategies import Profile, draw_script
+from ..harness.threads.testbed import CheckedRun
+from ..harness.threads.world import StressResult, report_failure
+from ..histories.errors import UpheldError
+
+__all__: list[str] = []
 
 SCHEDULES_PER_EXAMPLE: Final = 8
 SWITCHES_MAX: Final = 100
