@@ -80,7 +80,18 @@ def run_test(source, folders, *options, cpu_max_s, wall_max_s=None, plugin=UPHEL
         cpu_before_s, start_s = _children_cpu_s(), time.perf_counter()
         try:
             done = subprocess.run(
-                [sys.executable, "-m", "pytest", "-q", "--tb=short", "-rN", "-p", plugin, *options],
+                [
+                    sys.executable,
+                    "-m",
+                    "pytest",
+                    "-q",
+                    "--tb=short",
+                    "-rN",
+                    "--show-capture=no",
+                    "-p",
+                    plugin,
+                    *options,
+                ],
                 cwd=project,
                 env=environment,
                 capture_output=True,

@@ -1,11 +1,15 @@
-from urllib3 import PoolManager
+from contextlib import suppress
+from unittest.mock import Mock
+
+from urllib3 import PoolManager, exceptions
 
 
-def refuse(*arguments, **options):
-    raise ConnectionRefusedError
+class Client(PoolManager):
+    def ping(self, host: str):
+        with suppress(exceptions.NewConnectionError):
+            self.urlopen("GET", f"http://{host}.invalid", retries=False)
 
 
 def test_requests(stress, monkeypatch):
-    monkeypatch.setattr("urllib3.util.connection.create_connection", refuse)
-    arguments = {"method": ["GET"], "url": ["http://a.invalid", "http://b.invalid"]}
-    stress(lambda: PoolManager(num_pools=1, retries=False), methods=["urlopen"], arguments=arguments)
+    monkeypatch.setattr("urllib3.util.connection.create_connection", Mock(side_effect=ConnectionRefusedError))
+    stress(lambda: Client(num_pools=1), methods=["ping"], runs=200)
