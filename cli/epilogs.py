@@ -29,7 +29,7 @@ EXAMPLES: Final[Mapping[str, Mapping[str, str]]] = {
         "upheld check history.jsonl": "one history",
         "upheld check store/ --consistency causal,session": "a whole directory",
     },
-    "stress": {"upheld stress queue:Queue --model queue": "test with three threads"},
+    "stress": {"upheld stress queue:Queue --runs 100": "against its own sequential runs"},
     "live": {"upheld live --start 'python3 kv.py {port} {peers}' --client kv:ask": "3 nodes"},
     "sql": {
         "upheld sql sqlite://": "a temporary database",

@@ -180,7 +180,7 @@ def _render(report_input: ReportInput, view: View) -> RenderableType:
     if report_input.frontier:
         explanations += filter(None, [render_frontier(report_input.frontier, ())])
     if report_input.stress:
-        from ..harness.threads.rows import format_rows
+        from ..harness.threads.reporting.rows import format_rows
 
         explanations.append(indented(format_rows(report_input.stress.interleaving)))
     drawing = HistoryTimeline(

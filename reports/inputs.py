@@ -21,7 +21,7 @@ from ..histories.values import Map
 
 if TYPE_CHECKING:
     from ..harness.threads.plan import StressPlan
-    from ..harness.threads.rows import Row
+    from ..harness.threads.reporting.rows import Row
 
 NO_TRACE: Final = Trace()
 

@@ -12,7 +12,7 @@ from ..checkers.verdict import Anomaly, Refuted, describe
 from ..harness.campaigns.store import read_verdicts
 from ..harness.threads import StressResult, saved
 from ..harness.threads.plan import StressPlan
-from ..harness.threads.rows import without_interleaving
+from ..harness.threads.reporting.rows import without_interleaving
 from ..histories.errors import UpheldError
 from ..histories.history import History
 from ..specs.objects import MODELS

@@ -12,8 +12,8 @@ from ..harness.locations import absolute_source, locate_source
 from ..harness.plan import frozen
 from ..harness.threads.plan import StressPlan, Switch
 from ..harness.threads.plan import ThreadOperation as Operation
+from ..harness.threads.reporting.sources import add_import_paths, files_of, sources_of, with_sources
 from ..harness.threads.rerun import RUNS, rerun
-from ..harness.threads.sources import add_import_paths, files_of, sources_of, with_sources
 from ..reports.stress import render_stress_result
 
 __all__ = ["Operation", "Switch", "check_program"]

@@ -22,9 +22,9 @@ from .model_setup import levels_of
 from .modeled.subject import Invoke
 from .plan import StressPlan, ThreadOperation
 from .preparation import Prepared, load, prepare_with_model, prepare_without_model
+from .reporting.sources import source_of
 from .search.sampling import SCHEDULES_PER_PROGRAM, Sampler
 from .self_check import SelfCheck
-from .sources import source_of
 from .world import StressResult, report_failure
 
 UNDECIDED_MAX: Final = 3

@@ -7,7 +7,7 @@ from typing import Final
 
 from ...checkers.verdict import Refuted, Undecided
 from .control.choices import script_of
-from .interleaving import with_interleaving
+from .reporting.interleaving import with_interleaving
 from .search.exhaustive import Exploration
 from .search.sampling import Sampler
 from .search.shrink import shrink

@@ -54,12 +54,11 @@ def take_control(
     template: StressPlan,
     *roots: object,
     points_type: type[Points] = Points,
-    state_type: type[SharedState] = SharedState,
 ) -> Iterator[Runner]:
     """Yield a runner for plans like `template`. The state that is reachable from `roots` is restored before each run."""
     points, substitute = points_type(template.scheduler), make_substitute()
     user_modules = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
-    shared_state = state_type(substitute)
+    shared_state = SharedState(substitute)
     with ExitStack() as stack:
         stack.callback(random.setstate, random.getstate())
         stack.enter_context(guard := SideEffectGuard(("all",) if template.model else template.allow))
@@ -136,9 +135,7 @@ def prepare_machine(template: StressPlan, machine: type) -> Iterator[MachineTest
     """Prepare a test of a Hypothesis state machine."""
     from .machines import own_code, testbed  # noqa: PLC0415  # they import Hypothesis
 
-    with take_control(
-        template, machine, points_type=own_code.MachinePoints, state_type=own_code.MachineState
-    ) as runner:
+    with take_control(template, machine, points_type=own_code.MachinePoints) as runner:
         yield testbed.make_testbed(runner, machine, template)
 
 

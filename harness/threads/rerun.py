@@ -19,15 +19,15 @@ from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from .control.choices import script_of
 from .coverage import Coverage
 from .failures import confirm
-from .interleaving import with_interleaving
 from .modeled.model_check import CALL_ERRORS
 from .plan import StressPlan
 from .preparation import prepare_replay
+from .reporting.interleaving import with_interleaving
+from .reporting.sources import load_factory
+from .reporting.stress_result import StressResult, result_of
 from .search.exhaustive import Exploration
 from .search.sampling import PREEMPTIONS, Sampler, Trial
 from .search.shrink import shrink
-from .sources import load_factory
-from .stress_result import StressResult, result_of
 from .testbed import CheckedRun, Testbed
 from .validation import validate_actions, validate_plan
 

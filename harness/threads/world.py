@@ -21,9 +21,8 @@ from ..world import ReplayOptions, World
 from .methods import MethodCaller
 from .modeled.subject import Subject
 from .plan import StressPlan
-from .regression import write_test
-from .rerun import rerun, run_schedule
-from .saved import (
+from .reporting.regression import write_test
+from .reporting.saved import (
     PLAN_FILE,
     SYSTEM,
     encode_files,
@@ -33,8 +32,9 @@ from .saved import (
     read_import_paths,
     read_plan,
 )
-from .sources import LOCALS, add_import_paths, files_of, find_import_paths, source_of, sources_of
-from .stress_result import StressResult, result_of
+from .reporting.sources import LOCALS, add_import_paths, files_of, find_import_paths, source_of, sources_of
+from .reporting.stress_result import StressResult, result_of
+from .rerun import rerun, run_schedule
 from .testbed import CheckedRun, Testbed
 
 __all__ = ["StressResult", "Stressed", "ThreadsWorld", "as_test", "list_saved_failures", "replay", "report_failure"]

@@ -11,7 +11,7 @@ import pytest
 
 from upheld import UsageError, stress
 from upheld.harness.modules import load_object
-from upheld.harness.threads.rows import Row, fold_loops
+from upheld.harness.threads.reporting.rows import Row, fold_loops
 
 PROMISES = Path(__file__).parents[1] / "promises"
 THREADS = """

@@ -71,7 +71,7 @@ class SharedState:
         self._queue += roots
         while self._queue and len(self._seen) < OBJECTS_MAX:
             target = self._queue.popleft()
-            if id(target) not in self._seen and _module_of(type(target)).partition(".")[0] not in RUNNERS:
+            if id(target) not in self._seen and _package_of(target) not in RUNNERS:
                 self._seen[id(target)] = target
                 with suppress(Exception):  # an object that cannot be inspected is left alone
                     self._visit(target)
@@ -188,6 +188,15 @@ def _set_cell(cell: CellType, saved: Contents) -> None:
         cell.cell_contents = saved[""]
     else:
         del cell.cell_contents
+
+
+def _package_of(target: Any) -> str:
+    """Return the package that defines a module, class or function, or else the object's class."""
+    kind = type(target)
+    name = (
+        target.__name__ if kind is ModuleType else _module_of(target if issubclass(kind, type | FunctionType) else kind)
+    )
+    return str(name).partition(".")[0]
 
 
 def _module_of(kind: type) -> str:

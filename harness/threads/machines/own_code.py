@@ -9,13 +9,12 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable
 from itertools import groupby, pairwise
 from queue import Queue
-from types import CodeType, FunctionType, ModuleType
+from types import CodeType
 from typing import Any, Final
 
 import hypothesis
 
 from ..control.points import Place, Point, Points, codes, format_place
-from ..control.shared_state import RUNNERS, SharedState
 from ..execution import MAIN
 from ..recording import StressRun
 
@@ -38,24 +37,6 @@ class MachinePoints(Points):
         for value in list(vars(instance).values()):
             if isinstance(value, Queue):  # here it may be the object under test
                 self.include(type(value))
-
-
-class MachineState(SharedState):
-    """The shared state of a machine. That of Hypothesis is left alone, because it is in use between the runs."""
-
-    def track_reachable(self, *roots: object) -> None:
-        for root in roots:
-            for base in root.__mro__ if isinstance(root, type) else ():  # their metaclass would exclude them
-                if id(base) not in self._seen:
-                    self._seen[id(base)] = base
-                    self._visit(base)
-        super().track_reachable(*roots)
-
-    def _visit(self, target: Any) -> None:
-        module = target.__module__ if isinstance(target, type | FunctionType) else ""
-        module = target.__name__ if isinstance(target, ModuleType) else module
-        if str(module).partition(".")[0] not in RUNNERS:
-            super()._visit(target)
 
 
 def find_own_code(machine: type, functions: Iterable[Any]) -> set[CodeType]:

@@ -22,10 +22,10 @@ from ....histories.coverage import ACCEPT_ALL
 from ....histories.errors import no_such
 from ..control.choices import Choice, Move, Script, script_of
 from ..execution import Runner
-from ..interleaving import with_interleaving
 from ..oracle import refutation
 from ..plan import StressPlan
 from ..recording import CallRecord, StressRun
+from ..reporting.interleaving import with_interleaving
 from ..search.exhaustive import Exploration
 from ..search.shrink import shrink
 from ..self_check import SelfCheck

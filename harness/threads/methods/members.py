@@ -97,9 +97,8 @@ def list_members(target: Any) -> dict[str, Member]:
             if member.kind != "method" or not any(word in name for word in WRAPPER_METHODS):
                 members[name] = member._replace(left_out="inspects, configures or closes the decorator")
         members[CALL] = Member("method", target)
-    if isinstance(
-        target, threading.Barrier
-    ):  # it is read without the lock, and counts a thread that only passes through
+    if isinstance(target, threading.Barrier):
+        # It is read without the lock, and so can count a thread that only passes through.
         members["n_waiting"] = members["n_waiting"]._replace(left_out="is approximate by design")
     return members
 

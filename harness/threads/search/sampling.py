@@ -18,6 +18,9 @@ from .strategies import Profile, draw_script
 SCHEDULES_PER_PROGRAM: Final = 3
 RANDOM_RUNS_PER_EXHAUSTIVE: Final = 3
 PREEMPTIONS: Final = 2
+WIDTH_MIN: Final = 50
+"""One more preemption is explored if it adds at most this many schedules, or an eighth of the runs."""
+
 SMALL_RUNS: Final = 60
 """The number of first runs whose programs have at most two operations per thread, so that easy failures are cheap."""
 
@@ -56,7 +59,7 @@ class Sampler:
         if self.preemptions is not None:
             yield from self._exhaustive(self.threads, self.operations, self.preemptions, self.runs)
             return
-        exhaustive = self._exhaustive(min(self.threads, 2), 1, PREEMPTIONS, max(1, self.runs // 10))
+        exhaustive = self._exhaustive(min(self.threads, 2), 1, PREEMPTIONS, max(WIDTH_MIN, self.runs // 8))
         for number, trial in enumerate(self.random("stress"), 1):
             yield trial
             if number % RANDOM_RUNS_PER_EXHAUSTIVE == 0 and (other := next(exhaustive, None)):

@@ -8,15 +8,15 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from ...checkers.verdict import Refuted, Verdict
-from ...histories.errors import UsageError
-from ...histories.history import History
+from ....checkers.verdict import Refuted, Verdict
+from ....histories.errors import UsageError
+from ....histories.history import History
+from ..plan import StressPlan
+from ..testbed import CheckedRun, Testbed
 from .interleaving import Interleaving
-from .plan import StressPlan
 from .regression import write_test
 from .rows import Row
 from .sources import source_of
-from .testbed import CheckedRun, Testbed
 
 
 @dataclass(frozen=True, kw_only=True)

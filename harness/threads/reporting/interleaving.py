@@ -18,14 +18,14 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from ...checkers.verdict import Refuted
-from .caller import describe_call
-from .control.log import TraceStep
-from .control.points import Place
-from .plan import Switch
-from .recording import CallRecord, format_error
+from ....checkers.verdict import Refuted
+from ..caller import describe_call
+from ..control.log import TraceStep
+from ..control.points import Place
+from ..plan import Switch
+from ..recording import CallRecord, format_error
+from ..testbed import CheckedRun, Testbed, with_explanation
 from .rows import Row, fold_lines, fold_loops, fold_middle, format_rows
-from .testbed import CheckedRun, Testbed, with_explanation
 
 BRIEF_LINES_MAX: Final = 16
 BRIEF_ROWS_MAX: Final = 48

@@ -12,11 +12,11 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from ...histories.errors import UsageError
-from ..locations import relative_source
-from .plan import StressPlan, write_stress_plan
+from ....histories.errors import UsageError
+from ...locations import relative_source
+from ..plan import StressPlan, write_stress_plan
+from ..validation import validate_plan
 from .sources import factory_name, files_of, with_sources
-from .validation import validate_plan
 
 TEMPLATE: Final = '''\
 """Regression test for a failure that `upheld stress` found.

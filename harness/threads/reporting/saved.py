@@ -14,13 +14,13 @@ from typing import Any, Final
 
 import msgspec
 
-from ...checkers.verdict import describe
-from ...histories.errors import UsageError
-from ...histories.formats.json import jsonl
-from ..campaigns.store import Store, StoredRun
-from ..locations import absolute_source, relative_source
+from ....checkers.verdict import describe
+from ....histories.errors import UsageError
+from ....histories.formats.json import jsonl
+from ...campaigns.store import Store, StoredRun
+from ...locations import absolute_source, relative_source
+from ..plan import StressPlan, read_stress_plan, write_stress_plan
 from .interleaving import describe_switches
-from .plan import StressPlan, read_stress_plan, write_stress_plan
 from .rows import Row
 from .sources import factory_name, sources_of, with_sources
 from .stress_result import StressResult

@@ -13,10 +13,10 @@ from typing import Any, Final, get_origin
 
 from msgspec.structs import replace
 
-from ...histories.errors import UsageError
-from ..modules import load_object
-from .control.points import PACKAGE, codes, is_user_module
-from .plan import StressPlan
+from ....histories.errors import UsageError
+from ...modules import load_object
+from ..control.points import PACKAGE, codes, is_user_module
+from ..plan import StressPlan
 
 LOCALS: Final = ".<locals>."
 LIBRARIES: Final = tuple(sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib"))
