@@ -10,7 +10,8 @@ from typing import Any, Final
 from ..checkers.assess import assess
 from ..checkers.verdict import Anomaly, Refuted, describe
 from ..harness.campaigns.store import read_verdicts
-from ..harness.threads import StressResult, saved
+from ..harness.threads import StressResult
+from ..harness.threads.reporting import saved
 from ..harness.threads.plan import StressPlan
 from ..harness.threads.reporting.rows import without_interleaving
 from ..histories.errors import UpheldError
