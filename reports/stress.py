@@ -11,8 +11,8 @@ from ..checkers.assess import assess
 from ..checkers.verdict import Anomaly, Refuted, describe
 from ..harness.campaigns.store import read_verdicts
 from ..harness.threads import StressResult
-from ..harness.threads.reporting import saved
 from ..harness.threads.plan import StressPlan
+from ..harness.threads.reporting import saved
 from ..harness.threads.reporting.rows import without_interleaving
 from ..histories.errors import UpheldError
 from ..histories.history import History
