@@ -62,6 +62,9 @@ def stress(
         int | None, Option(min=0, metavar="N", help="Run all schedules with up to N preemptions.")
     ] = None,
     no_cancel: Annotated[bool, Option("--no-cancel", help="Never cancel a task during a call.")] = False,
+    cancel_safe: Annotated[
+        list[str] | None, Option(metavar="A,B", help="Methods that must have no effect if cancelled.")
+    ] = None,
     accept: Annotated[list[str] | None, Option(metavar="A,B", help="Unchecked methods to accept, or all.")] = None,
     replay: Annotated[
         Path | None, Option(metavar="FILE", help="Replay a failure from its stress.json; runs its code.")
@@ -102,6 +105,7 @@ def stress(
                 ignore_results=ignore_result or (),
                 allow=allow or (),
                 cancel=not no_cancel,
+                cancel_safe=cancel_safe or (),
                 preemptions=preemptions,
                 accept=accept or (),
                 announce=lambda names: (

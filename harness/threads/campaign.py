@@ -15,6 +15,7 @@ from ...impl.node import Rng
 from ...specs.model import Model, model_name
 from ..modules import resolve_model
 from .caller import SLEEP, Program, ProgramSource
+from .cancellation import effect_note
 from .control.patching import REPLACEMENTS_BY_ID
 from .coverage import WRITTEN_IN_C, Coverage
 from .failures import confirm, minimize
@@ -56,6 +57,7 @@ def stress(
     ignore_results: Collection[str] = (),
     allow: Collection[str] = (),
     cancel: bool = True,
+    cancel_safe: Collection[str] = (),
     preemptions: int | None = None,
     accept: Collection[str] = (),
     announce: Callable[[Sequence[str]], None] = lambda _: None,
@@ -81,6 +83,8 @@ def stress(
         ignore_results: Without a model, the methods whose return values are not compared, or `all`.
         allow: Without a model, the side effects that calls may have: `network`, `processes`, `files` or `all`.
         cancel: Whether some tasks are cancelled in the middle of a call.
+        cancel_safe: Without a model, the methods whose cancelled calls must have no effect, or `none`. Default: blocking
+            methods with names such as `get` and `acquire`.
         preemptions: If given, run all schedules of each program with at most this many preemptions, and no others.
         accept: The names of unchecked methods that must not make the verdict undecided, or `all`.
         announce: Without a model, receives the names of the methods before any of them is called.
@@ -99,7 +103,12 @@ def stress(
             reason = f"nothing was proven: {WRITTEN_IN_C.format(target.__name__)}"
             return StressResult(verdict=Undecided(reason, is_vacuous=True, checker="stress"), runs=0)
         preparation = prepare_without_model(
-            template(model="", ignore_results=as_names(ignore_results), allow=as_names(allow)),
+            template(
+                model="",
+                ignore_results=as_names(ignore_results),
+                allow=as_names(allow),
+                cancel_safe=as_names(cancel_safe),
+            ),
             target,
             methods=None if methods is None else as_names(methods),
             exclude=as_names(exclude),
@@ -108,7 +117,13 @@ def stress(
             announce=announce,
         )
     else:
-        options = {"method": methods, "exclude": exclude, "argument": arguments, "ignore-result": ignore_results}
+        options = {
+            "method": methods,
+            "exclude": exclude,
+            "argument": arguments,
+            "ignore-result": ignore_results,
+            "cancel-safe": cancel_safe,
+        }
         _reject(options, "cannot be used with --model, which decides the calls; see --call and --invoke")
         resolved_model = resolve_model(model)
         plan = template(
@@ -147,7 +162,10 @@ def search(prepared: Prepared, sampler: Sampler, coverage: Coverage, store: Path
     trials = islice(sampler, sampler.runs)
     while checked is None or not isinstance(checked.verdict, Refuted):
         if coverage.undecided >= UNDECIDED_MAX or coverage.is_hopeless or (following := next(trials, None)) is None:
-            return StressResult(verdict=coverage.verdict(), runs=coverage.runs)
+            verdict = coverage.verdict()
+            if isinstance(testbed.oracle, SelfCheck) and (actions := testbed.oracle.effective_when_cancelled):
+                verdict = replace(verdict, notes=(*verdict.notes, effect_note(actions)))
+            return StressResult(verdict=verdict, runs=coverage.runs)
         checked = testbed.run(testbed.plan(following.program), following.script)
         coverage.add(checked, following.strategy)
     checked = confirm(testbed, minimize(testbed, checked, sampler))

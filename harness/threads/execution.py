@@ -234,6 +234,7 @@ class Session:
         if isinstance(error, UsageError):
             raise error
         if record.is_cancelled and (error is None or isinstance(error, asyncio.CancelledError)):
+            record.is_interrupted = error is not None
             return
         record.result, record.error, action = result, error, record.operation.action
         if error is not None:

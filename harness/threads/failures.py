@@ -6,11 +6,13 @@ from itertools import chain, islice, pairwise
 from typing import Final
 
 from ...checkers.verdict import Refuted, Undecided
+from .cancellation import failure_note
 from .control.choices import script_of
+from .plan import StressPlan
 from .reporting.interleaving import with_interleaving
 from .search.exhaustive import Exploration
 from .search.sampling import Sampler
-from .search.shrink import shrink
+from .search.shrink import STEPS_MAX, shrink
 from .self_check import SelfCheck
 from .testbed import CheckedRun, Testbed
 
@@ -29,8 +31,9 @@ LONGER_SCHEDULE_NOTE: Final = (
 )
 """Notes for a schedule that cannot occur under the GIL."""
 
-CANCELLATION_NOTE: Final = (
-    "a cancelled call must take full effect or none; if callers never cancel or time out, pass --no-cancel"
+BACKGROUND_NOTE: Final = "the calls do not overlap: they race with the object's own threads, tasks or timers"
+NOT_REPRODUCED_ADVICE: Final = (
+    "Common causes are datetime.now(), real I/O and the order of a set. Remove the cause, or check against a --model"
 )
 NOT_REPRODUCED_NOTE: Final = (
     "its schedule does not reproduce it: the object's behavior depends on more than the thread schedule"
@@ -42,10 +45,11 @@ def minimize(testbed: Testbed, failure: CheckedRun, sampler: Sampler) -> Checked
     shrunk = shrink(testbed, failure)
     if shrunk.is_possible_with_gil:
         return shrunk
+    runs = _affordable(GIL_RUNS_MAX, failure)
     exploration = Exploration(shrunk.preemptions, lambda _, move: move.event != "cancel", GIL_RUNS_MAX)
     trials = chain(
-        ((shrunk.plan, script) for script in islice(exploration, GIL_RUNS_MAX)),
-        ((testbed.plan(each.program), each.script) for each in islice(sampler.random("gil"), GIL_RUNS_MAX)),
+        ((shrunk.plan, script) for script in islice(exploration, runs)),
+        ((testbed.plan(each.program), each.script) for each in islice(sampler.random("gil"), runs)),
     )
     others = (testbed.run(plan, script, gil_points_only=True) for plan, script in trials)
     under_gil = next((shrink(testbed, other) for other in others if isinstance(other.verdict, Refuted)), None)
@@ -56,33 +60,31 @@ def minimize(testbed: Testbed, failure: CheckedRun, sampler: Sampler) -> Checked
 
 
 def confirm(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
-    """Return the failure with its interleaving, or with an undecided verdict if it does not need concurrency."""
+    """Return the failure with its interleaving, or undecided if it rests on the runs of a nondeterministic object."""
     assert isinstance(failure.verdict, Refuted)
-    kind = failure.verdict.anomaly.kind
-    if reason := _why_not_a_race(testbed, failure, failure.verdict):
-        return failure._replace(verdict=Undecided(reason, checker="stress"))
-    replays = (testbed.run(failure.plan, script_of(failure.plan.switches), traces=True) for _ in range(REPLAYS))
-    again = next(
-        (each for each in replays if isinstance(each.verdict, Refuted) and each.verdict.anomaly.kind == kind), None
-    )
-    failure = failure.with_note(NOT_REPRODUCED_NOTE) if again is None else again._replace(verdict=failure.verdict)
-    return with_interleaving(failure.with_note(CANCELLATION_NOTE) if failure.has_cancellation else failure, testbed)
+    anomaly, oracle = failure.verdict.anomaly, testbed.oracle
+    replays = list(filter(None, (_reproduce(testbed, failure.plan, anomaly.kind) for _ in range(REPLAYS))))
+    if isinstance(oracle, SelfCheck) and anomaly.kind not in {"assertion", "background-exception"}:
+        if reason := oracle.why_nondeterministic(failure.plan, DETERMINISM_REPETITIONS):
+            return failure._replace(verdict=Undecided(reason, checker="stress"))
+        if len(replays) < REPLAYS:
+            lines = (f"a run failed, but {NOT_REPRODUCED_NOTE}.", *anomaly.explanation, NOT_REPRODUCED_ADVICE)
+            return failure._replace(verdict=Undecided("\n".join(lines), checker="stress"))
+        if not failure.has_cancellation and all(a.completed < b.invoked for a, b in pairwise(failure.run.calls)):
+            failure = failure.with_note(BACKGROUND_NOTE)
+    failure = replays[0]._replace(verdict=failure.verdict) if replays else failure.with_note(NOT_REPRODUCED_NOTE)
+    if failure.has_cancellation:
+        failure = failure.with_note(failure_note(failure.plan, failure.run))
+    return with_interleaving(failure, testbed)
 
 
-def _why_not_a_race(testbed: Testbed, failure: CheckedRun, verdict: Refuted) -> str:
-    """Explain why a difference from the sequential runs also occurs with one caller, or return ""."""
-    kind, calls = verdict.anomaly.kind, failure.run.calls
-    if not isinstance(testbed.oracle, SelfCheck) or kind in {"assertion", "background-exception"}:
-        return ""
-    if reason := testbed.oracle.why_nondeterministic(failure.plan, DETERMINISM_REPETITIONS):
-        return reason
-    if (
-        kind != "not-linearizable"
-        or failure.has_cancellation
-        or any(b.invoked < a.completed for a, b in pairwise(calls))
-    ):
-        return ""
-    opening = "the object is not deterministic when run alone: its results depend on when its own threads or tasks run."
-    return "\n".join(
-        (opening, *verdict.anomaly.explanation[1:], "Pass --ignore-result METHOD, or check against a --model")
-    )
+def _affordable(runs: int, like: CheckedRun) -> int:
+    """Return `runs`, or fewer if runs of this length would take longer than shrinking."""
+    return min(runs, 1 + STEPS_MAX // (1 + like.run.log.points))
+
+
+def _reproduce(testbed: Testbed, plan: StressPlan, kind: str) -> CheckedRun | None:
+    """Repeat a run and its sequential runs. Return it, with every step recorded, if it fails in the same way."""
+    testbed.oracle.sequential_runs.clear()
+    again = testbed.run(plan, script_of(plan.switches), traces=True)
+    return again if isinstance(again.verdict, Refuted) and again.verdict.anomaly.kind == kind else None

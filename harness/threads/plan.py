@@ -70,6 +70,7 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         spin_steps: The number of steps in one operation after which a thread counts as spinning, and yields.
         tasks: Whether the operations run as asyncio tasks.
         ignore_results: The methods whose return values are not compared.
+        cancel_safe: The methods whose cancelled calls must have no effect.
         allow: The kinds of side effect that the user allowed.
     """
 
@@ -87,6 +88,7 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     spin_steps: Annotated[int, msgspec.Meta(ge=1)] = 1_000
     tasks: bool = False
     ignore_results: tuple[str, ...] = ()
+    cancel_safe: tuple[str, ...] = ()
     allow: tuple[str, ...] = ()
 
 

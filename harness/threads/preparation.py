@@ -16,6 +16,7 @@ from ...specs.model import Model, model_name
 from ..modules import load_exception_class, load_object, resolve_model
 from ..randomness import SeededRng, stream
 from .caller import Caller, Program, ProgramSource
+from .cancellation import with_cancel_safe
 from .control.patching import make_substitute, patch_modules
 from .control.points import Points, is_user_module
 from .control.shared_state import SharedState
@@ -123,6 +124,11 @@ def prepare_without_model(
         caller, programs = discover(
             target, runner.probe, methods=methods, exclude=exclude, arguments=arguments, seed=seed, announce=announce
         )
+        template = with_cancel_safe(
+            template,
+            programs.calls,
+            [each.name for each in programs.methods.values() if each.may_block and caller.is_async],
+        )
         for name in template.ignore_results:
             if name != ACCEPT_ALL and name not in programs.calls:
                 raise no_such("method", name, programs.calls)
@@ -169,5 +175,5 @@ def self_checked_testbed(
     """Return a testbed without a model. `program` shows how to create an object, and `failures` is for `SelfCheck`."""
     instance = runner.track_shared_state(caller, program)
     name = getattr(instance, "__dict__", {}).get("__name__") or type(instance).__name__
-    oracle = SelfCheck(runner, caller, template.ignore_results, failures)
+    oracle = SelfCheck(runner, caller, template, failures)
     return Testbed(runner=runner, caller=caller, oracle=oracle, template=template, name=name)

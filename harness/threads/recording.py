@@ -31,6 +31,7 @@ class CallRecord:
         result, value: The returned object, and its form in a history.
         error, where: The exception, and its location as a phrase that starts with a space.
         is_cancelled: Whether its task was cancelled during the call.
+        is_interrupted: Whether it then raised CancelledError.
         is_entered: Whether it reached a switch point.
     """
 
@@ -47,6 +48,7 @@ class CallRecord:
     error: BaseException | None = None
     where: str = ""
     is_cancelled: bool = False
+    is_interrupted: bool = False
     is_entered: bool = False
 
     @property

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from contextlib import suppress
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -23,6 +23,7 @@ NON_ATOMIC_NOTE: Final = (
     "without a model, this shows non-atomic behavior, which may be intended, as in a cache that computes a value twice; "
     "if so, pass --ignore-result METHOD or --exclude METHOD"
 )
+UNSUPPORTED_NOTE: Final = "without a model, this shows non-atomic behavior; if a method is not meant for concurrent use, pass --exclude METHOD"
 TEXT_MAX: Final = 200
 
 
@@ -30,18 +31,23 @@ class SelfCheck:
     """Implements `Oracle` without a model.
 
     Args:
-        ignore_results: The actions whose return values are not compared, or `all`.
+        template: Gives the options of the comparison.
         failures: The exceptions that fail a run even if a sequential run raises them too.
+
+    Attributes:
+        effective_when_cancelled: The actions of which a call took effect although it raised CancelledError.
     """
 
     def __init__(
         self,
         runner: Runner,
         caller: Caller,
-        ignore_results: Collection[str],
+        template: StressPlan,
         failures: tuple[type[BaseException], ...] = (),
     ) -> None:
         self._runner, self._caller, self._failures = runner, caller, failures
+        ignore_results, self._cancel_safe = template.ignore_results, template.cancel_safe
+        self.effective_when_cancelled: set[str] = set()
         self.sequential_runs = SequentialRuns(
             runner, caller, lambda action: action not in ignore_results and ACCEPT_ALL not in ignore_results
         )
@@ -61,10 +67,17 @@ class SelfCheck:
         if (undecided := uncontrolled_hang(run)) is not None:
             return undecided
         try:
-            mismatch = find_mismatch(run, self.sequential_runs)
+            mismatch = find_mismatch(run, self.sequential_runs, self._cancel_safe)
         except Inconclusive as reason:
             return Undecided(str(reason), checker="stress")
-        return None if mismatch is None else self._explain(run, mismatch)
+        if mismatch is not None:
+            return self._explain(run, mismatch)
+        cancelled = {call.operation.action for call in run.calls if call.is_interrupted}
+        for action in sorted(cancelled - {*self._cancel_safe, *self.effective_when_cancelled}):
+            with suppress(Inconclusive):  # the verdict does not depend on it
+                if find_mismatch(run, self.sequential_runs, (*self._cancel_safe, action)) is not None:
+                    self.effective_when_cancelled.add(action)
+        return None
 
     def why_nondeterministic(self, plan: StressPlan, repetitions: int) -> str:
         """Run the operations in one worker with several seeds for `random`. Explain a difference, or return ""."""
@@ -83,7 +96,9 @@ class SelfCheck:
     def _explain(self, run: StressRun, mismatch: Mismatch) -> Refuted:
         call, history = mismatch.call, self.history(run)
         name, number = describe_call(self._caller, call.operation), run.calls.index(call) + 1
-        order = ", ".join(str(run.calls.index(each) + 1) for each in mismatch.order)
+        order = ", ".join(
+            f"{run.calls.index(each) + 1}{'' if each.outcome else ' (completed)'}" for each in mismatch.order
+        )
         is_deadlock = call.is_blocked and any(each.is_locked_out for each in run.stuck)
         ending = call.outcome.describe() if call.outcome else "hangs in a deadlock" if is_deadlock else "hangs"
         lines = (
@@ -94,7 +109,8 @@ class SelfCheck:
         )
         kind = "hang" if call.is_blocked else "exception" if call.error is not None else "not-linearizable"
         anomaly = Anomaly(kind, lines, operations=tuple(history.operations), history=history)
-        return Refuted(anomaly, checker="stress", operations=len(run.calls), notes=(NON_ATOMIC_NOTE,))
+        note = NON_ATOMIC_NOTE if kind == "not-linearizable" else UNSUPPORTED_NOTE
+        return Refuted(anomaly, checker="stress", operations=len(run.calls), notes=(note,))
 
     def _list_calls(self, run: StressRun) -> list[str]:
         lines = []
@@ -115,10 +131,14 @@ def _completion(call: CallRecord) -> dict[str, Any]:
 
 
 def _ending(call: CallRecord) -> str:
+    opening = "is cancelled and " if call.is_cancelled else ""
     if call.error is not None:
-        return f"raises {_shorten(format_error(call.error))}{call.where}"
-    return _shorten(call.outcome.describe()) if call.outcome else "blocks" if call.is_blocked else "is cancelled"
+        return f"{opening}raises {_shorten(format_error(call.error))}{call.where}"
+    if call.is_blocked:
+        return f"{opening}blocks"
+    return _shorten(call.outcome.describe()) if call.outcome else "is cancelled"
 
 
 def _shorten(text: str) -> str:
+    text = " ".join(map(str.strip, text.splitlines()))
     return text if len(text) <= TEXT_MAX else f"{text[:TEXT_MAX]}..."

@@ -120,6 +120,7 @@ def _search_command(plan: StressPlan) -> str:
         "--consistency": [plan.consistency or ""],
         "--definite": plan.definite,
         "--ignore-result": plan.ignore_results,
+        "--cancel-safe": plan.cancel_safe,
         "--allow": plan.allow,
     }
     words = [word for option, values in options.items() for value in values if value for word in (option, value)]

@@ -122,6 +122,68 @@ def test_cancellation_can_be_turned_off():
     assert isinstance(stress(LeaksLock, cancel=False, runs=60).verdict, Upheld)
 
 
+class DropsItem:
+    def __init__(self):
+        self._queue = asyncio.Queue()
+
+    def put(self, item: int):
+        self._queue.put_nowait(item)
+
+    async def get(self):
+        item = await self._queue.get()
+        await asyncio.sleep(0)
+        return item
+
+    fetch = get
+
+
+def test_a_cancelled_consumer_must_not_lose_its_item(tmp_path):
+    result = stress(DropsItem, methods="put,get", runs=100, store=tmp_path)
+    assert "a cancelled get must have no effect" in result.verdict.notes[-1]
+    assert isinstance(replay(result.folder / "stress.json").verdict, Refuted)
+    assert isinstance(stress(DropsItem, methods="put,fetch", cancel_safe="fetch", runs=100).verdict, Refuted)
+
+
+def test_an_effect_of_a_cancelled_call_is_reported():
+    verdict = stress(DropsItem, methods="put,get", cancel_safe="none", runs=60).verdict
+    assert isinstance(verdict, Upheld)
+    assert "pass --cancel-safe get" in verdict.notes[-1]
+
+
+def test_a_waiter_does_not_explain_a_future_that_is_completed_twice():
+    class Gate:
+        def __init__(self):
+            self._is_open, self._waiters = False, []
+
+        async def wait(self):
+            if not self._is_open:
+                self._waiters.append(waiter := asyncio.Future())
+                await waiter
+
+        def open(self):
+            self._is_open = True
+            for waiter in self._waiters:
+                waiter.set_result(None)
+
+    assert "open() raises InvalidStateError" in stress(Gate).verdict.anomaly.explanation[0]
+
+
+def test_a_failure_that_its_schedule_does_not_reproduce_is_undecided(tmp_path):
+    class FailsOnce:
+        _callers = 0
+
+        async def call(self):
+            self._callers += 1
+            await asyncio.sleep(0)
+            self._callers -= 1
+            if self._callers and not (tmp_path / "failed").exists():
+                (tmp_path / "failed").touch()
+                return 1
+            return 0
+
+    assert "does not reproduce it" in stress(FailsOnce, cancel=False).verdict.reason
+
+
 def test_a_thread_may_run_its_own_loop_in_virtual_time():
     class Blocking:
         def echo(self, value: int):

@@ -30,6 +30,7 @@ class Choice(msgspec.Struct, frozen=True, gc=False):
         moves: The alternatives to the default.
         default: The default move, or None if it is to continue.
         place, point: The switch point, if any.
+        woken: The tasks that are inside a call and ready to continue.
     """
 
     kind: str
@@ -40,6 +41,7 @@ class Choice(msgspec.Struct, frozen=True, gc=False):
     default: Move | None = None
     place: Place | None = None
     point: Point | None = None
+    woken: Sequence[int] = ()
 
     def is_preemption(self, event: str) -> bool:
         """Return whether a move with this event counts towards the bound on preemptions."""

@@ -286,7 +286,8 @@ class TaskWorkers:
     def _choose(self, kind: str, moves: list[Move], default: Move | None = None) -> Move | None:
         thread = self._thread
         thread.step += 1
-        return self._scheduler.choose(Choice(kind, thread.operation, thread.step, 0, moves, default))
+        woken = [move.to for move in moves if move.event == "cancel" and self.can_run(Worker(move.to))]
+        return self._scheduler.choose(Choice(kind, thread.operation, thread.step, 0, moves, default, woken=woken))
 
     def _apply(self, move: Move) -> None:
         if move.event == "start":

@@ -73,7 +73,7 @@ class Sampler:
             operations = min(self.operations, 2) if is_early or rng.happens(1, 3) else self.operations
             program = self.draw(rng, self.threads, operations)
             for _ in range(SCHEDULES_PER_PROGRAM):
-                name, script = draw_script(rng, profile, cancels=self.cancel and not is_early and rng.happens(1, 2))
+                name, script = draw_script(rng, profile, cancels=self.cancel and not is_early and rng.happens(2, 3))
                 yield Trial(program, script, name)
 
     def _exhaustive(self, threads: int, operations: int, bound: int, width_max: int) -> Iterator[Trial]:

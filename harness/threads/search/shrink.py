@@ -26,9 +26,9 @@ from .strategies import Profile, draw_script
 SCHEDULES_MAX: Final = 20
 """The number of enumerated schedules, and of random ones, to try for one program."""
 
-STEPS_MAX: Final = 150_000
-RUN_STEPS: Final = 100
-"""The number of switch points after which shrinking stops, and the number that each run adds for its setup."""
+STEPS_MAX: Final = 60_000
+RUN_STEPS: Final = 30
+"""The number of switch points, in sequential runs too, after which shrinking stops, and the cost of a run's setup."""
 
 
 def shrink(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
@@ -52,8 +52,10 @@ class _Shrinker:
 
     def fails(self, plan: StressPlan, script: Script | None = None) -> bool:
         """Run the plan, and keep the run if it fails and is smaller."""
+        sequential_runs = self._testbed.oracle.sequential_runs
+        count = sequential_runs.count
         checked = self._testbed.run(plan, script or script_of(plan.switches), gil_points_only=self._gil_points_only)
-        self._steps += RUN_STEPS + checked.run.log.points
+        self._steps += (1 + sequential_runs.count - count) * (RUN_STEPS + checked.run.log.points)
         is_same = isinstance(checked.verdict, Refuted) and checked.verdict.anomaly.kind == self._kind
         if is_same and _size(checked) < _size(self.best):
             self.best = checked

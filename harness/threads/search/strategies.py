@@ -123,13 +123,20 @@ def _pause(rng: Rng, operation: int, place: Place) -> Script:
 
 
 def _task_script(rng: Rng, *, cancels: bool) -> Script:
-    """Return a script that takes each kind of move at its own rate, and cancels at most two operations."""
+    """Return a script that takes each kind of move at its own rate, and cancels at most two operations.
+
+    Half of the scripts cancel only tasks that have just been woken, because that is when a wakeup can be lost.
+    """
     rates = {event: rng.choice((0.8, 0.4, 0.15)) for event in ("start", "delay", "wait")}
-    rates["cancel"], cancellations = rng.choice((0.3, 0.1)), rng.choice((1, 1, 2)) if cancels else 0
+    rates["cancel"], cancellations = rng.choice((0.5, 0.15)), rng.choice((1, 1, 2)) if cancels else 0
+    awaits_wakeup = cancels and rng.happens(1, 2)
 
     def script(choice: Choice) -> Move | None:
         nonlocal cancellations
-        moves = [move for move in choice.moves if move.event != "cancel" or cancellations]
+        if awaits_wakeup and cancellations and choice.woken and rng.happens(1, 2):
+            cancellations -= 1
+            return Move(rng.choice(choice.woken), "cancel")
+        moves = [move for move in choice.moves if move.event != "cancel" or (cancellations and not awaits_wakeup)]
         if not moves or rng.random() >= rates[(move := rng.choice(moves)).event]:
             return None
         cancellations -= move.event == "cancel"

@@ -2,12 +2,13 @@
 
 Source: Burckhardt, Dern, Musuvathi and Tan, "Line-Up: A Complete and Automatic Linearizability Checker" (2010). The
 order must respect real time, and a call that stayed blocked must also block at the end of it. A cancelled call is either
-left out, or takes full effect at any time after its invocation.
+left out or, unless its method must be cancel-safe, takes full effect at any time after its invocation.
 
 That alone would refute barriers and conditions, whose calls cannot complete one at a time. So in a second pass, a call
 that blocks may stay waiting while others run, as in the dual data structures of Scherer and Scott (2004). To keep lost
 and stolen wakeups from passing, such a call must either continue as soon as it is woken, or its waiting must change the
-result of a call that ran in the meantime.
+result of a call that ran in the meantime. Waiting never explains an InvalidStateError, which means that a waiter's future
+was completed twice.
 
 Sleeps overlap in a concurrent run but add up in a sequential one. So if time passed, the search is repeated with the
 clock as an input: each call gets its recorded readings, or starts at the recorded time of its invocation or completion.
@@ -17,7 +18,8 @@ Cost: exponential in the number of overlapping calls. The first order tried is u
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from asyncio import InvalidStateError
+from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
 from ..recording import NEVER, CallRecord, StressRun
@@ -55,8 +57,10 @@ class _State(NamedTuple):
     objects: Mapping[int, int]
 
 
-def find_mismatch(run: StressRun, runs: SequentialRuns) -> Mismatch | None:
+def find_mismatch(run: StressRun, runs: SequentialRuns, cancel_safe: Collection[str] = ()) -> Mismatch | None:
     """Return why no sequential run matches `run`, or None if one does.
+
+    A cancelled call of an action in `cancel_safe` must have no effect.
 
     Raises:
         Inconclusive: The search reached its limit, or the object is not deterministic.
@@ -72,10 +76,15 @@ def find_mismatch(run: StressRun, runs: SequentialRuns) -> Mismatch | None:
     clocks = ("", "readings", "invocation", "completion") if len(times) > 1 and run.uses_clock else ("",)
     likely_clocks = sorted(clocks, key=lambda clock: clock != runs.last_clock)
     searches = {
-        (clock, each): _Search(runs, clock, is_strict=each) for each in (True, False) for clock in likely_clocks
+        (clock, each): _Search(runs, clock, cancel_safe, is_strict=each)
+        for each in (True, False)
+        for clock in likely_clocks
     }
     try:
-        for (clock, _), search in searches.items():
+        for (clock, is_strict), search in searches.items():
+            strict = searches["", True].mismatch
+            if not is_strict and strict is not None and isinstance(strict.call.error, InvalidStateError):
+                break
             if (end := search.extend(_State(runs.root(run.argument), calls, (), {}, {}))) is not None:
                 runs.last_clock = clock or runs.last_clock
                 if run.log.errors:
@@ -95,8 +104,8 @@ class _Search:
         is_strict: Whether calls run one at a time, and background work finishes between them.
     """
 
-    def __init__(self, runs: SequentialRuns, clock: str, *, is_strict: bool) -> None:
-        self._runs, self._clock, self._is_strict = runs, clock, is_strict
+    def __init__(self, runs: SequentialRuns, clock: str, cancel_safe: Collection[str], *, is_strict: bool) -> None:
+        self._runs, self._clock, self._cancel_safe, self._is_strict = runs, clock, cancel_safe, is_strict
         self._count_max = runs.count + RUNS_MAX
         self.mismatch: Mismatch | None = None
 
@@ -167,6 +176,8 @@ class _Search:
             yield state._replace(node=node)
 
     def _end(self, state: _State, node: Node, call: CallRecord) -> Iterator[_State]:
+        if call.is_interrupted and node.outcome is not None and call.operation.action in self._cancel_safe:
+            return
         objects = None if call.is_blocked else self._match(call, node, state.objects)
         if objects is None:
             self._note(state, call, node)

@@ -104,9 +104,13 @@ class SequentialRuns:
         """Return the part of a call's outcome that is compared."""
         return ANY_RESULT if call.has_returned and not self._is_compared(call.operation.action) else call.outcome
 
+    def clear(self) -> None:
+        """Discard the known results."""
+        self._roots, self._size = {}, 0
+
     def root(self, argument: Value) -> Node:
         if self._size > NODES_MAX:
-            self._roots, self._size = {}, 0
+            self.clear()
         if (key := identity(argument)) not in self._roots:
             has_background_work = self._restart(argument).workers.has_background_work()
             self._roots[key] = self._position = Node(argument, has_background_work=has_background_work)
