@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Final, NamedTuple, Protocol, TypeAlias
 
@@ -80,6 +81,17 @@ Probe: TypeAlias = Callable[[Caller, Sequence[ThreadOperation]], list[Attempt]]
 The first attempt is the creation, whose result is the object. One follows for each operation other than `CREATE`. The
 list ends early if the creation fails or a call blocks. A caller that is not async gets awaitables back as results.
 """
+
+
+def needs_loop(attempts: Sequence[Attempt]) -> bool:
+    """Return whether a probe has to be repeated in a task. Close the coroutines that it returned."""
+    for result, _ in attempts:
+        if inspect.iscoroutine(result):
+            result.close()
+    return any(
+        hasattr(type(result), "__await__") or (isinstance(error, RuntimeError) and "event loop" in str(error))
+        for result, error in attempts
+    )
 
 
 def describe_call(caller: Caller, operation: ThreadOperation) -> str:

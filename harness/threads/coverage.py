@@ -16,6 +16,9 @@ from ...histories.coverage import CoverageEntry, OutcomeCounts, Treatment
 from ...histories.event import MISSING
 from ...specs.model import Call, acknowledgements, is_pure
 from .caller import SLEEP, ProgramSource
+from .methods.programs import MethodPrograms
+from .methods.unused import WRAPPER_ADVICE, UnusedResults
+from .modeled.model_check import ModelCheck
 from .modeled.subject import Subject
 from .recording import CallRecord, StressRun
 from .testbed import CheckedRun, Testbed
@@ -35,6 +38,7 @@ class Coverage:
         outcomes: For each action, the number of calls that returned (`ok`), raised (`fail`), or did neither (`info`).
         switches: The number of thread switches inside the object.
         overlaps: The number of calls that began while the previous one was in progress.
+        blocked: The number of calls that were still blocked at the end of their run.
         threads: The most threads in one run.
         entered: The actions that reached a switch point.
         by_identity: The actions that returned objects without `__eq__`.
@@ -55,6 +59,7 @@ class Coverage:
     switches: int = 0
     overlaps: int = 0
     cancellations: int = 0
+    blocked: int = 0
     threads: int = 0
     entered: set[str] = field(default_factory=set)
     by_identity: set[str] = field(default_factory=set)
@@ -65,6 +70,10 @@ class Coverage:
     external_block: str = ""
     undecided: int = 0
     undecided_reason: str = ""
+
+    def __post_init__(self) -> None:
+        self._methods = self.programs if isinstance(self.programs, MethodPrograms) else None
+        self._unused = UnusedResults(self._methods) if self._methods else None
 
     @property
     def is_hopeless(self) -> bool:
@@ -92,6 +101,8 @@ class Coverage:
             if call.operation.action != SLEEP:
                 self._add_call(call)
         self.note_errors(run)
+        if self._unused:
+            self._unused.add(run)
         if isinstance(checked.verdict, Undecided):
             self.undecided += 1
             self.undecided_reason = self.undecided_reason or checked.verdict.reason
@@ -105,6 +116,7 @@ class Coverage:
         action, subject = call.operation.action, self._subject
         self.outcomes[action]["ok" if call.has_returned else "fail" if call.outcome else "info"] += 1
         self.cancellations += call.is_cancelled
+        self.blocked += call.is_blocked
         if call.is_entered:
             self.entered.add(action)
         if call.outcome is not None and call.outcome.objects:
@@ -149,48 +161,83 @@ class Coverage:
         elif reason := self._why_vacuous(more):
             verdict = Undecided(f"nothing was proven: {reason}", is_vacuous=True, **fields)
         operations = {action: OutcomeCounts(**counts) for action, counts in sorted(self.outcomes.items())}
-        return with_coverage(verdict, VerdictCoverage((), operations).with_entries(self._entries()), accept=self.accept)
+        entries = (*self._run_entries(), *self._result_entries(), *self._action_entries())
+        return with_coverage(verdict, VerdictCoverage((), operations).with_entries(entries), accept=self.accept)
 
     def _explored(self) -> list[tuple[int, int]]:
         return sorted((+self.explored).items(), reverse=True)
 
-    def _entries(self) -> Iterator[CoverageEntry]:
-        def entry(kind: str, name: str, treatment: Treatment, reason: str, remedy: str = "") -> CoverageEntry:
-            return CoverageEntry(kind=kind, name=name, treatment=treatment, reason=reason, remedy=remedy)
-
+    def _run_entries(self) -> Iterator[CoverageEntry]:
         text = counted(self.runs, "schedule") + (
             f" with {counted(self.cancellations, 'cancellation')}" * bool(self.cancellations)
         )
         bounds = [
-            f"up to {counted(bound, 'preemption')} for {counted(count, 'program')}" for bound, count in self._explored()
+            (f"up to {counted(bound, 'preemption')}" if bound else "without preemptions")
+            + f" for {counted(count, 'program')}"
+            for bound, count in self._explored()
         ]
-        yield entry("run", "schedules", "checked", text + (f"; exhaustive {', '.join(bounds)}" if bounds else ""))
-        yield entry("run", "uncontrolled", "interpreted", "each call into C or the standard library counts as one step")
-        if atomic := sorted(self._succeeded - self.entered):
-            yield entry("run", "atomic", "interpreted", f"no switch point was reached in {', '.join(atomic)}")
+        yield _entry("run", "schedules", "checked", text + (f"; exhaustive {', '.join(bounds)}" if bounds else ""))
+        totals = sum(self.outcomes.values(), Counter[str]())
+        endings = {
+            "raised an exception (fail)": totals["fail"],
+            "ended by cancellation (info)": totals["info"] - self.blocked,
+            "stayed blocked (info)": self.blocked,
+        }
+        if text := ", ".join(f"{counted(count, 'call')} {ending}" for ending, count in endings.items() if count):
+            yield _entry("run", "outcomes", "checked", text)
+        yield _entry(
+            "run", "uncontrolled", "interpreted", "each call into C or the standard library counts as one step"
+        )
+        if atomic := sorted(
+            self._succeeded.difference(self.entered, self._methods.attributes if self._methods else ())
+        ):
+            yield _entry("run", "atomic", "interpreted", f"no switch point was reached in {', '.join(atomic)}")
         if self.external_block:
-            yield entry("run", "blocked", "interpreted", f"real time decided the schedule {self.external_block}")
+            yield _entry("run", "blocked", "interpreted", f"real time decided the schedule {self.external_block}")
+
+    def _result_entries(self) -> Iterator[CoverageEntry]:
+        unused, oracle = self._unused.found if self._unused else {}, self.testbed.oracle
         for action in sorted(self.by_identity):
-            yield entry(
-                "value", action, "interpreted", "returns objects without __eq__, whose contents are not compared"
-            )
+            result = unused.get(action, "objects without __eq__")
+            reason = f"returns {result}{', and' if action in unused else ','} whose contents are not compared"
+            yield _entry("value", action, "interpreted", reason, WRAPPER_ADVICE * (action in unused))
+        for name, compared in sorted(self.testbed.runner.classes.fallbacks.items()):
+            reason = f"cannot be copied and compared with ==, so only its {compared} is compared"
+            yield _entry("value", name, "interpreted", reason, "stress a small class that returns plain data instead")
         for action in self.testbed.template.ignore_results:
-            yield entry("value", action, "accepted", "return values are not compared")
+            yield _entry("value", action, "accepted", "return values are not compared")
+        for name, why in sorted(oracle.unverified_errors.items()) if isinstance(oracle, ModelCheck) else ():
+            reason = (
+                f"was allowed although no sequential order was found that raises it ({why.splitlines()[0].rstrip(':')})"
+            )
+            yield _entry(
+                "outcome", name, "unchecked", reason, "if any call may fail so, name its class with --definite"
+            )
+
+    def _action_entries(self) -> Iterator[CoverageEntry]:
         yield from self.programs.entries if self.programs else ()
         succeeded = self._succeeded | (self._subject.working if self._subject else set())
         for action in self.programs.calls if self.programs else ():
             if action not in self.outcomes and action not in succeeded:
-                yield entry("action", action, "unchecked", "was never called", "make more runs")
+                yield _entry("action", action, "unchecked", "was never called", "make more runs")
             elif action not in succeeded:
-                reason = f"never returned ({self.errors.get(action, 'it blocks')})"
-                remedy = "see --call and --invoke" if self._subject else f"pass --argument, or --exclude {action}"
-                yield entry("action", action, "unchecked", reason, remedy)
+                reason, counts = "always blocked", self.outcomes[action]
+                if counts["fail"]:
+                    reason = f"always raised{' or blocked' * bool(counts['info'])} ({self.errors[action]})"
+                yield _entry("action", action, "unchecked", reason, self._remedy_for(action))
+
+    def _remedy_for(self, action: str) -> str:
+        if self._methods and action in self._methods.methods:
+            return self._methods.methods[action].remedy
+        return "see --call and --invoke" if self._subject else f"pass --exclude {action}"
 
     def _why_vacuous(self, more: str) -> str:
         """Return the reason why these runs prove nothing, with advice, or ""."""
         name, subject = self.testbed.name, self._subject
         error = f"; the first error: {next(iter(self.errors.values()))}" if self.errors else ""
-        advice = f"{error}. Pass a factory for a working object, or {'adapt it with --invoke' if subject else 'other values with --argument'}"
+        takes_values = self._methods is not None and any(each.signature for each in self._methods.methods.values())
+        other = ", or adapt it with --invoke" if subject else ", or other values with --argument" * takes_values
+        advice = f"{error}. Pass a factory for a working object{other}"
         if not self.runs:
             return "no run was made. Set the number of runs: --runs 1000"
         if not self._succeeded:
@@ -204,6 +251,9 @@ class Coverage:
                 return f"nothing ever changed {name}: no {' or '.join(writes)} succeeded{advice}"
             if self.testbed.template.consistency and not self.has_commit:
                 return f"no transaction that writes committed{error}. Pass a factory for a working object"
+        if self._unused and self._unused.is_vacuous:
+            results = "; ".join(f"{action} returns {text}" for action, text in sorted(self._unused.found.items()))
+            return f"{results}. To test {name}, {WRAPPER_ADVICE}"
         if not more:
             return ""
         if self.threads == 1:
@@ -225,3 +275,7 @@ class Coverage:
             yield f"no call of {name} returned a value, so only exceptions and hangs were checked"
         if self.external_block:
             yield f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.external_block}"
+
+
+def _entry(kind: str, name: str, treatment: Treatment, reason: str, remedy: str = "") -> CoverageEntry:
+    return CoverageEntry(kind=kind, name=name, treatment=treatment, reason=reason, remedy=remedy)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -14,7 +13,7 @@ from ...histories.errors import UsageError
 from ...specs.model import Model, model_name
 from ...specs.objects import MultiRegister
 from ..transactions import is_about_isolation
-from .caller import Attempt
+from .caller import needs_loop
 from .execution import Runner
 from .modeled.model_check import CALL_ERRORS, broken_action
 from .modeled.programs import sequential_programs
@@ -46,7 +45,7 @@ def inspect_subject(
     """
     make = target if callable(target) else lambda: target
     creator = Subject(make=make, model=model, actions=(), perform=lambda *_: None)
-    if _needs_loop(attempts := runner.probe(creator, ())):
+    if needs_loop(attempts := runner.probe(creator, ())):
         attempts = runner.probe(creator := replace(creator, is_async=True), ())
     instance, error = attempts[0]
     if error is not None:
@@ -61,16 +60,6 @@ def inspect_subject(
 def _is_async(method: Any) -> bool:
     """Return whether a method is a coroutine function, possibly behind a wrapper."""
     return any(map(inspect.iscoroutinefunction, (method, inspect.unwrap(method), type(method).__call__)))
-
-
-def _needs_loop(attempts: Sequence[Attempt]) -> bool:
-    for result, _ in attempts:
-        if inspect.iscoroutine(result):
-            result.close()
-    return any(
-        inspect.isawaitable(result) or (isinstance(error, RuntimeError) and "event loop" in str(error))
-        for result, error in attempts
-    )
 
 
 def run_alone(testbed: Testbed, subject: Subject) -> CheckedRun:

@@ -37,6 +37,11 @@ class Outcome(NamedTuple):
         numbers = iter(self.objects)
         return re.sub("\0", lambda _: str(next(numbers)), self.text)
 
+    @property
+    def is_object(self) -> bool:
+        """Whether the whole result is one object that is compared by identity."""
+        return self.text.endswith("\0>")
+
     def describe(self) -> str:
         return f"{'raises' if self.is_raised else 'returns'} {self}"
 
@@ -46,14 +51,18 @@ ANY_RESULT: Final = Outcome("normally")
 
 
 class EqualityClasses:
-    """Gives equal objects the same text and unequal ones different texts, in all runs."""
+    """Gives equal objects the same text and unequal ones different texts, in all runs.
+
+    Attributes:
+        fallbacks: For the name of each type whose values could not be copied and compared, what was compared instead.
+    """
 
     def __init__(self) -> None:
+        self.fallbacks: dict[str, str] = {}
         self._copies: dict[type, dict[str, object]] = {}
 
     def text_of(self, value: object) -> str:
-        text = f"<{type(value).__name__}>"
-        # An object that cannot be copied or compared is compared by its repr.
+        text = type_text = f"<{type(value).__name__}>"
         with suppress(Exception):
             if type(value).__repr__ is not object.__repr__:
                 text = ADDRESS.sub("", repr(value)).replace("\0", "")
@@ -65,6 +74,8 @@ class EqualityClasses:
             if (copied := copy.deepcopy(value)) == value:
                 text = f"{text} (value {len(copies) + 1})" if text in copies else text
                 copies[text] = copied
+                return text
+        self.fallbacks[type(value).__name__] = "type" if text == type_text else "repr"
         return text
 
 

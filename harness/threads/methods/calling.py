@@ -17,7 +17,7 @@ from ....histories.errors import UsageError
 from ....histories.values import Map, Value
 from ..caller import CREATE, Instance
 from ..plan import ThreadOperation
-from .encoding import Codec, EarlierResult, find_imports, format_value
+from .encoding import Codec, EarlierResult, Stub, find_imports, format_value
 from .members import CALL, is_factory, is_function, is_property, name_of
 
 DRAINED_MAX: Final = 100
@@ -105,16 +105,18 @@ class MethodCaller:
     def _wrap(self, target: Any) -> Instance:
         if CALL not in self._names and is_function(target):
             self._names[CALL] = name_of(target)
-        return Instance(target, partial(self._perform, target, {}))
+        return Instance(target, partial(self._perform, target, {}, {}))
 
     def _then(self, result: Any, function: Callable[[Any], Any]) -> Any:
         """Apply `function` to a result, after awaiting it if necessary."""
         return _apply(result, function) if self.is_async and hasattr(type(result), "__await__") else function(result)
 
-    def _perform(self, target: Any, results: Results, operation: ThreadOperation) -> Any:
+    def _perform(self, target: Any, results: Results, stubs: dict[str, Stub], operation: ThreadOperation) -> Any:
         action, thread = operation.action, None if operation.first or operation.last else operation.thread
 
         def resolve(value: Any) -> Any:
+            if type(value) is Stub and isinstance(value.result, int | str | None):
+                return stubs.setdefault(repr(value), value)  # a listener may be held weakly, or found by identity
             if type(value) is not EarlierResult:
                 return value
             earlier = results.get((None if value.in_prefix else thread, value.method), [])

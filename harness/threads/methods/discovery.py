@@ -1,34 +1,25 @@
-"""Finds out how to create an object and call its methods, by trying calls in one thread."""
+"""Finds out which methods of an object to call and how, by trying calls in one thread."""
 
 from __future__ import annotations
 
 import inspect
-import sys
-import warnings
-from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import is_dataclass, replace
+from dataclasses import replace
 from enum import IntEnum
-from itertools import count, product
-from random import Random
-from typing import Any, Final, NamedTuple, get_origin, is_typeddict
+from itertools import product
+from typing import Any, Final, NamedTuple
 
 from ....histories.coverage import CoverageEntry, Treatment
 from ....histories.errors import UsageError, no_such
-from ....histories.values import Value
-from ...randomness import SeededRng
 from ..caller import CREATE, Attempt, Probe, ProgramSource
-from ..plan import ThreadOperation
-from . import calling
 from .calling import MethodCaller, NotCalled
 from .domains import Pools
-from .encoding import EarlierResult
-from .members import CALL, Member, is_factory, list_members, name_of
-from .programs import Method, MethodPrograms, creation, draw_argument
-from .signatures import Signature, Signatures, is_key
+from .encoding import Stub
+from .members import CALL, Member, attributes_of, list_members, name_of, uncalled_protocols
+from .probing import Prober
+from .programs import Method, MethodPrograms
+from .signatures import Parameter, Signature, is_key
 
-CREATIONS: Final = 24
-"""The number of argument lists that are drawn for the factory."""
 RETRIED_SIGNATURES_MAX: Final = 3
 WALKS: Final = 30
 WALK_LENGTH: Final = 12
@@ -76,12 +67,14 @@ def discover(
     Raises:
         UsageError: A name or argument is invalid, the object cannot be created, or no method can be called.
     """
-    discovery = _Discovery(factory, probe, arguments or {}, seed, {})
-    if problem := discovery.find_creations():
+    prober = Prober(factory, probe, arguments or {}, seed, {})
+    if problem := prober.find_creations():
+        options = prober.signatures.suggest_options(CREATE, prober.constructor)
         raise UsageError(
-            f"cannot create the object: {problem}; give the arguments with --argument NAME=VALUES, "
-            "or pass a function without parameters that returns the object"
+            f"cannot create the object: {problem}; pass {options and f'{options}, or '}"
+            "a function without parameters that returns the object"
         )
+    discovery = _Discovery(prober)
     discovery.select(methods or (), exclude)
     announce(list(discovery.members))
     discovery.fit_methods()
@@ -89,47 +82,15 @@ def discover(
 
 
 class _Discovery:
-    def __init__(
-        self, factory: Any, probe: Probe, arguments: Mapping[str, Any], seed: int, samples: dict[str, list[Any]]
-    ) -> None:
-        self.caller = MethodCaller(factory, is_async=inspect.iscoroutinefunction(factory))
+    def __init__(self, prober: Prober) -> None:
+        self._prober, self.caller, self._signatures = prober, prober.caller, prober.signatures
+        self._target, self._creations, self._rng = prober.target, prober.creations, prober.rng
         self.members: dict[str, Member] = {}
-        self._probe, self._seed, self._rng = probe, seed, SeededRng(Random(seed))  # noqa: S311  # not for secrets
-        self._signatures = Signatures(arguments, seed, self._sample_type)
-        self._samples = samples
-        self._constructor = (get_origin(factory) or factory) if is_factory(factory) else lambda: None
-        self._target: Any = None
-        self._creations: list[Value] = []
         self._named: list[str] = []
         self._attributes: list[str] = []
         self._best: dict[str, ProbeResult] = {}
-        self._deprecated: set[str] = set()
         self._entries: dict[str, CoverageEntry] = {}
-
-    def find_creations(self) -> str:
-        """Find arguments that the factory accepts. Return the reason if there are none, and otherwise ""."""
-        name, problem = self.caller.display_name(CREATE), ""
-        if is_factory(self.caller.factory):
-            self._signatures.rename(name, CREATE)
-        for signature in self._signatures.propose(CREATE, self._constructor):
-            # Numbers may have to be in some order, so the most plausible signature gets several tries.
-            for pools in [Pools(), *(Pools(self._rng) for _ in range(CREATIONS if signature and not problem else 0))]:
-                argument = draw_argument(self.caller, signature, pools)
-                attempts = self._run(argument)
-                if attempts and attempts[0].error is None:
-                    self._target = attempts[0].result
-                    self._draw_creations(signature, argument)
-                    return ""
-                call = self.caller.describe(ThreadOperation(0, CREATE, argument=argument))
-                problem = problem or f"{call} {f'raised {attempts[0].error!r}' if attempts else 'blocks'}"
-        return problem or f"no arguments can be drawn for {name}"
-
-    def _draw_creations(self, required: Signature, first: Value) -> None:
-        signature = (*required, *self._signatures.optional(CREATE, self._constructor))
-        drawn = [draw_argument(self.caller, signature, Pools(self._rng), optional_one_in=2) for _ in range(CREATIONS)]
-        valid = [each for each in dict.fromkeys(drawn) if any(attempt.error is None for attempt in self._run(each))]
-        self._creations = [first, *(each for each in drawn if each in valid)]
-        self._note_guesses(CREATE, signature)
+        self._note_guesses(CREATE, prober.creation_signature)
 
     def select(self, methods: Collection[str], exclude: Collection[str]) -> None:
         """Choose the members to probe, and check the user's names."""
@@ -149,6 +110,8 @@ class _Discovery:
             return resolved
 
         self._named, excluded = resolve(methods), resolve(exclude)
+        for name, use in () if self._named else uncalled_protocols(self._target):
+            self._note(name, "ignored", "is not called", f"stress a small class whose methods use {use}")
         for name, member in members.items():
             if name in excluded:
                 self._note(name, "ignored", "excluded by the user")
@@ -162,7 +125,7 @@ class _Discovery:
                 self.members[name] = member if member.kind == "method" else member._replace(function=lambda: None)
         functions = {name: member.function for name, member in self.members.items()}
         self._signatures.rename(alias, CALL)
-        self._signatures.check_names({CREATE: self._constructor, **functions})
+        self._signatures.check_names({CREATE: self._prober.constructor, **functions})
         self.caller.is_async |= any(map(inspect.iscoroutinefunction, functions.values()))
 
     def fit_methods(self) -> None:
@@ -184,9 +147,8 @@ class _Discovery:
                     tried[-1] = self._find_setup(tried[-1])
                 if tried[-1].outcome >= Outcome.BLOCKED or isinstance(tried[-1].attempt.error, NotImplementedError):
                     break
-        best = self._best[name] = max(
-            tried, key=lambda each: each.outcome, default=ProbeResult(Method(name), Outcome.UNREACHED)
-        )
+        best = max(tried, key=lambda each: each.outcome, default=ProbeResult(Method(name), Outcome.UNREACHED))
+        best = self._best[name] = self._avoid_decorator(best)
         self._signatures.results.pop(name, None)
         if not self._named and (reason := self._reason_to_ignore(best)):
             self._note(name, "ignored", reason, f"pass --method {name} to call it")
@@ -194,11 +156,20 @@ class _Discovery:
         elif member.kind == "method" and self._is_producer(best):
             self._signatures.results[name] = member.function, best.attempt.result
 
+    def _avoid_decorator(self, best: ProbeResult) -> ProbeResult:
+        """Always pass an optional callback if the method returns a decorator without it, as `on(event)` does."""
+        method = best.method
+        if callable(best.attempt.result):
+            for parameter in self._signatures.optional(method.name, self.members[method.name].function):
+                if parameter.is_callback and (tried := self._try_with(method, parameter)).outcome >= best.outcome:
+                    return tried
+        return best
+
     def _is_producer(self, best: ProbeResult) -> bool:
         """Return whether a method returned something of its own, rather than a flag or an earlier argument."""
         kind = type(best.attempt.result)
         passed = [each.label for step in self._steps(best.method)[:-1] for each in step.signature]
-        is_echo = kind.__name__ in passed or kind is type(self._target)
+        is_echo = kind.__name__ in passed or kind in (type(self._target), Stub)
         return not (is_echo or kind in (type(None), bool) or best.method.name.startswith("__"))
 
     @staticmethod
@@ -218,7 +189,7 @@ class _Discovery:
 
     def _reason_to_ignore(self, best: ProbeResult) -> str:
         name = best.method.name
-        if name in self._deprecated:
+        if name in self._prober.deprecated:
             return "is deprecated"
         if name in self.caller.drained:
             return "returns an iterator or a live view"
@@ -236,18 +207,18 @@ class _Discovery:
         calls: dict[str, str] = {}
         usable = [name for name, best in self._best.items() if best.outcome > Outcome.WRONG_TYPE]
         for name, (method, outcome, attempt) in self._best.items():
+            options = self._signatures.suggest_options(name, self.members[name].function)
+            method.remedy = f"pass {options or 'a factory for an object on which it works,'} or --exclude {name}"
             if name not in usable or any(each not in usable for each in method.setup):
                 problem = f"it raised {attempt.error!r}" if attempt.error else "no arguments can be drawn"
-                hint = method.signature[0].name if len(method.signature) == 1 else "PARAMETER"
-                remedy = f"pass --argument {name}.{hint}=VALUES or --exclude {name}"
-                self._note(name, "unchecked", f"cannot be called: {problem}", remedy)
+                self._note(name, "unchecked", f"cannot be called: {problem}", method.remedy)
                 continue
             methods[name] = method
 
             method.observes = attempt.result is not None
             for parameter in self._signatures.optional(name, self.members[name].function):
-                signature = (*method.signature, parameter._replace(is_optional=False))
-                if self._try(replace(method, signature=signature)).outcome >= outcome:
+                is_new = all(each.name != parameter.name for each in method.signature)
+                if is_new and self._try_with(method, parameter).outcome >= outcome:
                     method.signature += (parameter,)
             self._note_guesses(name, method.signature)
             call = f"{self.caller.display_name(name)}({', '.join(map(str, method.signature))})"
@@ -260,20 +231,24 @@ class _Discovery:
             )
         self._watch(list(methods.values()))
         calls |= {name: name for name in self._attributes}
-        return MethodPrograms(self.caller, self._creations, methods, self._attributes, calls, entries)
+        reads = {*self._attributes, *(name for name in methods if self.members[name].kind == "property")}
+        parts = set(map(type, attributes_of(self._target).values()))
+        return MethodPrograms(self.caller, self._creations, methods, self._attributes, calls, entries, reads, parts)
 
     def _watch(self, methods: Sequence[Method]) -> None:
         """Run longer programs, to learn which methods can block and which return something."""
 
         def walk(steps: Sequence[Method]) -> None:
-            attempts = self._run(self._rng.choice(self._creations), steps, Pools(self._rng))[1:]
+            attempts = self._prober.run(self._rng.choice(self._creations), steps, Pools(self._rng))[1:]
             for method, attempt in zip(steps, attempts, strict=False):
                 method.observes |= attempt.result is not None
             if len(attempts) < len(steps):
                 steps[len(attempts)].may_block = True
 
         for method in methods:
-            method.works_at_once = all(len(self._run(each, [method])) > 1 for each in dict.fromkeys(self._creations))
+            method.works_at_once = all(
+                len(self._prober.run(each, [method])) > 1 for each in dict.fromkeys(self._creations)
+            )
             method.may_block |= not method.works_at_once
             walk([*self._steps(method), *[method] * WALK_LENGTH])
         for _ in range(WALKS):
@@ -283,63 +258,19 @@ class _Discovery:
     def _steps(self, method: Method) -> list[Method]:
         return [*(self._best[name].method for name in method.setup if name in self._best), method]
 
+    def _try_with(self, method: Method, optional: Parameter) -> ProbeResult:
+        return self._try(replace(method, signature=(*method.signature, optional._replace(is_optional=False))))
+
     def _try(self, method: Method) -> ProbeResult:
         """Call a method after its setup, on a new object."""
         steps = self._steps(method)
-        attempts = self._run(self._creations[0], steps)
+        attempts = self._prober.run(self._creations[0], steps)
         if len(attempts) <= len(steps):
             return ProbeResult(method, Outcome.BLOCKED if len(attempts) == len(steps) else Outcome.UNREACHED)
         error = attempts[-1].error
         if isinstance(error, (TypeError, AttributeError, NotCalled)):
             return ProbeResult(method, Outcome.WRONG_TYPE, attempts[-1])
         return ProbeResult(method, Outcome.RETURNED if error is None else Outcome.RAISED, attempts[-1])
-
-    def _run(self, argument: Value, steps: Sequence[Method] = (), pools: Pools | None = None) -> list[Attempt]:
-        """Probe a program, and switch to tasks if it needs an event loop."""
-        program = list(creation(argument))
-        taken: defaultdict[str, count[int]] = defaultdict(count)
-        for step in steps:
-            drawn = draw_argument(
-                self.caller, step.signature, pools or Pools(), lambda name: EarlierResult(name, next(taken[name]))
-            )
-            program.append(ThreadOperation(0, step.name, argument=drawn))
-        with warnings.catch_warnings(record=True, action="always") as caught:
-            attempts = self._probe(self.caller, program)
-        for warning in caught if len(steps) == 1 else ():
-            is_about_method = warning.filename == calling.__file__ or str(warning.message).startswith(
-                f"{steps[0].name}("
-            )
-            if issubclass(warning.category, DeprecationWarning) and is_about_method:
-                self._deprecated.add(steps[0].name)
-        for result, error in attempts:
-            if isinstance(error, UsageError):
-                raise error
-            if inspect.iscoroutine(result):
-                result.close()
-        if not self.caller.is_async and any(map(_needs_loop, attempts)):
-            self.caller.is_async = True
-            return self._run(argument, steps, pools)
-        return attempts
-
-    def _sample_type(self, annotation: Any) -> list[Any]:
-        """Return values of a type. The user's constructors may have side effects, so they run in a probe."""
-        key, kind = repr(annotation), get_origin(annotation) or annotation
-        if key not in self._samples:
-            values = self._samples[key] = []  # stays empty while a recursive type refers to itself
-            is_own = isinstance(kind, type) and kind.__module__.partition(".")[0] not in sys.stdlib_module_names
-            is_concrete = is_own and not (is_typeddict(kind) or inspect.isabstract(kind))
-            if is_concrete:
-                values += _Discovery(kind, self._probe, {}, self._seed, self._samples).instances()
-            if not values and (not is_concrete or is_dataclass(kind)):
-                from .sampling import sample_type  # noqa: PLC0415  # slow to import
-
-                values += sample_type(annotation, self._seed)
-        return self._samples[key]
-
-    def instances(self) -> list[Any]:
-        """Return a few objects from the factory, or none if it cannot be called."""
-        self.find_creations()
-        return [each.result for argument in dict.fromkeys(self._creations) for each in self._run(argument)]
 
     def _note(self, name: str, treatment: Treatment, reason: str, remedy: str = "") -> None:
         self._entries[name] = CoverageEntry(kind="action", name=name, treatment=treatment, reason=reason, remedy=remedy)
@@ -348,8 +279,3 @@ class _Discovery:
         if guesses := [each for each in signature if each.is_guess]:
             remedy = f"pass --argument {name}.{guesses[0].name}=VALUES to choose the values"
             self._note(name, "interpreted", f"guessed {', '.join(map(str, guesses))}", remedy)
-
-
-def _needs_loop(attempt: Attempt) -> bool:
-    result, error = attempt
-    return hasattr(type(result), "__await__") or (isinstance(error, RuntimeError) and "event loop" in str(error))

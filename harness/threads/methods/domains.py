@@ -21,7 +21,7 @@ from uuid import UUID
 from ....impl.node import Rng
 from .encoding import Stub
 
-Role: TypeAlias = Literal["key", "value", "number", "index"]
+Role: TypeAlias = Literal["key", "value", "number", "index", "listener"]
 Domain: TypeAlias = Callable[["Pools"], Any]
 
 POOL_SIZE: Final = 3
@@ -129,13 +129,23 @@ def domain_of(annotation: Any, role: Role, sample: Callable[[Any], Sequence[Any]
     if kind is abc.Callable:
         returned = args[-1] if args else Any
         is_async = (get_origin(returned) or returned) in (abc.Awaitable, abc.Coroutine)
-        result = inner((Any, *get_args(returned))[-1] if is_async else returned, "value")
+        result = inner(
+            (Any, *get_args(returned))[-1] if is_async else returned, "key" if role == "listener" else "value"
+        )
         return lambda pools: Stub(result(pools), is_async=is_async)
-    if kind is bool or kind is Literal:
-        return one_of(args or (True, False))
-    if values := list(kind) if isinstance(kind, type) and issubclass(kind, Enum) else sample(kinds[0]):
+    if values := _listed_values(kind, args) or sample(kinds[0]):
         return one_of(values)
     raise LookupError(kind)
+
+
+def _listed_values(kind: Any, args: Sequence[Any]) -> Sequence[Any]:
+    """Return the values of a flag, a literal, an enum or `type[...]`, and none for other types."""
+    if kind is bool or kind is Literal:
+        return args or (True, False)
+    if kind is type:
+        bounds = alternatives(args[0] if args else Any)
+        return (object, int, str) if Any in bounds else [get_origin(each) or each for each in bounds]
+    return list(kind) if isinstance(kind, type) and issubclass(kind, Enum) else ()
 
 
 def _union(kinds: Sequence[Any], make: Callable[[Any], Domain]) -> Domain:

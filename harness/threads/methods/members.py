@@ -13,7 +13,32 @@ from typing import Any, Final, Literal, NamedTuple, get_origin
 from .encoding import Stub
 
 CALL: Final = "__call__"
-OPERATORS: Final = ("__getitem__", "__setitem__", "__delitem__", "__contains__", "__len__", CALL)
+OPERATORS: Final = (
+    "__getitem__",
+    "__setitem__",
+    "__delitem__",
+    "__contains__",
+    "__len__",
+    "__next__",
+    "__anext__",
+    CALL,
+)
+PROTOCOLS: Final = {
+    "__enter__": "`with`",
+    "__aenter__": "`async with`",
+    "__iter__": "`for`",
+    "__aiter__": "`async for`",
+    "__reversed__": "`reversed`",
+    "__await__": "`await`",
+    "__bool__": "`bool`",
+    "__iadd__": "`+=`",
+    "__isub__": "`-=`",
+    "__ior__": "`|=`",
+    "__iand__": "`&=`",
+    "__getattr__": "the attributes that it provides",
+    "__get__": "the object as a descriptor",
+}
+"""The special methods that are not called by default, each with the code that would call it."""
 PLAIN_DATA: Final = (Number, str, bytes, bytearray, list, tuple, dict, set, frozenset, deque, type(None))
 WRAPPER_METHODS: Final = ("clear", "invalidate", "delete", "evict", "reset")
 """Words in the names of the members of a decorated function that are called by default."""
@@ -88,9 +113,20 @@ def name_of(target: Any) -> str:
     return str(getattr(target, "__name__", "function")) if is_named else type(target).__name__
 
 
+def attributes_of(target: Any) -> dict[str, Any]:
+    """Return the instance dictionary of an object, or an empty one if it has none."""
+    return vars(target) if type(target).__dictoffset__ else {}
+
+
+def uncalled_protocols(target: Any) -> list[tuple[str, str]]:
+    """Return the items of `PROTOCOLS` that an object implements."""
+    names = () if is_function(target) else dir(type(target))
+    return [(name, use) for name, use in PROTOCOLS.items() if name in names]
+
+
 def list_members(target: Any) -> dict[str, Member]:
     """Return all members of an object, sorted by name, without evaluating its properties."""
-    own = vars(target) if type(target).__dictoffset__ else {}
+    own = attributes_of(target)
     members = {name: _inspect(target, name, is_own=name in own) for name in sorted({*dir(type(target)), *own})}
     if is_function(target):
         for name, member in members.items():

@@ -6,7 +6,7 @@ Most programs use only a few of the methods, which makes it likely that they mee
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
 
@@ -34,6 +34,7 @@ class Method:
         works_at_once: Whether it ends without blocking on a new object.
         may_block: Whether it blocked in any probe.
         observes: Whether it returned anything but None.
+        remedy: The advice to give if no call of it succeeds.
     """
 
     name: str
@@ -42,6 +43,7 @@ class Method:
     works_at_once: bool = False
     may_block: bool = False
     observes: bool = False
+    remedy: str = ""
 
     @property
     def producers(self) -> list[str]:
@@ -60,7 +62,7 @@ def draw_argument(
     args: list[Any] = []
     kwargs: dict[str, Any] = {}
     for parameter in signature:
-        if parameter.is_optional and pools.below(optional_one_in) != 1:
+        if parameter.is_optional and pools.below(2 if parameter.is_callback else optional_one_in) != 1:
             continue
         value = take(parameter.producer) if parameter.producer else parameter.domain(pools)
         if parameter.is_keyword:
@@ -82,6 +84,8 @@ class MethodPrograms:
     Attributes:
         creations: Arguments that the factory accepts.
         attributes: The data attributes, which are read at the end.
+        reads: The data attributes and the properties.
+        part_types: The types of the objects that a new object holds.
     """
 
     caller: MethodCaller
@@ -90,6 +94,8 @@ class MethodPrograms:
     attributes: Sequence[str]
     calls: Mapping[str, str]
     entries: Sequence[CoverageEntry]
+    reads: Collection[str]
+    part_types: Collection[type]
 
     def draw(self, rng: Rng, /, *, threads: int, operations: int) -> Program:
         """Return a prefix, 1 to `operations` operations for each thread, and a suffix."""

@@ -35,6 +35,10 @@ is_index: Final = _words("index idx pos position offset")
 is_value: Final = _words("v val value item element obj data message msg payload default")
 is_text: Final = _words("name text path file filename dir directory folder url host prefix topic word")
 is_callback: Final = _words("f fn func function callback cb predicate handler listener loader compute ttu")
+is_subscription: Final = _words(
+    "on once off listen listener handler callback observer (?:un)?(?:subscribe|register|bind|watch) (?:dis)?connect "
+    "attach detach remove discard"
+)
 is_maker: Final = _words("factory create creator make connect")
 is_system_handle: Final = _words("fd fileno pid")
 is_lookup: Final = _words("remove discard contains count index has find")
@@ -68,6 +72,7 @@ class Parameter(NamedTuple):
         is_optional: Whether most calls leave it out.
         is_guess: Whether the source is a guess.
         producer: The method whose results it takes, or "".
+        is_callback: Whether it takes a drawn callback.
     """
 
     name: str
@@ -77,6 +82,7 @@ class Parameter(NamedTuple):
     is_optional: bool = False
     is_guess: bool = False
     producer: str = ""
+    is_callback: bool = False
 
     def __str__(self) -> str:
         return f"{self.name}: {self.label}{' = ...' * self.is_optional}"
@@ -97,6 +103,7 @@ class Signatures:
         self.results: dict[str, tuple[Any, Any]] = {}
         self.key_type: type = int
         self._sample_type = sample_type
+        self._without_values: set[tuple[str, str]] = set()
         shared: dict[int, Domain] = {}
         self._given = {
             name: shared.setdefault(id(source), one_of(_values_of(name, source, seed)))
@@ -156,11 +163,23 @@ class Signatures:
             if each.name.startswith("_") or is_duration(each.name) or is_system_handle(each.name):
                 continue
             kind = alternatives(_resolve(each.annotation, function))[0]
-            if kind is Any:
+            if kind is Any and each.default is None and is_callback(each.name):
+                kind = Callable
+            elif kind is Any:
                 kind = int if each.default is None and is_size(each.name) else type(each.default)
-            is_simple = kind in (bool, int, float, str) or typing.get_origin(kind) is typing.Literal
+            is_simple = (
+                kind in (bool, int, float, str) or typing.get_origin(kind) is typing.Literal or _is_callable(kind)
+            )
             if (kind in (int, float) and is_size(each.name)) if method == CREATE else is_simple:
-                yield self._typed(method, each.name, kind)._replace(is_keyword=True, is_optional=True)
+                with suppress(LookupError):  # the result of a callback cannot be built
+                    yield self._typed(method, each.name, kind)._replace(is_keyword=True, is_optional=True)
+
+    def suggest_options(self, method: str, function: Any) -> str:
+        """Return the `--argument` options that might make a call work, or "" if the function has no parameters."""
+        parameters = self._parameters(method, function)
+        required = list(filter(is_required, parameters))
+        suspects = [each for each in required if (method, each.name) in self._without_values] or required
+        return " ".join(f"--argument {method}.{each.name}=VALUES" for each in suspects or parameters[:1])
 
     def _parameters(self, method: str, function: Any) -> list[inspect.Parameter]:
         """Return the parameters, with those that the user gave for this method in place of `**kwargs`."""
@@ -180,7 +199,10 @@ class Signatures:
 
     def _typed(self, method: str, name: str, kind: Any) -> Parameter:
         label = kind.__name__ if isinstance(kind, type) else re.sub(r"[\w<>]+\.(?=[^\d.])|~", "", str(kind))
-        return Parameter(name, label, domain_of(kind, role_of(method, name), self._sample_type))
+        takes_callback = any(map(_is_callable, alternatives(kind)))
+        # Listeners repeat like keys, so that one call removes what another added.
+        role = "listener" if takes_callback and is_subscription(method) else role_of(method, name)
+        return Parameter(name, label, domain_of(kind, role, self._sample_type), is_callback=takes_callback)
 
     def _options(self, method: str, function: Any, parameter: inspect.Parameter) -> list[Parameter]:
         """Return the possible sources of a parameter's arguments, the most plausible first."""
@@ -191,8 +213,10 @@ class Signatures:
         if is_system_handle(name):  # a small number would be a real file or process
             return likely
         if Any not in alternatives(annotation):
+            kinds = (annotation, int) if float in alternatives(annotation) else (annotation,)
             with suppress(LookupError):
-                return [*likely, self._typed(method, name, annotation), *possible]
+                return [*likely, *(self._typed(method, name, kind) for kind in kinds), *possible]
+            self._without_values.add((method, name))
             return likely + possible
         first: Any = self.key_type if role_of(method, name) == "key" else int
         if is_callback(name) or is_maker(name):
@@ -247,6 +271,11 @@ def role_of(method: str, name: str) -> Role:
     if is_index(name):
         return "index"
     return "value" if is_value(name) and not is_lookup(method) else "key"
+
+
+def _is_callable(kind: Any) -> bool:
+    origin: object = typing.get_origin(kind) or kind
+    return origin is Callable
 
 
 def _combine(options: Sequence[Sequence[Parameter]]) -> Iterator[Signature]:

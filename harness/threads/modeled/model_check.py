@@ -16,7 +16,7 @@ from ....checkers.verdict import Refuted, Undecided
 from ....histories.errors import UsageError
 from ....histories.event import Event, Kind, Missing
 from ....histories.history import History
-from ....specs.objects import MultiRegister
+from ....specs.objects import MultiRegister, Queue
 from ....specs.objects.lossy_map import LossyMap
 from ..execution import Runner
 from ..oracle import refutation
@@ -30,18 +30,26 @@ from .verdicts import check_events, history_of
 CALL_ERRORS: Final = (TypeError, AttributeError, NameError, ImportError, NotImplementedError)
 """Exceptions that indicate a wrong call, and are never a valid result of the object."""
 
+CAPACITY_NOTE: Final = (
+    "the model queue has no capacity; if enqueue returns False because the object is full, "
+    "omit --model, or use --invoke to raise an exception instead"
+)
+
 
 class ModelCheck:
     """Implements `Oracle` with a model.
 
     Attributes:
         expected_errors: The actions and types of the exceptions that sequential runs raise.
+        unverified_errors: For the name of each exception that was allowed although no sequential order was found for
+            it, the reason why the search ended.
     """
 
     def __init__(self, runner: Runner, subject: Subject, template: StressPlan) -> None:
         self._runner, self._subject, self._template = runner, subject, template
         self.sequential_runs = SequentialRuns(runner, subject, lambda _: False)
         self.expected_errors: set[tuple[str, type]] = set()
+        self.unverified_errors: dict[str, str] = {}
 
     def is_fatal(self, call: CallRecord) -> bool:
         return self._is_undeclared(call) and (call.operation.action, type(call.error)) not in self.expected_errors
@@ -78,6 +86,9 @@ class ModelCheck:
             and not self._raises_alone(run)
         ):
             return self._refute_exceptions(run, refused)
+        is_full = any(call.operation.action == "enqueue" and call.result is False for call in run.calls)
+        if isinstance(verdict, Refuted) and type(model) is Queue and is_full:
+            return dataclasses.replace(verdict, notes=(*verdict.notes, CAPACITY_NOTE))
         return verdict
 
     def history(self, run: StressRun) -> History:
@@ -104,8 +115,13 @@ class ModelCheck:
         calls = [call for call in run.calls if not (call.is_blocked or isinstance(call.error, self._subject.definite))]
         try:
             return find_mismatch(dataclasses.replace(run, calls=calls), self.sequential_runs) is None
-        except Inconclusive:
-            return all(type(call.error) in self.sequential_runs.errors for call in filter(self.is_fatal, calls))
+        except Inconclusive as reason:
+            if any(type(call.error) not in self.sequential_runs.errors for call in filter(self.is_fatal, calls)):
+                return False
+            for call in filter(self._is_undeclared, calls):
+                if self.is_fatal(call) or not self._finds_nothing(call):
+                    self.unverified_errors.setdefault(type(call.error).__name__, str(reason))
+            return True
 
     def _refute_exceptions(self, run: StressRun, calls: Sequence[CallRecord]) -> Refuted:
         lines = list(map(run.describe_error, calls))
@@ -119,7 +135,8 @@ class ModelCheck:
         program = [_to_operation(event, thread=0) for event in additions]
         program += [_to_operation(event, thread=at, last=True) for at, event in enumerate(waiting)]
         run = self._runner.execute(self._subject, replace(self._template, operations=tuple(program)))
-        return len(run.stuck) == len(waiting)
+        # After a cancellation, the additions may exceed the capacity. Then one of them blocks, and nothing follows it.
+        return all(call.is_blocked for call in run.calls if call.operation.last)
 
 
 def broken_action(call: CallRecord) -> UsageError:

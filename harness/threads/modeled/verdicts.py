@@ -73,17 +73,15 @@ def _why_blocking_is_wrong(
     takers = [event for event in waiting if _is_removal(model, event.action)]
     if len(takers) == len(waiting):
         return "" if is_empty else "threads wait for an element although one is available:"
-    return (
-        "no thread can continue:"
-        if takers
-        or (is_empty and not any(event.kind is Kind.INFO for event in completed))
-        or not blocks_when_alone(_remaining_additions(completed, take), waiting)
-        else ""
-    )
+    if takers:
+        return "no thread can continue:"
+    may_hold_elements = not is_empty or any(event.kind is Kind.INFO for event in completed)
+    is_full = may_hold_elements and blocks_when_alone(_remaining_additions(completed, take), waiting)
+    return "" if is_full else "no thread can continue, although the object has capacity for another element:"
 
 
 def _remaining_additions(completed: Sequence[Event], take: str) -> list[Event]:
-    """Return the invocations that added the elements still in the object. Elements are unique."""
+    """Return the invocations whose elements may still be in the object. Elements are unique."""
     taken = [event.value for event in completed if event.kind is Kind.OK and event.action == take]
     return [
         event for event in completed if event.kind is Kind.INVOKE and event.action != take and event.value not in taken
