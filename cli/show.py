@@ -106,15 +106,15 @@ def load_subject(subject: str, store: Path, reading: Reading, question: Question
     from ..histories.formats.third_party import etcd
     from ..reports.inputs import load_run
 
-    is_in_run = Path(subject).name in {"history.jsonl", "stress.json"}
-    if is_in_run and Path(subject).with_name("stress.json").is_file():
-        return _load_stress_failure(Path(subject).parent, reading, question)
+    plan = _find_stress_plan(Path(subject).parent)
+    if plan and Path(subject).name in {"history.jsonl", plan.name}:
+        return _load_stress_failure(plan.parent, reading, question)
     if subject == "-" or Path(subject).is_file() or etcd.is_report(subject):
         return _read_and_check(subject, reading, question)
     folder = Path(subject)
     if not (folder / "history.jsonl").is_file():
         folder = _in_store(subject, store)
-    if (folder / "stress.json").is_file():
+    if _find_stress_plan(folder):
         return _load_stress_failure(folder, reading, question)
     path = str(folder / "history.jsonl")
     if not (folder / "verdicts.json").is_file():  # a run that was killed
@@ -123,6 +123,17 @@ def load_subject(subject: str, store: Path, reading: Reading, question: Question
         return load_run(folder, reading.read(path))
     checked = _read_and_check(path, reading, question)
     return replace(load_run(folder, checked.history), verdicts=checked.verdicts, frontier=checked.frontier)
+
+
+def _find_stress_plan(folder: Path) -> Path | None:
+    """Return the plan file if `folder` holds a run of `upheld stress`."""
+    from ..harness.world import find_plan
+
+    try:
+        saved = find_plan(folder)
+    except UsageError:  # a history can be drawn without a valid `world.json`
+        return None
+    return saved.path if saved.world == "threads" else None
 
 
 def _load_stress_failure(folder: Path, reading: Reading, question: Question) -> ReportInput:

@@ -59,7 +59,11 @@ def import_plugin(origin: str) -> ModuleType:
     except UsageError:
         raise
     except Exception as error:  # a module may raise anything
-        raise UsageError(f"{display_path(origin)}: cannot be imported: {type(error).__name__}: {error}") from error
+        raise _import_error(origin, error) from error
+
+
+def _import_error(origin: str, error: Exception) -> UsageError:
+    return UsageError(f"{display_path(origin)}: cannot be imported: {type(error).__name__}: {error}")
 
 
 def load_object(source: str) -> Any:
@@ -127,6 +131,9 @@ def is_module(origin: str) -> bool:
     """Return whether `origin` is a Python file name or an importable module.
 
     If the module is found only in the working directory, that directory is added to `sys.path`.
+
+    Raises:
+        UsageError: A parent package exists, but cannot be imported.
     """
     origin, _ = split_origin(origin)
     if origin.endswith(".py"):
@@ -142,21 +149,27 @@ def is_module(origin: str) -> bool:
 
 
 def _has_spec(origin: str) -> bool:
+    if not all(origin.split(".")):
+        return False
+    if origin in sys.modules:
+        return getattr(sys.modules[origin], "__spec__", None) is not None
     try:
         return importlib.util.find_spec(origin) is not None
-    except (ImportError, ValueError):  # a parent package is missing, or the name is invalid
-        return False
+    except Exception as error:  # it imports the parent packages, which may raise anything
+        if isinstance(error, ModuleNotFoundError) and f"{origin}.".startswith(f"{error.name}."):
+            return False
+        raise _import_error(origin, error) from error
 
 
 def _import_file(path: Path) -> ModuleType:
     """Import a file once, under a name derived from its path, and make its sibling modules importable."""
     name = f"{path.stem}_{blake2b(str(path).encode(), digest_size=6).hexdigest()}"
+    _add_to_import_path(path.parent)
     if name in sys.modules:
         return sys.modules[name]
     spec = importlib.util.spec_from_file_location(name, path)
     if spec is None or spec.loader is None:
         raise ImportError(f"{path} is not a Python module")
-    _add_to_import_path(path.parent)
     module = sys.modules[name] = importlib.util.module_from_spec(spec)
     try:
         spec.loader.exec_module(module)

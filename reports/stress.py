@@ -24,14 +24,13 @@ from .verdicts import render_verdict
 NO_INTERLEAVING_NOTE: Final = "this run was saved without its interleaving; `upheld replay` prints it"
 
 
-def render_stress_result(subject: str, result: StressResult, run: str = "", replay: str = "") -> Prose:
+def render_stress_result(subject: str, result: StressResult, run: str = "") -> Prose:
     """Render the verdict, the calls, what was left out or guessed, and the commands for a saved failure.
 
     Args:
         subject: The name of the object.
         result: The result.
         run: The saved run as an argument of a shell command, or "" to show no commands.
-        replay: The replay command. Default: `upheld replay RUN`.
     """
     lines = [f"calls: {', '.join(result.calls.values())}"] if result.calls else []
     for entry in result.verdict.coverage:
@@ -43,7 +42,7 @@ def render_stress_result(subject: str, result: StressResult, run: str = "", repl
     target = run if result.replay else f"{run} FILE.py:FACTORY"
     condition = "" if result.replay else ", after moving the factory to the top level of a module"
     commands = {
-        f"replay it{condition}:": replay or f"upheld replay {target}",
+        f"replay it{condition}:": f"upheld replay {target}",
         "print it as a regression test:": f"upheld replay {target} --as-test",
         "see more source lines:": f"upheld show {run}",
     }

@@ -284,4 +284,4 @@ class Stress:
         if not isinstance(result.verdict, Upheld):
             subject = factory if isinstance(factory, str) else getattr(factory, "__qualname__", repr(factory))
             run = shlex.quote(str(result.folder)) if result.folder else ""
-            pytest.fail(render_text([render_stress_result(subject, result, run, result.replay)]))
+            pytest.fail(render_text([render_stress_result(subject, result, run)]))

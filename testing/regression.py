@@ -12,7 +12,7 @@ from ..harness.locations import absolute_source, locate_source
 from ..harness.plan import frozen
 from ..harness.threads.plan import StressPlan, Switch
 from ..harness.threads.plan import ThreadOperation as Operation
-from ..harness.threads.reporting.sources import add_import_paths, files_of, sources_of, with_sources
+from ..harness.threads.reporting.sources import extend_import_path, files_of, sources_of, with_sources
 from ..harness.threads.rerun import RUNS, rerun
 from ..reports.stress import render_stress_result
 
@@ -56,11 +56,11 @@ def check_program(
     )
     folders = (*Path(near).resolve().parents, Path.cwd(), *map(Path, sys.path))
     root = next((each for each in folders if _has_code(each, plan, paths)), Path.cwd())
-    add_import_paths(root / each for each in paths)
     plan = with_sources(plan, absolute_source, root)
-    for each in sources_of(plan):
-        locate_source(each, Path(near))
-    result = rerun(plan, plan.factory or factory, runs).result
+    with extend_import_path(root / each for each in paths):
+        for each in sources_of(plan):
+            locate_source(each, Path(near))
+        result = rerun(plan, plan.factory or factory, runs).result
     if not isinstance(result.verdict, Upheld):
         subject = source or getattr(factory, "__qualname__", type(factory).__name__)
         raise AssertionError("\n".join(render_stress_result(subject, result).unbroken()))  # noqa: TRY004  # a failed test

@@ -60,11 +60,12 @@ def take_control(
     points, substitute = points_type(template.scheduler), make_substitute()
     user_modules = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
     shared_state = SharedState(substitute)
+    on_import = shared_state.track_imported if template.scheduler > 1 else lambda _: None
     with ExitStack() as stack:
         stack.callback(random.setstate, random.getstate())
         stack.enter_context(guard := SideEffectGuard(("all",) if template.model else template.allow))
         stack.enter_context(monitor_threads(points))
-        stack.enter_context(patch_modules(substitute, [*user_modules, pools]))
+        stack.enter_context(patch_modules(substitute, [*user_modules, pools], on_import))
         stack.enter_context(shared_state.restore_on_exit())
         shared_state.track_reachable(*roots)
         yield Runner(

@@ -32,7 +32,7 @@ from .reporting.saved import (
     read_import_paths,
     read_plan,
 )
-from .reporting.sources import LOCALS, add_import_paths, files_of, find_import_paths, source_of, sources_of
+from .reporting.sources import LOCALS, extend_import_path, files_of, find_import_paths, source_of, sources_of
 from .reporting.stress_result import StressResult, result_of
 from .rerun import rerun, run_schedule
 from .testbed import CheckedRun, Testbed
@@ -66,9 +66,9 @@ class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
         homes = [file.parent for file in files_of(plan)]
         options.announce(imports=[*located, *(f"modules from {each}" for each in paths if each not in homes)])
         options.announce(imports=() if plan.model else MethodCaller.imports(plan.operations))
-        add_import_paths(paths)
         try:
-            result, is_outdated = rerun(plan, plan.factory)
+            with extend_import_path(paths):
+                result, is_outdated = rerun(plan, plan.factory)
         except UsageError as error:
             raise UsageError(f"{display_path(path)}: {error}") from error
         verdict = result.verdict

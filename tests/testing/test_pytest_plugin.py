@@ -204,7 +204,7 @@ def test_what_threads_did_wrong_can_be_shown_again(section: Callable[[str], str]
     assert "✗ refuted    Tally" in told
     for part in ("Interleaving:", "calls: add", "--as-test"):
         assert part in told
-    assert re.search(r"upheld stress --replay /.*/stress\.json$", told, re.MULTILINE)
+    assert re.search(r"upheld replay /.*/Tally-\w+$", told, re.MULTILINE)
 
 
 def test_only_failures_leave_something_behind(report: str, folder: Path) -> None:

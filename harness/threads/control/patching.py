@@ -9,13 +9,14 @@ import _thread
 import asyncio
 import logging
 import queue
+import sched
 import sys
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
-from types import BuiltinMethodType, ModuleType
+from types import BuiltinMethodType, ModuleType, SimpleNamespace
 from typing import Any, Final, TypeAlias
 
 from .locks import REAL_LOCK, REAL_START, WAITERS, VisibleLock, Waiter, launch
@@ -52,13 +53,28 @@ FUNCTIONS: Final[Mapping[Callable[..., Any], Callable[..., Any]]] = {
 }
 
 
-def _import_atomically(waiter: Waiter, *arguments: Any) -> Any:
-    """Import a module without switch points, because only the first run would pass them."""
-    was_watched, waiter.is_watched = waiter.is_watched, False
-    try:
-        return REAL_IMPORT(*arguments)
-    finally:
-        waiter.is_watched = was_watched
+OnImport: TypeAlias = Callable[[Sequence[object]], None]
+"""Receives a module that a controlled thread has imported but not yet used, and those that were imported with it."""
+
+
+class _Importer:
+    """Imports modules without switch points, because only the first run would pass them."""
+
+    def __init__(self, on_import: OnImport) -> None:
+        self._on_import = on_import
+        self._names: dict[Waiter, list[str]] = {}
+
+    def __call__(self, waiter: Waiter, name: str, *arguments: Any) -> Any:
+        if waiter in self._names:  # the outer module may still change this one
+            self._names[waiter].append(name)
+            return REAL_IMPORT(name, *arguments)
+        self._names[waiter] = [name]
+        was_watched, waiter.is_watched = waiter.is_watched, False
+        try:
+            return REAL_IMPORT(name, *arguments)
+        finally:
+            self._on_import([sys.modules[each] for each in self._names.pop(waiter) if each in sys.modules])
+            waiter.is_watched = was_watched
 
 
 def _join(thread: threading.Thread, timeout: float | None = None) -> None:
@@ -80,7 +96,8 @@ def start(
     waiter = WAITERS.get(_thread.get_ident())
     if waiter is None:
         return REAL_START(function, arguments, dict(keywords or {}))
-    return waiter.start_another(partial(function, *arguments, **(keywords or {})), launch)
+    body = partial(function, *arguments, **(keywords or {})) if arguments or keywords else function
+    return waiter.start_another(body, launch)
 
 
 def start_joinable(function: Callable[[], object], handle: Any = None, daemon: bool = True) -> Any:  # noqa: FBT001, FBT002  # the signature in `_thread`
@@ -100,6 +117,7 @@ REPLACEMENTS: Final[Sequence[tuple[Any, Any]]] = (
     (REAL_LOCK, VisibleLock),
     (threading.Lock, VisibleLock),
     (threading.RLock, threading._RLock),  # noqa: SLF001  # the Python version, which is built on a plain lock
+    (type(threading.RLock()), threading._RLock),  # noqa: SLF001  # as above
     *((real, _Replacement(real, controlled)) for real, controlled in FUNCTIONS.items()),
     (REAL_START, start),
     (REAL_JOINABLE, start_joinable),
@@ -156,8 +174,8 @@ def _report_exception(hook: Callable[[Any], object], arguments: Any) -> None:
 
 
 @contextmanager
-def patch_modules(substitute: Substitute, modules: Iterable[ModuleType]) -> Iterator[None]:
-    """Patch `threading`, `queue`, `time`, `asyncio` and `modules` for the duration of the block."""
+def patch_modules(substitute: Substitute, modules: Iterable[ModuleType], on_import: OnImport) -> Iterator[None]:
+    """Patch the standard library and `modules` for the duration of the block."""
     handlers = [handler for each in logging._handlerList if (handler := each())]  # type: ignore[attr-defined]  # noqa: SLF001  # handlers call user code while holding their locks
     with ExitStack() as undo:
 
@@ -166,7 +184,12 @@ def patch_modules(substitute: Substitute, modules: Iterable[ModuleType]) -> Iter
             setattr(owner, name, value)
 
         patch(threading, "excepthook", partial(_report_exception, threading.excepthook))
-        patch(IMPORTLIB, "_find_and_load", _Replacement(REAL_IMPORT, _import_atomically))
+        patch(IMPORTLIB, "_find_and_load", _Replacement(REAL_IMPORT, _Importer(on_import)))
+        patch(IMPORTLIB, "_thread", SimpleNamespace(**vars(_thread)))  # only the first run would take its locks
+        for name in ("allocate_lock", "RLock", "start_new_thread"):
+            patch(_thread, name, substitute(getattr(_thread, name)))
+        clocks = sched.scheduler.__init__.__defaults__ or ()  # `SharedState` replaces defaults in the user's code
+        patch(sched.scheduler.__init__, "__defaults__", tuple(map(substitute, clocks)))
         patch(logging.getLogger("concurrent.futures"), "disabled", True)  # workers would log an error when a run ends
         if REAL_JOINABLE is not None:
             patch(threading.Thread, "join", _join)

@@ -10,10 +10,12 @@ import linecache
 import os
 import sys
 import sysconfig
-from collections.abc import Iterable, Iterator
+from collections import ChainMap, Counter, UserDict, UserList
+from collections.abc import Iterable, Iterator, MutableSet
 from pathlib import Path
 from types import CodeType, FrameType, FunctionType
 from typing import Final, Literal, NamedTuple, TypeAlias
+from weakref import WeakKeyDictionary, WeakSet, WeakValueDictionary
 
 Place: TypeAlias = tuple[CodeType, int]
 """A code object and the offset of an instruction in it."""
@@ -61,6 +63,9 @@ TRUSTED_MODULES: Final = frozenset(
 )
 """The modules whose objects are thread-safe or immutable, so that switching inside them would waste runs."""
 
+CONTAINERS: Final = (ChainMap, Counter, MutableSet, UserDict, UserList, WeakKeyDictionary, WeakSet, WeakValueDictionary)
+"""The standard library's containers that are written in Python. Their bases have the mixins of `collections.abc`."""
+
 PACKAGE: Final = __name__.partition(".")[0]
 OURS: Final = Path(__file__).parents[3]
 
@@ -74,19 +79,22 @@ class Point(NamedTuple):
             free-threaded build.
         access: Whether the instruction reads or writes data, or probably takes a lock.
         name: The attribute or variable that it accesses, or "".
+        needs_traced_caller: Whether it is in one of the `CONTAINERS`, and counts only if the object's code called it.
+            upheld, `threading` and `asyncio` use these classes too.
     """
 
     does: str
     is_possible_with_gil: bool
     access: Literal["", "read", "write", "lock"]
     name: str
+    needs_traced_caller: bool = False
 
 
 class Points:
     """The switch points in all code that runs for an object.
 
     This covers its class, the base classes and everything that they call, including code that has no file. upheld and
-    the standard library are excluded, except for the object's own classes.
+    the standard library are excluded, except for the object's own classes and the `CONTAINERS` that its code calls.
 
     Args:
         version: The version of the scheduling rules.
@@ -96,6 +104,17 @@ class Points:
         self._version = version
         self._cache: dict[int, tuple[CodeType, dict[int, Point] | None]] = {}
         self._included: set[type] = set()
+        self._class_code: dict[int, CodeType] = {}
+        self._container_code: dict[int, CodeType] = {}
+        if version > 1:
+            self._include_containers()
+
+    def _include_containers(self) -> None:
+        """Include the containers, except for constructors and the weak reference callbacks that those define."""
+        for kind in CONTAINERS:
+            self.include(kind)  # a subclass may decline
+        found, self._class_code, self._included = self._class_code, {}, set()
+        self._container_code = {key: code for key, code in found.items() if ".__init__" not in code.co_qualname}
 
     def include(self, kind: type) -> None:
         """Include a class and its base classes, even if they belong to the standard library."""
@@ -104,7 +123,9 @@ class Points:
         self._included.add(kind)
         for each in kind.__mro__:
             for code in codes(vars(each).values()):
-                self._cache[id(code)] = code, _find_points(code, self._version)
+                self._class_code[id(code)] = code
+                self._container_code.pop(id(code), None)
+                self._cache.pop(id(code), None)
         if sys.version_info >= (3, 12):
             sys.monitoring.restart_events()  # its code may have been seen and excluded
 
@@ -119,9 +140,27 @@ class Points:
         try:
             return self._cache[id(code)][1]
         except KeyError:
-            points = _find_points(code, self._version) if is_user_file(code.co_filename) else None
+            points = self._find(code)
             self._cache[id(code)] = code, points  # holds the code, so that its id is not reused
             return points
+
+    def _find(self, code: CodeType) -> dict[int, Point] | None:
+        if code.co_name == "__subclasshook__" and self._version > 1:
+            return None  # `abc` caches the answer, so only the first run would pass its points
+        if id(code) in self._container_code:
+            points = _find_points(code, self._version)
+            return {offset: point._replace(needs_traced_caller=True) for offset, point in points.items()}
+        is_traced = id(code) in self._class_code or is_user_file(code.co_filename)
+        return _find_points(code, self._version) if is_traced else None
+
+    def has_traced_caller(self, frame: FrameType | None) -> bool:
+        """Return whether the object's code called the container that runs in `frame`."""
+        while frame is not None and id(frame.f_code) in self._container_code:
+            frame = frame.f_back
+        return frame is not None and self.of(frame.f_code) is not None
+
+    def _is_external(self, code: CodeType) -> bool:
+        return self.of(code) is None or id(code) in self._container_code
 
     def describe(self, place: Place) -> str:
         """Describe a switch point, as in `counter.py:12 (self.total = total + 1), before it sets .total`."""
@@ -132,7 +171,7 @@ class Points:
         innermost, traceback = None, error.__traceback__
         while traceback is not None:
             code = traceback.tb_frame.f_code
-            innermost = innermost if self.of(code) is None else (code, traceback.tb_lasti)
+            innermost = innermost if self._is_external(code) else (code, traceback.tb_lasti)
             traceback = traceback.tb_next
         return innermost
 
@@ -142,7 +181,7 @@ class Points:
 
     def innermost(self, frame: FrameType | None) -> Place | None:
         """Return the innermost location of a stack in the object's code, or None."""
-        while frame is not None and self.of(frame.f_code) is None:
+        while frame is not None and self._is_external(frame.f_code):
             frame = frame.f_back
         return None if frame is None else (frame.f_code, frame.f_lasti)
 
@@ -201,8 +240,18 @@ def _line(place: Place) -> str:
     """Format a source line, as in `bank.py:12 (with self.lock:)`. Generated code has no source text."""
     code, offset = place
     line = next((line for begin, end, line in code.co_lines() if begin <= offset < end), None) or 0
-    text = linecache.getline(code.co_filename, line).strip()
-    return f"{Path(code.co_filename).name}:{line}" + (f" ({text})" if text else "")
+    location, text = read_source(code.co_filename, line)
+    return f"{location} ({text})" if text else location
+
+
+def read_source(file: str, line: int) -> tuple[str, str]:
+    """Return a line's location, such as `bank.py:12` or `bank/__init__.py:12`, and its text."""
+    if file.startswith("<frozen "):
+        name = file.removeprefix("<frozen ").removesuffix(">")
+        file = getattr(sys.modules.get(name), "__file__", None) or file
+    path = Path(file)
+    name = "/".join(path.parts[-2:]) if path.stem == "__init__" else path.name
+    return f"{name}:{line}", linecache.getline(file, line).strip()
 
 
 def _find_points(code: CodeType, version: int) -> dict[int, Point]:

@@ -12,6 +12,7 @@ at once, and a timeout counts from the moment at which all threads wait.
 from __future__ import annotations
 
 import sys
+import threading
 from collections.abc import Callable, Sequence
 from typing import Final
 
@@ -34,6 +35,10 @@ HANG_POLLS: Final = 100
 
 BACKGROUND_SLEEP_MAX_US: Final = 101_000
 """With a frozen clock, the longest sleep of the object's own threads that may end while other threads can run."""
+
+
+class DoubleStartError(Exception):
+    """Two calls of `start` on one thread overlapped. It has its own type, so that no sequential run excuses it."""
 
 
 class Scheduler:
@@ -119,8 +124,14 @@ class Scheduler:
         """Create a controlled thread for a function that the object starts."""
 
         def body(thread: Thread) -> None:
-            with thread.watched():
-                function()
+            try:
+                with thread.watched():
+                    function()
+            except Exception as error:  # noqa: BLE001  # it did not reach `threading.excepthook`
+                # `threading` catches the errors of `run`, but not those of its own table of starting threads.
+                owner = getattr(function, "__self__", None)
+                is_double = isinstance(error, KeyError) and isinstance(owner, threading.Thread)
+                thread.report("thread", DoubleStartError("one Thread was started twice") if is_double else error)
 
         number = 1 + len(self._object_threads)
         thread = Thread(-number, f"the object's own thread {number}", self)

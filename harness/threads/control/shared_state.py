@@ -6,13 +6,14 @@ ones that the scheduler can see.
 
 from __future__ import annotations
 
+import dis
 import functools
 import sys
 from collections import OrderedDict, deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
-from threading import Semaphore
+from threading import Semaphore, _RLock
 from types import CellType, FunctionType, MappingProxyType, MemberDescriptorType, MethodType, ModuleType
 from typing import Any, Final, TypeAlias
 
@@ -23,6 +24,9 @@ from .points import codes, is_user_file, is_user_module
 OBJECTS_MAX: Final = 2_000
 """The maximum number of objects to visit. The traversal is breadth-first, so nearer objects come first."""
 
+OBJECTS_WITH_IMPORTS_MAX: Final = 3_000
+"""The higher limit for modules that are imported during a run, when the first may have been reached already."""
+
 ELEMENTS_MAX: Final = 10_000
 """A larger collection is assumed to be a constant table, and is skipped."""
 
@@ -31,10 +35,12 @@ BUILDING_BLOCKS: Final = frozenset(
         "asyncio.locks",
         "asyncio.queues",
         "weakref",
+        "_weakrefset",
         "collections",
         "concurrent.futures.thread",
         "functools",
         "queue",
+        "sched",
         "threading",
         "types",
     }
@@ -66,15 +72,19 @@ class SharedState:
         self._undo: list[Callable[[], None]] = []
         self._restores: list[Callable[[], None]] = []
 
-    def track_reachable(self, *roots: object) -> None:
+    def track_reachable(self, *roots: object, objects_max: int = OBJECTS_MAX) -> None:
         """Snapshot the current state of everything that is reachable from `roots`."""
-        self._queue += roots
-        while self._queue and len(self._seen) < OBJECTS_MAX:
+        self._queue = deque(roots)
+        while self._queue and len(self._seen) < objects_max:
             target = self._queue.popleft()
             if id(target) not in self._seen and _package_of(target) not in RUNNERS:
                 self._seen[id(target)] = target
                 with suppress(Exception):  # an object that cannot be inspected is left alone
                     self._visit(target)
+
+    def track_imported(self, modules: Iterable[object]) -> None:
+        """Snapshot modules that a run has just imported."""
+        self.track_reachable(*modules, objects_max=OBJECTS_WITH_IMPORTS_MAX)
 
     @contextmanager
     def restore_on_exit(self) -> Iterator[None]:
@@ -94,16 +104,21 @@ class SharedState:
     def _visit(self, target: Any) -> None:
         match target:
             case VisibleLock():
-                self._restores.append(functools.partial(target.reset, is_taken=target.locked()))
+                is_taken = target.locked() and not _is_held_in_run(target)
+                self._restores.append(functools.partial(target.reset, is_taken=is_taken))
+            case _RLock() if _is_held_in_run(lock := vars(target)["_block"]):
+                self._restores.append(functools.partial(vars(target).update, _owner=None, _count=0))
+                self._queue.append(lock)
             case type() if is_user_module(_module_of(target)):
                 self._track(functools.partial(_attributes, target), functools.partial(_set_attributes, target))
-                self._queue += target.__mro__
+                self._queue += (*target.__mro__, type(target))
             case ModuleType() if is_user_module(target.__name__):
                 self._track_names(vars(target), vars(target))
             case FunctionType() if is_user_file(target.__code__.co_filename):
                 names = [name for code in codes([target]) for name in code.co_names]
                 self._track_names(target.__globals__, names)
                 self._queue += (sys.modules.get(name) for name in names)  # it may import them when it runs
+                self._queue += _find_relative_imports(target)
                 self._queue += (target.__closure__ or (), target.__kwdefaults__, vars(target))
                 if target.__defaults__:  # as in `timer=time.monotonic`
                     self._track(
@@ -155,6 +170,20 @@ class SharedState:
 
         self._restores.append(restore)
         self._queue += saved.values()
+
+
+def _is_held_in_run(lock: VisibleLock) -> bool:
+    """Return whether a thread of the current run holds the lock, as it may while it imports a module."""
+    return lock.taken is not None and not lock.taken[0].has_exited
+
+
+def _find_relative_imports(function: FunctionType) -> Iterator[object]:
+    """Yield the loaded modules of its own package that a function may import when it runs."""
+    importing = [code for code in codes([function]) if dis.opmap["IMPORT_NAME"] in code.co_code[::2]]
+    package = function.__globals__.get("__package__")
+    while package:
+        yield from (sys.modules.get(f"{package}.{name}") for code in importing for name in code.co_names)
+        package = package.rpartition(".")[0]
 
 
 def _is_same(one: Contents, other: Contents) -> bool:

@@ -102,6 +102,8 @@ class Thread:
         if self._exit_steps_left:
             self._exit_steps_left -= 1
         elif self.is_watched and not (place[0].co_filename == "<string>" and is_generated_for_us(sys._getframe(2))):  # noqa: SLF001  # the traced frame
+            if point.needs_traced_caller and not self._scheduler.points.has_traced_caller(sys._getframe(2)):  # noqa: SLF001  # as above
+                return
             self._scheduler.at_point(self, place, point)
 
     def at_lock(self, *, is_acquired: bool) -> None:
@@ -155,7 +157,12 @@ class Thread:
 
     def start(self, begin: Begin = launch) -> Any:
         """Start the thread, which waits for its first turn. Return the result of `begin`."""
-        started = begin(self._run)
+        try:
+            started = begin(self._run)
+        except RuntimeError:  # it will never take a turn
+            self.is_done = self.has_exited = True
+            self._end.release()
+            raise
         self.identity = started if isinstance(started, int) else started.ident
         return started
 

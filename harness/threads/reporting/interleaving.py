@@ -7,13 +7,10 @@ are shown. The scheduler does not know which objects a line uses, so the names o
 from __future__ import annotations
 
 import dis
-import linecache
-import sys
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from enum import IntEnum
 from functools import cache
-from pathlib import Path
 from typing import Final
 
 from msgspec.structs import replace
@@ -21,7 +18,7 @@ from msgspec.structs import replace
 from ....checkers.verdict import Refuted
 from ..caller import describe_call
 from ..control.log import TraceStep
-from ..control.points import Place
+from ..control.points import Place, read_source
 from ..plan import Switch
 from ..recording import CallRecord, format_error
 from ..testbed import CheckedRun, Testbed, with_explanation
@@ -233,13 +230,10 @@ def _mark_resumed(rows: Sequence[Row]) -> Iterator[Row]:
 def _read_line(actor: str, file: str, place: Place) -> Row:
     """Return the row of a source line. `file` is a parameter because code objects of different files can be equal."""
     code, offset = place
-    if file.startswith("<frozen "):
-        file = getattr(sys.modules.get(file.removeprefix("<frozen ").removesuffix(">")), "__file__", None) or file
     numbers = [line for begin, _, line in code.co_lines() if begin <= offset and line]
-    number, path = numbers[-1] if numbers else code.co_firstlineno, Path(file)
-    text = _shorten(linecache.getline(file, number).strip()) or f"(in {code.co_name})"
-    name = f"{path.parent.name}/{path.name}" if path.stem == "__init__" else path.name
-    return Row(actor, "line", text + "  (exit)" * _leaves_block(place), _shorten(f"{name}:{number}"), code.co_name)
+    location, text = read_source(file, numbers[-1] if numbers else code.co_firstlineno)
+    text = _shorten(text) or f"(in {code.co_name})"
+    return Row(actor, "line", text + "  (exit)" * _leaves_block(place), _shorten(location), code.co_name)
 
 
 def _leaves_block(place: Place) -> bool:

@@ -6,6 +6,7 @@ import inspect
 import sys
 import sysconfig
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from functools import reduce
 from pathlib import Path
 from types import CodeType, FunctionType, MethodType, ModuleType
@@ -130,5 +131,12 @@ def find_import_paths(plan: StressPlan) -> tuple[Path, ...]:
     return tuple(dict.fromkeys(path.resolve() for path in (*paths, *named)))
 
 
-def add_import_paths(paths: Iterable[Path]) -> None:
-    sys.path += [str(path) for path in paths if str(path) not in sys.path and path.is_dir()]
+@contextmanager
+def extend_import_path(paths: Iterable[Path]) -> Iterator[None]:
+    """Add folders to `sys.path` for the duration of the block."""
+    added = [str(path) for path in paths if str(path) not in sys.path and path.is_dir()]
+    sys.path += added
+    try:
+        yield
+    finally:
+        sys.path[:] = [each for each in sys.path if each not in added]
