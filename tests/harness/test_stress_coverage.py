@@ -115,6 +115,7 @@ def test_next_is_called_and_other_protocols_are_listed(factory):
     assert "is not called" in entries(verdict)["__enter__"]
 
 
+@pytest.mark.long
 def test_an_iterator_may_end_in_a_task():
     class Empty:
         def __next__(self):
@@ -139,8 +140,11 @@ class Emitter:
         self._listeners[id(f)] = f
         return f
 
-    def off(self, f):
+    def off(self, f: Callable):
         del self._listeners[id(f)]
+
+    def listens(self) -> Callable:
+        return lambda f: self.on(f=f)
 
     def count(self, done: Callable[[], None] | None = None):
         return done is None
@@ -198,12 +202,14 @@ def test_a_constructor_error_names_the_parameter():
         stress(Maker, arguments={"tokens": ["a"]})
 
 
+@pytest.mark.long
 def test_a_full_queue_may_block_after_a_cancellation():
     verdict = stress(lambda: asyncio.Queue(1), "queue", calls={"enqueue": "put", "dequeue": "get"}, runs=150).verdict
     assert isinstance(verdict, Upheld)
     assert "ended by cancellation (info)" in entries(verdict)["outcomes"]
 
 
+@pytest.mark.long
 def test_a_refused_element_points_to_the_capacity():
     class Slot(queue.Queue):
         def enqueue(self, item):

@@ -255,6 +255,8 @@ class Signatures:
             is_named = is_taker(method) or is_handle(name)
             if isinstance(result, PLAIN_DATA):
                 is_likely = (is_named and is_lender(producer)) or (is_declared and hasattr(annotation, "__supertype__"))
+            elif any(map(_is_callable, kinds)):  # the result is more often a decorator than a callback
+                is_likely = is_named
             else:
                 is_likely = Any not in kinds or is_named or method == "put" or name == type(result).__name__.lower()
             option = Parameter(
