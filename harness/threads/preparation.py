@@ -116,6 +116,8 @@ def prepare_without_model(
 
         if arguments:
             raise UsageError("--argument cannot be used with a state machine, whose rules have their own strategies")
+        if template.cancel_safe:
+            raise UsageError("--cancel-safe cannot be used with a state machine, whose rules are never cancelled")
         with prepare_machine(template, target) as testbed:
             rules = MachinePrograms(testbed.caller, methods=methods, exclude=exclude, seed=seed)
             announce(list(rules.calls))

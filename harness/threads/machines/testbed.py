@@ -7,7 +7,7 @@ fails in the same way, the machine is at fault: the run is undecided, and the se
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable
+from collections.abc import Hashable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import chain, islice, pairwise
@@ -55,8 +55,8 @@ class MachineCheck(SelfCheck):
         symptom: If not None, the only symptom that counts as a failure.
     """
 
-    def __init__(self, runner: Runner, caller: MachineCaller, ignore_results: Collection[str]) -> None:
-        super().__init__(runner, caller, ignore_results, (BaseException,))
+    def __init__(self, runner: Runner, caller: MachineCaller, template: StressPlan) -> None:
+        super().__init__(runner, caller, template, (BaseException,))
         self._machine = caller
         self.symptom: Hashable = None
 
@@ -166,7 +166,7 @@ def make_testbed(runner: Runner, machine: type, template: StressPlan) -> Machine
             raise no_such("rule", name, caller.actions)
     runner.shared_state.track_reachable(*caller.functions)
     runner.track_shared_state(caller, ())
-    oracle = MachineCheck(runner, caller, template.ignore_results)
+    oracle = MachineCheck(runner, caller, template)
     return MachineTestbed(runner=runner, caller=caller, oracle=oracle, template=template, name=machine.__name__)
 
 

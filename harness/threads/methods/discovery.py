@@ -11,7 +11,7 @@ from typing import Any, Final, NamedTuple
 
 from ....histories.coverage import CoverageEntry, Treatment
 from ....histories.errors import UsageError, no_such
-from ..caller import CREATE, Attempt, Probe, ProgramSource
+from ..caller import CREATE, Attempt, Probe
 from .calling import MethodCaller, NotCalled
 from .domains import Pools
 from .encoding import Stub
@@ -52,7 +52,7 @@ def discover(
     arguments: Mapping[str, Any] | None = None,
     seed: int = 0,
     announce: Callable[[list[str]], object] = lambda _names: None,
-) -> tuple[MethodCaller, ProgramSource]:
+) -> tuple[MethodCaller, MethodPrograms]:
     """Return a caller and a source of programs for an object. `docs/stress-methods.md` states the rules.
 
     Args:

@@ -129,11 +129,11 @@ def _task_script(rng: Rng, *, cancels: bool) -> Script:
     """
     rates = {event: rng.choice((0.8, 0.4, 0.15)) for event in ("start", "delay", "wait")}
     rates["cancel"], cancellations = rng.choice((0.5, 0.15)), rng.choice((1, 1, 2)) if cancels else 0
-    awaits_wakeup = cancels and rng.happens(1, 2)
+    awaits_wakeup = cancels and rng.below(2) == 0
 
     def script(choice: Choice) -> Move | None:
         nonlocal cancellations
-        if awaits_wakeup and cancellations and choice.woken and rng.happens(1, 2):
+        if awaits_wakeup and cancellations and choice.woken and rng.below(2) == 0:
             cancellations -= 1
             return Move(rng.choice(choice.woken), "cancel")
         moves = [move for move in choice.moves if move.event != "cancel" or (cancellations and not awaits_wakeup)]
