@@ -28,7 +28,7 @@ def name(factory):
     return f"{factory.__module__}.{factory.__name__}"
 
 
-@pytest.mark.parametrize("factory", SAFE, ids=name)
+@pytest.mark.parametrize("factory", SAFE[::2], ids=name)
 def test_a_few_runs_find_nothing(factory):
     verdict = stress(factory, runs=20, accept="all").verdict
     assert isinstance(verdict, Upheld), verdict

@@ -89,13 +89,13 @@ class FailsInCallback(LostUpdate):
         asyncio.get_running_loop().call_later(60, lambda: self._marks.pop())  # noqa: PLW0108
 
 
-@pytest.mark.parametrize("model", [None, "counter"])
+@pytest.mark.parametrize("model", [None, pytest.param("counter", marks=pytest.mark.long)])
 @pytest.mark.parametrize(
     ("factory", "kind"),
     [
         (LostUpdate, "not-linearizable"),
         (LostDuringSleep, "not-linearizable"),
-        (LostInExecutor, "not-linearizable"),
+        pytest.param(LostInExecutor, "not-linearizable", marks=pytest.mark.long),
         (LeaksLock, "hang"),
         (FailsInCallback, "background-exception"),
     ],
@@ -109,7 +109,7 @@ def test_a_bug_is_found_and_replayed(factory, kind, model, tmp_path):
     assert replay(result.folder / "stress.json").verdict.anomaly.explanation == result.verdict.anomaly.explanation
 
 
-@pytest.mark.parametrize("model", [None, "counter"])
+@pytest.mark.parametrize("model", [None, pytest.param("counter", marks=pytest.mark.long)])
 @pytest.mark.parametrize("factory", [Locked, LockedAroundSleep, LockedAroundExecutor, Polling, ReliesOnOrder])
 def test_a_correct_object_is_upheld(factory, model):
     verdict = stress(factory, model, runs=40, operations=2).verdict
@@ -168,6 +168,7 @@ def test_a_waiter_does_not_explain_a_future_that_is_completed_twice():
     assert "open() raises InvalidStateError" in stress(Gate).verdict.anomaly.explanation[0]
 
 
+@pytest.mark.long
 def test_a_failure_that_its_schedule_does_not_reproduce_is_undecided(tmp_path):
     class FailsOnce:
         _callers = 0
