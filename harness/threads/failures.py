@@ -45,7 +45,7 @@ def minimize(testbed: Testbed, failure: CheckedRun, sampler: Sampler) -> Checked
     shrunk = shrink(testbed, failure)
     if shrunk.is_possible_with_gil:
         return shrunk
-    runs = _affordable(GIL_RUNS_MAX, failure)
+    runs = min(GIL_RUNS_MAX, 1 + STEPS_MAX // 2 // (1 + failure.run.log.points))  # at most as long as shrinking
     exploration = Exploration(shrunk.preemptions, lambda _, move: move.event != "cancel", GIL_RUNS_MAX)
     trials = chain(
         ((shrunk.plan, script) for script in islice(exploration, runs)),
@@ -76,11 +76,6 @@ def confirm(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
     if failure.has_cancellation:
         failure = failure.with_note(failure_note(failure.plan, failure.run))
     return with_interleaving(failure, testbed)
-
-
-def _affordable(runs: int, like: CheckedRun) -> int:
-    """Return `runs`, or fewer if runs of this length would take longer than shrinking."""
-    return min(runs, 1 + STEPS_MAX // (1 + like.run.log.points))
 
 
 def _reproduce(testbed: Testbed, plan: StressPlan, kind: str) -> CheckedRun | None:

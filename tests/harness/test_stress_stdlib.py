@@ -7,7 +7,7 @@ import threading
 
 import pytest
 
-from upheld import Undecided, Upheld, stress
+from upheld import Refuted, Undecided, Upheld, stress
 
 
 @functools.lru_cache(maxsize=2)
@@ -38,8 +38,24 @@ def test_a_few_runs_find_nothing(factory):
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("factory", SAFE, ids=name)
 def test_the_default_test_is_upheld(factory, seed):
-    verdict = stress(factory, seed=seed).verdict
+    verdict = stress(factory, seed=seed, cancel=factory is not asyncio.Barrier).verdict
     assert isinstance(verdict, Upheld), verdict
+
+
+@pytest.mark.long
+def test_the_asyncio_barrier_repeats_an_index_after_a_cancellation():
+    """Its documentation promises each party a unique index, so the refutation is no false alarm."""
+
+    async def indices():
+        barrier = asyncio.Barrier(3)
+        first, second = (asyncio.create_task(barrier.wait()) for _ in range(2))
+        await asyncio.sleep(0)
+        first.cancel()
+        return await asyncio.gather(second, barrier.wait(), barrier.wait())
+
+    has_bug = len(set(asyncio.run(indices()))) < 3
+    verdict = stress(lambda: asyncio.Barrier(3), methods=["wait"]).verdict
+    assert isinstance(verdict, Refuted if has_bug else Upheld)
 
 
 @pytest.mark.parametrize("factory", [threading.Lock, threading.RLock, queue.SimpleQueue], ids=name)

@@ -21,7 +21,7 @@ from .programs import Method, MethodPrograms
 from .signatures import Parameter, Signature, is_key
 
 RETRIED_SIGNATURES_MAX: Final = 3
-WALKS: Final = 30
+WALKS_MAX: Final = 30
 WALK_LENGTH: Final = 12
 
 
@@ -251,7 +251,7 @@ class _Discovery:
             )
             method.may_block |= not method.works_at_once
             walk([*self._steps(method), *[method] * WALK_LENGTH])
-        for _ in range(WALKS):
+        for _ in range(min(WALKS_MAX, 2 * len(methods) ** 2)):  # they look for pairs of methods that interact
             rest = [each for each in methods if not each.may_block] or methods
             walk([self._rng.choice(rest if index else methods) for index in range(WALK_LENGTH)])
 
