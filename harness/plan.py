@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any, Final, Literal, TypeAlias, TypeVar
+from typing import Annotated, Any, Final, Literal, TypeAlias, TypeVar
 
 import msgspec
 
@@ -30,6 +30,7 @@ __all__ = [
     "Expectation",
     "Fault",
     "Fences",
+    "Interpreter",
     "Link",
     "Occurrence",
     "Phases",
@@ -241,6 +242,18 @@ class Program(msgspec.Struct, frozen=True, omit_defaults=True):
     events_max: int = 5_000_000
 
 
+class Interpreter(msgspec.Struct, frozen=True):
+    """The Python that runs the machines of a service (`harness.services`).
+
+    Attributes:
+        hash_seed: Its PYTHONHASHSEED, which decides the order of a set of strings.
+        versions: The versions of Python and of the libraries with which the plan was saved.
+    """
+
+    hash_seed: Annotated[int, msgspec.Meta(ge=0, lt=2**32)] = 0
+    versions: dict[str, str] = {}
+
+
 class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """All inputs of one run.
 
@@ -268,6 +281,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
         module: The module that defines the system, as a dotted name or as a path relative to the plan file. It is "" if
             upheld finds the system by name.
         program: The program that each node runs, or None if the nodes are Python objects.
+        python: The interpreter of a service, or None for any other system.
     """
 
     upheld: int = 1
@@ -294,6 +308,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     expect: Expectation = Expectation()
     module: str = ""
     program: Program | None = None
+    python: Interpreter | None = None
 
     @property
     def node_ids(self) -> tuple[str, ...]:
@@ -310,13 +325,14 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 def write_plan(plan: Plan) -> bytes:
     """Return the plan as canonical JSON, with one line per operation and fault so that plans are easy to diff.
 
-    `fences` and `program` are omitted if they have their default values.
+    `fences`, `program` and `python` are omitted if they have their default values.
     """
     fields: dict[str, Any] = msgspec.to_builtins(plan, enc_hook=plain)
     if plan.fences == "strict":
         del fields["fences"]
-    if plan.program is None:
-        del fields["program"]
+    for optional in ("program", "python"):
+        if fields[optional] is None:
+            del fields[optional]
     lines = []
     for name, value in fields.items():
         if isinstance(value, list) and name in {"operations", "faults"} and value:

@@ -130,6 +130,8 @@ class Variant:
             field of an immutable type.
         ordered_links: Whether every link delivers messages in order and at most once, as TCP does, whatever the plan
             says. The faults duplication and reordering are not injected. Messages can still be lost.
+        keeps_clients: Whether a client lives on after an indeterminate operation, under a new process number. Its
+            method `on_timeout(out)` is called when an operation times out.
     """
 
     nodes: NodeFactory
@@ -148,6 +150,7 @@ class Variant:
     duplicates_requests: bool = True
     checks_message_values: bool = False
     ordered_links: bool = False
+    keeps_clients: bool = False
 
 
 @renamed_fields(forsaken="permanent_crashes")

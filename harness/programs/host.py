@@ -66,7 +66,7 @@ class ProgramHost:
         with ExitStack() as stack:
             self._root = Path(stack.enter_context(TemporaryDirectory(prefix="upheld-", ignore_cleanup_errors=True)))
             if self._program.time != "real":
-                stack.enter_context(_on_one_processor())
+                stack.enter_context(on_one_processor())
             self.logs = {}
             for node in plan.node_ids:
                 self._files[node] = stack.enter_context(TemporaryFile("a+b"))
@@ -121,7 +121,7 @@ def _program_of(plan: Plan) -> Program:
 
 
 @contextmanager
-def _on_one_processor() -> Iterator[None]:
+def on_one_processor() -> Iterator[None]:
     """Pin the processes, which run one at a time, to one CPU. This speeds up handoffs and fixes the CPU count."""
     if sys.platform != "linux":
         yield

@@ -89,6 +89,13 @@ class ClientIncarnation(Incarnation, Endpoint):
         except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
             self.handle_exception(error, "on_invoke", invocation)
 
+    def time_out(self) -> None:
+        """Tell a client that lives on that its operation has timed out."""
+        try:
+            self.code.on_timeout(self)
+        except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
+            self.handle_exception(error)
+
     def receive(self, sender: NodeId, message: Message) -> None:
         """Handle a message. Any operation that it completes is attributed to its sender."""
         self.replying_node = sender

@@ -107,6 +107,8 @@ class ClientSession(Session):
             self._kernel.at(self._deadline, self._expire)
         elif self._pending is not None:
             self._give_up("timeout")
+            if self._kernel.variant.keeps_clients and isinstance(self.incarnation, ClientIncarnation):
+                self.incarnation.time_out()
 
     def completed(self, outcome: Kind, result: Value, node: NodeId | None) -> None:
         if self._pending is None:
@@ -137,6 +139,9 @@ class ClientSession(Session):
         self._advance()
 
     def _replace(self) -> None:
+        if self._kernel.variant.keeps_clients:
+            self._incarnations += 1
+            return
         self.incarnation.end()
         self.incarnation = self._new_incarnation()
 
@@ -146,7 +151,7 @@ class ClientSession(Session):
             self._finished()
 
     def failed(self, error: BaseException) -> None:
-        self._record_crash(self.address, error)
+        self._record_crash(self.name if self._kernel.variant.keeps_clients else self.address, error)
         if self._pending is None:
             self._replace()
         else:

@@ -22,7 +22,7 @@ from ...impl.node import Clock, Context
 from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..system import Variant
-from .node_errors import NodeError, describe_error
+from .node_errors import NodeError, ReportedError, describe_error
 
 Watch: TypeAlias = Callable[[Note], bool]
 Callback: TypeAlias = Callable[[Any, Any], None]
@@ -137,7 +137,7 @@ class Kernel:
         found = describe_error(address, error, factory)
         self.errors.setdefault(found.site, found)
         self.findings.append(f"{address} at {self.now} ns: {found.type}: {found.message} ({found.location})")
-        return f"{found.type} at {locate_error(error)}"
+        return found.site if isinstance(error, ReportedError) else f"{found.type} at {locate_error(error)}"
 
 
 def _end(_: None, __: None) -> None:

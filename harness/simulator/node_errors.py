@@ -72,6 +72,14 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
         return "\n".join(filter(None, (raised, ", ".join(filter(None, (self.occasion, where))), CRASH_ADVICE)))
 
 
+class ReportedError(Exception):
+    """An exception in another process, which has already been described there."""
+
+    def __init__(self, record: NodeError) -> None:
+        super().__init__(record.site)
+        self.record = record
+
+
 def first_programming_error(errors: Iterable[NodeError]) -> NodeError | None:
     """Return the first of `errors` that is a mistake in the user's code, or None."""
     return next((error for error in errors if error.is_programming_error), None)
@@ -100,6 +108,8 @@ def _printable(value: Any) -> str:
 
 def describe_error(address: str, error: BaseException, factory: Any) -> NodeError:
     """Return the record of `error`. If no line of the user's raised it, it is located at the user's `factory`."""
+    if isinstance(error, ReportedError):
+        return error.record
     message = message_of(error)[:MESSAGE_MAX].encode(errors="backslashreplace").decode()
     line = find_user_line(error) or find_user_line(error.__cause__ or error)  # a coroutine wraps StopIteration
     if line is None:

@@ -1,0 +1,37 @@
+"""The connection between the simulator and another process, which carries plain Python values.
+
+The simulator sends a machine `(monotonic_ns, wall_ns, events)`. It replies `(effects, wake_ns)`, where `wake_ns` is its
+next deadline or None. An event or effect is a tuple that starts with the name of its handler.
+"""
+
+from __future__ import annotations
+
+import marshal
+from os import read, write
+from typing import Any, Final, TypeAlias
+
+Entry: TypeAlias = tuple[Any, ...]
+
+HEADER_BYTES: Final = 4
+READ_BYTES: Final = 1 << 14
+
+
+def send(descriptor: int, value: Any) -> None:
+    body = marshal.dumps(value)
+    data = len(body).to_bytes(HEADER_BYTES) + body
+    while data:
+        data = data[write(descriptor, data) :]
+
+
+def receive(descriptor: int) -> Any:
+    """Return the next value. The two ends must take turns.
+
+    Raises:
+        EOFError: The other end is closed.
+    """
+    data = bytearray()
+    while part := read(descriptor, READ_BYTES):
+        data += part
+        if len(data) >= HEADER_BYTES + int.from_bytes(data[:HEADER_BYTES]):
+            return marshal.loads(data[HEADER_BYTES:])  # noqa: S302  # from our own process
+    raise EOFError

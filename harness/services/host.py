@@ -1,0 +1,106 @@
+"""Gives each run of a service its fork server and folders, and applies crashes to the processes of its machines."""
+
+from __future__ import annotations
+
+import atexit
+import os
+import tempfile
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from ...impl.node import Context
+from ..plan import Plan
+from ..programs.host import on_one_processor
+from .nodes import ServiceClient, ServiceNode, ServiceRun
+from .processes import ForkServer
+
+SERVERS_MAX: Final = 4
+"""The number of fork servers that a thread keeps for later runs."""
+
+
+class _ThreadState(threading.local):
+    def __init__(self) -> None:
+        self.servers: dict[tuple[ServiceHost, int], ForkServer] = {}
+        self.run: ServiceRun
+
+
+_STATE: Final = _ThreadState()
+
+
+@dataclass(frozen=True, eq=False, kw_only=True)
+class ServiceHost:
+    """Implements `system.Host`.
+
+    Attributes:
+        reference: The location, as `origin:NAME`, of an object with `start`, `connect`, `perform` and `definite`.
+        warm_up: Runs a fixed plan with the given hash seed. A new fork server imports the libraries that it uses.
+        cancel: Whether an async client is cancelled after a timeout, and not replaced.
+    """
+
+    reference: str
+    warm_up: Callable[[int], object]
+    cancel: bool = True
+
+    def node(self, context: Context) -> ServiceNode:
+        return ServiceNode(context, lambda: _STATE.run)
+
+    def client(self, context: Context) -> ServiceClient:
+        return ServiceClient(context, lambda: _STATE.run, cancel=self.cancel)
+
+    @contextmanager
+    def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # machines have clocks
+        with (
+            tempfile.TemporaryDirectory(prefix="upheld-") as root,
+            self._server(plan.python.hash_seed if plan.python else 0) as server,
+            on_one_processor(),
+        ):
+            if hasattr(os, "sched_setaffinity"):
+                os.sched_setaffinity(server.pid, os.sched_getaffinity(0))
+            run = _STATE.run = ServiceRun(self.reference, server, plan, Path(root).resolve())
+            try:
+                yield
+                for machine in run.machines.values():
+                    machine.kill()
+            finally:
+                del _STATE.run
+                for machine in run.machines.values():
+                    if machine.process is not None:
+                        machine.process.abandon()
+
+    @contextmanager
+    def _server(self, hash_seed: int) -> Iterator[ForkServer]:
+        """Yield the fork server. After an exception, a request may be unfinished, so the server is ended."""
+        servers, key = _STATE.servers, (self, hash_seed)
+        try:
+            if key not in servers:
+                if len(servers) == SERVERS_MAX:
+                    servers.pop(next(iter(servers))).close()
+                servers[key] = ForkServer(self.reference, hash_seed)
+                self.warm_up(hash_seed)
+                servers[key].is_warm = True
+            yield servers[key]
+        except BaseException:
+            if key in servers:
+                servers.pop(key).close()
+            raise
+
+    def crash(self, node: str) -> None:
+        if machine := _STATE.run.machines.get(node):
+            machine.kill()
+
+    def pause(self, node: str, *, is_paused: bool) -> None:
+        """Do nothing: a process runs only while it handles an event."""
+
+    def wipe(self, node: str) -> None:
+        raise NotImplementedError
+
+
+@atexit.register
+def close_servers() -> None:
+    """End the fork servers of this thread."""
+    while _STATE.servers:
+        _STATE.servers.popitem()[1].close()

@@ -1,0 +1,157 @@
+"""The simulator's nodes and clients that stand for machines. They pass events to a process, and apply its effects."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Final, NoReturn
+
+from ...histories.errors import UsageError
+from ...histories.values import thaw
+from ...impl.node import Context, Invocation, Message
+from ..plan import Plan
+from ..simulator.node_errors import NodeError, ReportedError
+from . import channel
+from .processes import ForkServer, MachineProcess
+
+PATIENCE_S: Final = 20
+"""The real time for which a machine may run without waiting."""
+
+WAKE: Final = "wake"
+
+
+@dataclass(frozen=True)
+class ServiceRun:
+    """What the machines of one run share. `root` holds their folders, and `machines` their latest incarnations."""
+
+    reference: str
+    server: ForkServer
+    plan: Plan
+    root: Path
+    machines: dict[str, ServiceNode] = field(default_factory=dict)
+
+
+class ServiceNode:
+    """Implements `impl.node.Node`.
+
+    Attributes:
+        out: The simulator's incarnation, which is the outbox.
+        process: The process, or None if it is not running.
+        effects: The function for each kind of effect.
+    """
+
+    def __init__(self, context: Context, current_run: Callable[[], ServiceRun]) -> None:
+        self.context, self._current_run = context, current_run
+        self.name = context.id
+        self.out: Any = None
+        self.process: MachineProcess | None = None
+        self._wake_ns: int | None = None
+        self.effects: dict[str, Callable[..., object]] = {
+            "refused": self._refuse,
+            "crashed": self._crash,
+            "raised": self._record_error,
+            "imported": lambda names: current_run().server.request("import", names),
+        }
+
+    def on_start(self, out: Any, /) -> None:
+        run, context, self.out, self._wake_ns = self._current_run(), self.context, out, None
+        run.machines[self.name] = self
+        folder = run.root / self.name
+        folder.mkdir(exist_ok=True)
+        now_ns = context.clock.monotonic_ns()
+        boot = {
+            "reference": run.reference,
+            "reports_imports": not run.server.is_warm,
+            "name": self.name,
+            "nodes": context.peers,
+            "folder": str(folder),
+            "settings": thaw(context.settings),
+            "seed": context.rng.below(1 << 52),
+            "is_traced": out.kernel.full,
+            "now_ns": now_ns,
+            "wall_offset_ns": context.clock.wall_ns() - now_ns,
+        }
+        self.process = MachineProcess(run.server, boot)
+        self._apply_reply(self.process, now_ns)
+
+    def on_message(self, sender: str, message: Message, _: Any, /) -> None:
+        pass
+
+    def on_timer(self, name: str, _: Any, /) -> None:
+        if name == WAKE:
+            self._wake_ns = None
+            self.deliver()
+
+    def deliver(self, *events: channel.Entry) -> None:
+        """Let the process handle the events and run until it waits. Do not call this from an effect."""
+        if self.process is not None:
+            clock = self.context.clock
+            now_ns = clock.monotonic_ns()
+            channel.send(self.process.descriptor, (now_ns, clock.wall_ns(), events))
+            self._apply_reply(self.process, now_ns)
+
+    def kill(self) -> int:
+        """End the process, if any, and return its exit status."""
+        process, self.process = self.process, None
+        return 0 if process is None else process.kill()
+
+    def _apply_reply(self, process: MachineProcess, now_ns: int) -> None:
+        if not process.has_reply(PATIENCE_S):
+            self._refuse(f"it ran for {PATIENCE_S} s without waiting")
+        try:
+            effects, wake_ns = channel.receive(process.descriptor)
+        except (EOFError, ConnectionError):
+            self._crash("ProcessExit", f"the process ended with status {self.kill()}", "an unknown line")
+        for kind, *arguments in effects:
+            if self.process is process or kind == "refused":  # an effect may trigger a crash
+                self.effects[kind](*arguments)
+        if wake_ns != self._wake_ns:
+            self._wake_ns = wake_ns
+            if wake_ns is None:
+                self.out.cancel_timer(WAKE)
+            else:
+                self.out.set_timer(WAKE, wake_ns - now_ns)
+
+    def _refuse(self, reason: str) -> NoReturn:
+        raise UsageError(f"{reason} (on {self.name})")
+
+    def _crash(self, *fields: Any) -> NoReturn:
+        self.kill()
+        raise ReportedError(NodeError(self.name, *fields))
+
+    def _record_error(self, *fields: Any) -> None:
+        self.out.kernel.record_exception(self.name, ReportedError(NodeError(self.name, *fields)), None)
+
+
+class ServiceClient(ServiceNode):
+    """Implements `impl.node.Client`. Its process starts with its first operation, and again after it was ended."""
+
+    def __init__(self, context: Context, current_run: Callable[[], ServiceRun], *, cancel: bool) -> None:
+        super().__init__(context, current_run)
+        self._cancels, self._number = cancel, 0
+        self.effects.update(completed=self._complete, failed=self._fail, stuck=self.kill)
+
+    def on_invoke(self, invocation: Invocation, out: Any, /) -> None:
+        if self.process is None:
+            self.on_start(out)
+        node = invocation.node or self.context.rng.choice(self.context.peers)
+        self._number += 1
+        call = [invocation.action, thaw(invocation.key), thaw(invocation.argument), node]
+        self.deliver(("invoke", self._number, json.dumps(call)))
+
+    def on_timeout(self, _: Any, /) -> None:
+        self._number += 1
+        if self._cancels:
+            self.deliver(("cancel",))
+        else:
+            self.kill()
+
+    def _complete(self, number: int, result: str) -> None:
+        if number == self._number:
+            self.out.complete("ok", json.loads(result))
+
+    def _fail(self, number: int, is_definite: bool, kind: str, message: str, location: str) -> None:  # noqa: FBT001  # from the process
+        if number == self._number:
+            self.out.complete("fail" if is_definite else "info", f"{kind} at {location}: {message}".removesuffix(": "))

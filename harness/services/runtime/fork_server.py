@@ -1,0 +1,91 @@
+"""A process that installs the runtime, imports libraries once, and forks a machine on each request."""
+
+from __future__ import annotations
+
+import gc
+import sys
+from _signal import SIG_IGN, SIGINT, SIGKILL, signal  # type: ignore[import-not-found]  # it has no stub
+from _socket import CMSG_SPACE, socket
+from contextlib import suppress
+from importlib import import_module
+from os import _exit, chdir, close, fork, kill, waitpid, waitstatus_to_exitcode
+from typing import Any, Final, NoReturn
+
+from .. import channel
+from .imports import library_folders, report_imports
+from .link import LINK
+from .patching import patch_aliases
+
+PARTS: Final = (
+    "threads",
+    "clocks",
+    "entropy",
+    "hashing",
+)
+"""The modules whose `install` replaces a part of the standard library. Each is imported after those before it ran."""
+
+
+def serve(descriptor: int, epoch_ns: int) -> NoReturn:
+    """Run the server. It and its machines skip the interpreter's shutdown, which would wait for simulated threads."""
+    try:
+        _serve(descriptor, epoch_ns)
+    except BaseException as error:  # noqa: BLE001  # it is printed
+        sys.__excepthook__(type(error), error, error.__traceback__)
+        _exit(1)
+    _exit(0)
+
+
+def _serve(descriptor: int, epoch_ns: int) -> None:
+    """Answer requests until the simulator closes the connection. Each starts with one byte, which may carry a socket."""
+    connection, children = socket(fileno=descriptor), set[int]()
+    signal(SIGINT, SIG_IGN)
+    LINK.wall_offset_ns = epoch_ns
+    library_folders()
+    for name in PARTS:
+        _part(name).install()
+        patch_aliases()
+    _part("roles")
+    with suppress(EOFError, ConnectionError):
+        while True:
+            ancillary = connection.recvmsg(1, CMSG_SPACE(4))[1]
+            request, argument = channel.receive(descriptor)
+            reply = 0
+            if request == "import":
+                for name in argument:
+                    with suppress(BaseException):  # a machine repeats the import, and reports the error
+                        import_module(name)
+            elif request == "kill":
+                children.remove(argument)
+                reply = _end(argument)
+            else:
+                passed = int.from_bytes(ancillary[0][2], sys.byteorder)
+                gc.freeze()
+                if not (reply := fork()):
+                    close(descriptor)
+                    children.clear()
+                    _boot(passed, **argument)
+                children.add(reply)
+                close(passed)
+            channel.send(descriptor, reply)
+    for child in children:
+        _end(child)
+
+
+def _part(name: str) -> Any:
+    return import_module(f".{name}", __package__)
+
+
+def _end(child: int) -> int:
+    kill(child, SIGKILL)
+    return waitstatus_to_exitcode(waitpid(child, 0)[1])
+
+
+def _boot(descriptor: int, *, reference: str, reports_imports: bool, **fields: Any) -> None:
+    vars(LINK).update(fields, descriptor=descriptor, effects=[])
+    chdir(LINK.folder)
+    for hook in LINK.at_boot:
+        hook()
+    if reports_imports:
+        report_imports()
+        _part("entropy").note_draws()
+    _part("roles").run_role(reference)

@@ -1,0 +1,96 @@
+"""Finds the modules that the fork server can import once for all machines.
+
+These are the standard library and installed packages. A package is left out if its import depends on the machine (it
+draws a random number, for example), or if it imports such a package or the user's own code.
+"""
+
+from __future__ import annotations
+
+import builtins
+import os
+import sys
+from collections import defaultdict
+from functools import cache
+from pathlib import Path
+from typing import Any, Final
+
+from .link import LINK
+
+UPHELD: Final = __name__.partition(".")[0]
+
+_importing: Final[list[str]] = []
+_unshared: Final[set[str]] = set()
+_importers: Final[dict[str, set[str]]] = defaultdict(set)
+
+
+def is_standard(module: str) -> bool:
+    """Return whether a module belongs to the standard library or to upheld."""
+    package = module.partition(".")[0]
+    return package in sys.stdlib_module_names or package == UPHELD
+
+
+@cache
+def library_folders() -> tuple[str, ...]:
+    return tuple(f"{each}/" for each in sys.path if any(Path(each).glob("*.dist-info")))
+
+
+def is_library_file(file: str) -> bool:
+    return file.startswith(library_folders())
+
+
+def note_machine_dependence() -> None:
+    """Record that the import in progress, if any, has used something that differs between machines."""
+    if _importing:
+        _unshare(_importing[-1])
+
+
+def _unshare(package: str) -> None:
+    if package not in _unshared and not is_standard(package):
+        _unshared.add(package)
+        for importer in _importers[package]:
+            _unshare(importer)
+
+
+def _note_import(package: str) -> None:
+    _importers[package].update(_importing[-1:])
+    if package in _unshared:
+        note_machine_dependence()
+
+
+def report_imports() -> None:
+    """From now on, tell the simulator about each module that can be shared."""
+    bootstrap: Any = sys.modules["_frozen_importlib"]
+    environ: Any = type(os.environ)
+    load, import_statement, get_variable = bootstrap._find_and_load, builtins.__import__, environ.__getitem__
+    variables = dict(os.environ)
+    names: list[str] = []
+
+    def find_and_load(name: str, importer: Any) -> Any:
+        package = name.partition(".")[0]
+        _note_import(package)
+        _importing.append(package)
+        names.append(name)
+        try:
+            module = load(name, importer)
+            if (file := getattr(module, "__file__", None)) and not is_library_file(file):
+                _unshare(package)
+            return module
+        finally:
+            _importing.pop()
+            if not _importing:
+                LINK.emit("imported", [n for n in names if n in sys.modules and n.partition(".")[0] not in _unshared])
+                names.clear()
+
+    def noting_import(name: str, *arguments: Any, **keywords: Any) -> Any:
+        if not any(arguments[3:]):  # the level of a relative import
+            _note_import(name.partition(".")[0])
+        return import_statement(name, *arguments, **keywords)
+
+    def noting_variable(self: Any, key: Any) -> Any:
+        value = get_variable(self, key)
+        if variables.get(os.fsdecode(key)) != os.fsdecode(value):
+            note_machine_dependence()
+        return value
+
+    bootstrap._find_and_load, environ.__getitem__ = find_and_load, noting_variable
+    vars(builtins)["__import__"] = noting_import

@@ -1,0 +1,64 @@
+"""The machine's side of its connection to the simulator: its identity, the time, and the exchange of events."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from os import _exit
+from typing import Any, Final, NoReturn
+
+from .. import channel
+
+
+class NotOnMachine(BaseException):
+    """An import in the fork server tried to wait, or did something that is refused. Each machine then repeats it."""
+
+
+class Link:
+    """The state of this process. In the fork server, it has no name and no descriptor.
+
+    Attributes:
+        name, nodes, folder, settings: As in `machine.Machine`.
+        seed: The seed of this incarnation.
+        is_traced: Whether the run has a full trace. It must not change the program's behavior.
+        now_ns: The machine's monotonic time at the last event.
+        wall_offset_ns: The difference between its wall clock and that time.
+        handlers: The function for each kind of event. It must not wait or run the user's code.
+        at_boot: Called in a new machine, before the user's code is imported.
+    """
+
+    def __init__(self) -> None:
+        self.name = self.folder = ""
+        self.nodes: tuple[str, ...] = ()
+        self.settings: Mapping[str, Any] = {}
+        self.descriptor = -1
+        self.seed = self.now_ns = self.wall_offset_ns = 0
+        self.is_traced = False
+        self.handlers: dict[str, Callable[..., object]] = {}
+        self.at_boot: list[Callable[[], object]] = []
+        self.effects: list[channel.Entry] = []
+
+    def emit(self, *effect: Any) -> None:
+        """Queue an effect, which the simulator applies when all threads wait."""
+        self.effects.append(effect)
+
+    def exchange(self, wake_ns: int | None) -> None:
+        """Send the effects, then wait for events or for the time `wake_ns`, and handle the events."""
+        if not self.name:
+            raise NotOnMachine
+        try:
+            channel.send(self.descriptor, (self.effects, wake_ns))
+            self.now_ns, wall_ns, events = channel.receive(self.descriptor)
+        except (EOFError, OSError):
+            _exit(0)
+        self.effects, self.wall_offset_ns = [], wall_ns - self.now_ns
+        for kind, *arguments in events:
+            self.handlers[kind](*arguments)
+
+    def end(self, *effect: Any) -> NoReturn:
+        """Send a last effect, which makes the simulator kill this process. The program cannot catch that."""
+        self.emit(*effect)
+        while True:
+            self.exchange(None)
+
+
+LINK: Final = Link()

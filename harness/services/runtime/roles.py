@@ -1,0 +1,141 @@
+"""The main thread of a machine, which starts a node or performs a client's operations."""
+
+from __future__ import annotations
+
+import asyncio
+import importlib.util
+import inspect
+import json
+import sys
+from collections import deque
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any, NoReturn
+
+from ..machine import Machine, ServiceCall
+from .errors import crash, describe
+from .link import LINK
+from .scheduler import wait
+
+
+def run_role(reference: str) -> NoReturn:
+    """Import the service at `origin:NAME`, and run this machine's part of it."""
+    machine = Machine(name=LINK.name, nodes=LINK.nodes, folder=Path(LINK.folder), settings=LINK.settings)
+    client = _Client(machine)
+    try:
+        service = _load(reference)
+        if machine.name in machine.nodes:
+            _run_node(service, machine)
+        client.run(service)
+    except BaseException as error:  # noqa: BLE001  # it would end a real process too
+        crash(error, "in its main thread")
+
+
+def _load(reference: str) -> Any:
+    origin, _, name = reference.rpartition(":")
+    sys.argv = [origin]
+    if not origin.endswith(".py"):
+        return getattr(importlib.import_module(origin), name)
+    stem = Path(origin).stem
+    spec = importlib.util.spec_from_file_location(f"{stem}_" if stem in sys.modules else stem, origin)
+    assert spec is not None
+    assert spec.loader is not None
+    module = sys.modules[spec.name] = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(module)
+    return getattr(module, name)
+
+
+def _new_loop() -> asyncio.AbstractEventLoop:
+    asyncio.set_event_loop(loop := asyncio.new_event_loop())
+    return loop
+
+
+def _run_node(service: Any, machine: Machine) -> NoReturn:
+    """Start the node. If that returns, its threads and tasks continue, and the result stays referenced."""
+    result = service.start(machine)
+    if inspect.isawaitable(result):
+        loop = _new_loop()
+        result = loop.run_until_complete(result)
+        loop.run_forever()
+    while True:
+        wait(bool)
+
+
+class _Client:
+    """Performs operations one after another. The event loop of an async client also runs between them."""
+
+    def __init__(self, machine: Machine) -> None:
+        self._machine = machine
+        self._connections: list[Any] = []
+        self._calls: deque[tuple[int, ServiceCall]] = deque()
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._task: asyncio.Task[None] | None = None
+        self._service: Any = None
+        LINK.handlers.update(invoke=self._on_invoke, cancel=self._on_cancel)
+
+    def run(self, service: Any) -> NoReturn:
+        self._service = service
+        if inspect.iscoroutinefunction(service.perform) or inspect.iscoroutinefunction(service.connect):
+            self._loop = loop = _new_loop()
+            loop.call_soon(self._start_next)
+            while True:
+                loop.run_forever()
+        while True:
+            wait(lambda: self._calls)
+            next(self._perform(*self._calls.popleft()).__await__(), None)  # it never suspends
+
+    def _on_invoke(self, number: int, call: str) -> None:
+        self._calls.append((number, ServiceCall(*json.loads(call))))
+        if self._loop is not None:
+            self._loop.call_soon_threadsafe(self._start_next)
+
+    def _on_cancel(self) -> None:
+        """Cancel the operation. A blocking call cannot be cancelled, and an earlier cancellation may have been ignored."""
+        if self._loop is None or self._task is None or self._calls:
+            LINK.emit("stuck")
+        else:
+            self._loop.call_soon_threadsafe(self._task.cancel)
+
+    def _start_next(self, _: object = None) -> None:
+        if not self._calls:
+            return
+        if self._task is None or self._task.done():
+            self._task = asyncio.create_task(self._perform(*self._calls.popleft()))
+        else:
+            self._task.add_done_callback(self._start_next)
+
+    async def _perform(self, number: int, call: ServiceCall) -> None:
+        service = self._service
+        try:
+            if not self._connections:
+                connection = service.connect(self._machine) if service.connect else self._machine
+                self._connections.append(
+                    await self._awaited(connection) if inspect.iscoroutine(connection) else connection
+                )
+            result = service.perform(self._connections[0], call)
+            result = await self._awaited(result) if inspect.isawaitable(result) else result
+        except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001  # it is part of the history
+            is_definite = not self._connections or isinstance(error, tuple(service.definite))
+            LINK.emit("failed", number, is_definite, *describe(error))
+            return
+        try:
+            LINK.emit("completed", number, json.dumps(result, default=_as_json, allow_nan=False))
+        except (TypeError, ValueError, RecursionError):
+            LINK.end(
+                "refused",
+                f"{call.action} returned {result!r:.60}, which is not a JSON value; "
+                "return results in the form in which they were written, or None",
+            )
+
+    def _awaited(self, awaitable: Any) -> Any:
+        if self._loop is None:
+            LINK.end("refused", "the client returned an awaitable; define `perform` with `async def`")
+        return awaitable
+
+
+def _as_json(value: object) -> object:
+    if isinstance(value, Mapping):
+        return dict(value)
+    if isinstance(value, Iterable) and not isinstance(value, bytes | bytearray | memoryview):
+        return list(value)
+    raise TypeError

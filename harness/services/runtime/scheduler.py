@@ -1,0 +1,182 @@
+"""Runs one thread of the machine at a time, and talks to the simulator when all of them wait.
+
+The threads are real, so thread-local state works unchanged. The thread that is about to wait chooses the next one, so a
+program with a single thread never switches.
+"""
+
+from __future__ import annotations
+
+import _imp
+import _thread
+import gc
+from _random import Random
+from _thread import allocate_lock, start_new_thread
+from collections.abc import Callable
+from itertools import count
+from math import ceil, inf
+from typing import Any, Final
+
+from .link import LINK
+
+STEP_NS: Final = 1_000
+"""The virtual time that a clock reading, a lock operation or a system call takes."""
+
+BUSY_STEPS: Final = 1_000
+"""The number of steps after which a machine that has not waited lets the rest of the simulation catch up."""
+
+SPIN_ROUNDS: Final = 100
+SPIN_STEPS: Final = 100
+SPIN_DELAY_S: Final = 0.01
+"""A thread that was busy so many times in a row is spinning. It then sleeps for this long after every few steps."""
+
+PREEMPTION_RATES: Final = (0.0, 0.05, 0.3)
+WAITS_PER_COLLECTION: Final = 500
+"""Garbage is collected after this many waits. The automatic collector depends on caches, so it would not repeat."""
+
+_start_joinable: Final[Any] = getattr(_thread, "start_joinable_thread", None)
+_set_sentinel: Final[Any] = getattr(_thread, "_set_sentinel", None)
+
+
+def _always() -> bool:
+    return True
+
+
+class Thread:
+    """A thread of the machine. Its real thread starts when it first runs."""
+
+    def __init__(self, ident: int, body: Callable[[], object] | None) -> None:
+        self.ident, self.body = ident, body
+        self.is_ready: Callable[[], object] = _always
+        self.deadline_ns: float = inf
+        self.busy_rounds = 0
+        self.is_done = False
+        self.turn = allocate_lock()
+        self.turn.acquire()
+
+
+class Scheduler:
+    """The threads of this process.
+
+    Attributes:
+        current: The running thread.
+    """
+
+    def __init__(self) -> None:
+        self._idents = count(1)
+        self.current = Thread(next(self._idents), None)
+        self._threads = [self.current]
+        self._rng, self._preemption_rate = Random(0), 0.0
+        self._now_ns = self._steps = self._waits = 0
+        self._is_switching = True
+
+    def boot(self) -> None:
+        self._rng.seed(LINK.seed + 1)
+        self._preemption_rate = PREEMPTION_RATES[self._below(len(PREEMPTION_RATES))]
+        self._now_ns, self._steps, self._waits, self._is_switching = LINK.now_ns, 0, 0, False
+
+    def spawn(self, body: Callable[[], object]) -> Thread:
+        """Add a thread. `body` must not raise."""
+        self._threads.append(thread := Thread(next(self._idents), body))
+        return thread
+
+    def step(self) -> int:
+        """Count a step of the current thread, at which others may run first. Return the monotonic time after it."""
+        if self._is_switching:
+            return self._now_ns
+        self._now_ns += STEP_NS
+        self._steps += 1
+        if self._steps > SPIN_STEPS or len(self._threads) > 1:
+            self._maybe_yield()
+        return self._now_ns
+
+    def _maybe_yield(self) -> None:
+        if _imp.lock_held():  # it is a real lock
+            return
+        is_spinning = self.current.busy_rounds > SPIN_ROUNDS
+        if self._steps > (SPIN_STEPS if is_spinning else BUSY_STEPS):
+            self.current.busy_rounds += 1
+            self._suspend(bool, SPIN_DELAY_S if is_spinning else 0)
+        elif self._rng.random() < self._preemption_rate:
+            self._suspend(_always, None)
+
+    def wait(self, is_ready: Callable[[], object], timeout_s: float | None = None) -> bool:
+        """Take a step, then block until `is_ready()` or the timeout. Return whether it is ready.
+
+        Any thread may call `is_ready`, which must have no effects.
+        """
+        self.step()
+        if is_ready():
+            return True
+        if timeout_s is not None and timeout_s <= 0:
+            return False
+        self._waits += 1
+        if self._waits % WAITS_PER_COLLECTION == 0:
+            gc.collect(1 if self._waits % WAITS_PER_COLLECTION**2 else 2)
+        self.current.busy_rounds = 0
+        if not LINK.name:
+            LINK.exchange(None)
+        self._suspend(is_ready, timeout_s)
+        return bool(is_ready())
+
+    def _suspend(self, is_ready: Callable[[], object], timeout_s: float | None) -> None:
+        thread = self.current
+        thread.is_ready = is_ready
+        thread.deadline_ns = inf if timeout_s is None or timeout_s == inf else self._now_ns + ceil(timeout_s * 1e9)
+        if (following := self._choose()) is not thread:
+            self._resume(following)
+            thread.turn.acquire()
+        thread.is_ready = _always
+
+    def _choose(self) -> Thread:
+        self._is_switching, threads = True, self._threads
+        while not (ready := [each for each in threads if each.deadline_ns <= LINK.now_ns or each.is_ready()]):
+            wake_ns = min([each.deadline_ns for each in threads])
+            LINK.exchange(None if wake_ns == inf else int(wake_ns))
+            self._now_ns, self._steps = max(self._now_ns, LINK.now_ns), 0
+        self._is_switching = False
+        return ready[0] if len(ready) == 1 else ready[self._below(len(ready))]
+
+    def _below(self, limit: int) -> int:
+        return int(self._rng.random() * limit)
+
+    def _resume(self, thread: Thread) -> None:
+        self.current = thread
+        if thread.body is None:
+            thread.turn.release()
+        else:
+            start_new_thread(self._supervise, (thread,))
+
+    def _supervise(self, thread: Thread) -> None:
+        """Run a thread and wait for its real end, because the destructors of its local data belong to its turn."""
+
+        def run() -> None:
+            body, thread.body = thread.body, None
+            assert body is not None
+            body()
+
+        _run_in_real_thread(run)
+        thread.is_done = True
+        self._threads.remove(thread)
+        self._resume(self._choose())
+
+
+def _run_in_real_thread(function: Callable[[], None]) -> None:
+    if _start_joinable:
+        _start_joinable(function).join()
+        return
+    locks = [allocate_lock()]
+
+    def run() -> None:
+        locks.append(_set_sentinel())  # released when the interpreter has cleared the thread
+        locks[1].acquire()
+        function()
+        locks[0].release()
+
+    locks[0].acquire()
+    start_new_thread(run, ())
+    for lock in locks:
+        lock.acquire()
+
+
+SCHEDULER: Final = Scheduler()
+step, wait = SCHEDULER.step, SCHEDULER.wait

@@ -1,0 +1,115 @@
+"""Each action is a function that uses threads, clocks or randomness."""
+
+import asyncio
+import datetime as dt
+import os
+import pickle
+import queue
+import random
+import secrets
+import threading
+import time
+import uuid
+from concurrent.futures import ThreadPoolExecutor, wait
+from time import monotonic
+from types import SimpleNamespace
+
+CALLS = []
+
+
+def count_calls():
+    CALLS.append(None)
+    queue.calls = getattr(queue, "calls", 0) + 1
+    return len(CALLS), queue.calls
+
+
+def clocks():
+    class Holder:
+        clock = time.time
+
+    def read():
+        now = dt.datetime.now(dt.UTC).timestamp()
+        return now, Holder().clock(), monotonic(), time.perf_counter_ns() / 1e9, time.mktime(time.localtime())
+
+    before = read()
+    time.sleep(100)
+    assert pickle.loads(pickle.dumps(time.time)) is time.time
+    return (
+        [round(new - old) for new, old in zip(read(), before, strict=True)],
+        time.strftime("%Y"),
+        dt.date.today().year,  # noqa: DTZ011
+    )
+
+
+def randomness():
+    drawn = random.random(), random.Random().random(), random.SystemRandom().random(), os.getpid()
+    random.seed()
+    return *drawn, random.random(), os.urandom(8).hex(), secrets.token_hex(), str(uuid.uuid4()), str(uuid.uuid1())
+
+
+def strings():
+    return list(set("abcdefghij"))
+
+
+def objects():
+    class Item:
+        def __init__(self, number):
+            self.number = number
+
+    with ThreadPoolExecutor() as pool:
+        done = wait([pool.submit(int, number) for number in range(20)]).done
+    return [each.number for each in set(map(Item, range(20)))], [each.result() for each in done]
+
+
+def tasks():
+    async def main():
+        started = [asyncio.create_task(asyncio.to_thread(int, number)) for number in range(20)]
+        assert isinstance(started[0], asyncio.Future)
+        return [each.result() for each in (await asyncio.wait(started))[0]]
+
+    return asyncio.run(main())
+
+
+def threads():
+    order, lock, local, barrier = [], threading.RLock(), threading.local(), threading.Barrier(4)
+
+    def work(number):
+        local.number = number
+        barrier.wait()
+        with lock, lock:
+            order.append(local.number)
+
+    started = [threading.Thread(target=work, args=[number]) for number in range(4)]
+    for each in started:
+        each.start()
+    for each in started:
+        each.join()
+    assert threading.enumerate() == [threading.main_thread()] == [threading.current_thread()]
+    return order
+
+
+def spin():
+    event, before = threading.Event(), monotonic()
+    threading.Timer(2, event.set).start()
+    while not event.is_set():
+        pass
+    return round(monotonic() - before)
+
+
+def fail_in_thread():
+    thread = threading.Thread(target=lambda: {}["key"])
+    thread.start()
+    thread.join()
+
+
+def block():
+    queue.SimpleQueue().get()
+
+
+def not_json():
+    return b"3"
+
+
+SERVICE = SimpleNamespace(
+    start=lambda _: count_calls(), connect=None, perform=lambda _, call: globals()[call.action](), definite=()
+)
