@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from traceback import walk_stack, walk_tb
 from types import FrameType
@@ -41,6 +41,15 @@ def _locations(frames: Iterable[tuple[FrameType, int]]) -> list[str]:
             return [f"{Path(file).name}:{line}", *library]
         library = library or [f"{'/'.join(Path(file).parts[-2:])}:{line}"]
     return library or ["the standard library"]
+
+
+def caller_location() -> str:
+    return _locations(walk_stack(sys._getframe()))[0]
+
+
+def refusing(call: str, advice: str) -> Callable[..., NoReturn]:
+    """Return a function that refuses, whatever its arguments."""
+    return lambda *_, **__: refuse(call, advice)
 
 
 def refuse(call: str, advice: str, frame: FrameType | None = None) -> NoReturn:

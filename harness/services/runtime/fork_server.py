@@ -20,6 +20,7 @@ PARTS: Final = (
     "threads",
     "clocks",
     "entropy",
+    "signals",
     "hashing",
 )
 """The modules whose `install` replaces a part of the standard library. Each is imported after those before it ran."""

@@ -50,6 +50,7 @@ class Thread:
         self.deadline_ns: float = inf
         self.busy_rounds = 0
         self.is_done = False
+        self.interrupts: list[Callable[[], object]] = []
         self.turn = allocate_lock()
         self.turn.acquire()
 
@@ -78,6 +79,14 @@ class Scheduler:
         """Add a thread. `body` must not raise."""
         self._threads.append(thread := Thread(next(self._idents), body))
         return thread
+
+    def interrupt(self, thread: Thread, handler: Callable[[], object]) -> None:
+        """Make `thread` call `handler`. If it was waiting, it then continues to wait."""
+        if thread is self.current:
+            handler()
+        else:
+            thread.interrupts.append(handler)
+            thread.deadline_ns = -inf
 
     def step(self) -> int:
         """Count a step of the current thread, at which others may run first. Return the monotonic time after it."""
@@ -120,12 +129,16 @@ class Scheduler:
 
     def _suspend(self, is_ready: Callable[[], object], timeout_s: float | None) -> None:
         thread = self.current
-        thread.is_ready = is_ready
-        thread.deadline_ns = inf if timeout_s is None or timeout_s == inf else self._now_ns + ceil(timeout_s * 1e9)
-        if (following := self._choose()) is not thread:
-            self._resume(following)
-            thread.turn.acquire()
-        thread.is_ready = _always
+        deadline_ns = inf if timeout_s is None or timeout_s == inf else self._now_ns + ceil(timeout_s * 1e9)
+        while True:
+            thread.is_ready, thread.deadline_ns = is_ready, -inf if thread.interrupts else deadline_ns
+            if (following := self._choose()) is not thread:
+                self._resume(following)
+                thread.turn.acquire()
+            thread.is_ready = _always
+            if not thread.interrupts:
+                return
+            thread.interrupts.pop(0)()
 
     def _choose(self) -> Thread:
         self._is_switching, threads = True, self._threads

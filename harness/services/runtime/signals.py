@@ -1,0 +1,183 @@
+"""Signals, alarms and abrupt exits. A machine has one process, which can signal only itself.
+
+No real signal is sent, and no real handler changes. As in CPython, a handler runs in the main thread, and the call that
+it interrupts continues unless the handler raises.
+"""
+
+from __future__ import annotations
+
+import _signal  # type: ignore[import-not-found]  # it has no stub
+import _thread
+import errno
+import os
+import signal
+import sys
+from collections.abc import Iterable
+from contextlib import suppress
+from functools import partial
+from typing import Any, Final, NoReturn
+
+from .errors import caller_location, refuse, refusing
+from .imports import note_machine_dependence
+from .link import LINK
+from .patching import patch
+from .scheduler import SCHEDULER, step, wait
+
+UNCATCHABLE: Final = frozenset({signal.SIGKILL, signal.SIGSTOP})
+IGNORED_BY_DEFAULT: Final = frozenset({signal.SIGCHLD, signal.SIGCONT, signal.SIGURG, signal.SIGWINCH})
+STOPPING: Final = frozenset({signal.SIGSTOP, signal.SIGTSTP, signal.SIGTTIN, signal.SIGTTOU})
+NAMES: Final = {each.value: each.name for each in signal.Signals}
+MAIN: Final = SCHEDULER.current
+
+
+def _end(message: str, location: str | None = None) -> NoReturn:
+    LINK.end("crashed", "ProcessExit", message, location or caller_location())
+
+
+def _require_main_thread(call: str) -> None:
+    if SCHEDULER.current is not MAIN:
+        raise ValueError(f"{call} only works in main thread of the main interpreter")
+
+
+class _Signals:
+    """The handlers and the mask of the process. All threads share the mask."""
+
+    def __init__(self) -> None:
+        self._handlers: dict[int, Any] = {signal.SIGINT: signal.default_int_handler, signal.SIGPIPE: _signal.SIG_IGN}
+        self._wakeup_descriptor = -1
+        self._blocked: set[int] = set()
+        self.pending: set[int] = set()
+        self.handled = 0
+
+    def get_handler(self, number: int) -> Any:
+        if not 0 < number < signal.NSIG:
+            raise ValueError("signal number out of range")
+        return self._handlers.get(number, _signal.SIG_DFL)
+
+    def set_handler(self, number: int, handler: Any) -> Any:
+        _require_main_thread("signal")
+        previous = self.get_handler(number)
+        if not callable(handler) and handler not in {signal.SIG_DFL, signal.SIG_IGN}:
+            raise TypeError("signal handler must be signal.SIG_IGN, signal.SIG_DFL, or a callable object")
+        if number in UNCATCHABLE:
+            raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
+        self._handlers[number] = handler
+        return previous
+
+    def set_wakeup_fd(self, descriptor: int, **_: object) -> int:
+        _require_main_thread("set_wakeup_fd")
+        previous, self._wakeup_descriptor = self._wakeup_descriptor, descriptor
+        return previous
+
+    def set_mask(self, how: int, numbers: Iterable[int]) -> set[int]:
+        previous, given = self._blocked, set(numbers) - UNCATCHABLE
+        masks: dict[int, set[int]] = {signal.SIG_BLOCK: previous | given, signal.SIG_UNBLOCK: previous - given}
+        self._blocked = masks.get(how, given)
+        for number in sorted(self.pending - self._blocked):
+            self.pending.discard(number)
+            self.send(number)
+        return previous
+
+    def send(self, number: int, location: str | None = None) -> None:
+        if number == 0:
+            return
+        handler = self.get_handler(number)
+        if number in self._blocked:
+            self.pending.add(number)
+        elif callable(handler):
+            if self._wakeup_descriptor != -1:
+                with suppress(OSError):
+                    os.write(self._wakeup_descriptor, bytes([number]))
+            SCHEDULER.interrupt(MAIN, partial(self._handle, int(number)))
+        elif handler == signal.SIG_DFL and number in STOPPING:
+            refuse(f"stopping the process with {NAMES[number]}", "use the fault `pause`")
+        elif handler == signal.SIG_DFL and number not in IGNORED_BY_DEFAULT:
+            _end(f"the process was ended by {NAMES.get(number, f'signal {number}')}", location)
+
+    def _handle(self, number: int) -> None:
+        self.handled += 1
+        if callable(handler := self._handlers[number]):
+            handler(number, sys._getframe())
+
+    def pause(self) -> None:
+        handled = self.handled
+        wait(lambda: self.handled > handled)
+
+    def wait_for(self, numbers: Iterable[int]) -> int:
+        wanted = set(numbers)
+        wait(lambda: self.pending & wanted)
+        self.pending.remove(number := min(self.pending & wanted))
+        return number
+
+
+class _Alarm:
+    """The real-time interval timer. Each setting starts a thread, which ends at the next setting."""
+
+    def __init__(self) -> None:
+        self._settings = 0
+        self._due_s = self._interval_s = 0.0
+
+    def get(self, which: int) -> tuple[float, float]:
+        if which != signal.ITIMER_REAL:
+            refuse("a timer of CPU time", "use signal.ITIMER_REAL, or turn the profiler off")
+        return max(0.0, self._due_s - step() / 1e9), self._interval_s
+
+    def set(self, which: int, delay_s: float, interval_s: float = 0.0) -> tuple[float, float]:
+        previous = self.get(which)
+        note_machine_dependence()
+        self._settings += 1
+        self._due_s, self._interval_s = (step() / 1e9 + delay_s, interval_s) if delay_s else (0.0, 0.0)
+        if delay_s:
+            SCHEDULER.spawn(partial(self._ring, self._settings, delay_s, caller_location()))
+        return previous
+
+    def set_seconds(self, seconds: int) -> int:
+        remaining_s = self.set(signal.ITIMER_REAL, seconds)[0]
+        return max(1, round(remaining_s)) if remaining_s else 0
+
+    def _ring(self, setting: int, delay_s: float, location: str) -> None:
+        while delay_s and not wait(lambda: self._settings != setting, delay_s):
+            delay_s = self._interval_s
+            self._due_s += delay_s
+            _SIGNALS.send(signal.SIGALRM, location)
+
+
+_SIGNALS: Final = _Signals()
+
+
+def _kill(pid: int, number: int) -> None:
+    if abs(pid) in {0, os.getpid()}:
+        _SIGNALS.send(number)
+    elif pid != os.getppid():
+        raise ProcessLookupError(errno.ESRCH, os.strerror(errno.ESRCH))
+
+
+def _interrupt_main(number: int = signal.SIGINT) -> None:
+    if callable(_SIGNALS.get_handler(number)):
+        _SIGNALS.send(number)
+
+
+def install() -> None:
+    alarm = _Alarm()
+    patch(
+        _signal,
+        signal=_SIGNALS.set_handler,
+        getsignal=_SIGNALS.get_handler,
+        set_wakeup_fd=_SIGNALS.set_wakeup_fd,
+        siginterrupt=lambda *_: None,
+        raise_signal=_SIGNALS.send,
+        pthread_kill=lambda _, number: _SIGNALS.send(number),
+        pthread_sigmask=_SIGNALS.set_mask,
+        sigpending=_SIGNALS.pending.copy,
+        pause=_SIGNALS.pause,
+        sigwait=_SIGNALS.wait_for,
+        sigwaitinfo=refusing("signal.sigwaitinfo()", "use signal.sigwait()"),
+        sigtimedwait=refusing("signal.sigtimedwait()", "use signal.sigwait() or a handler"),
+        pidfd_send_signal=refusing("signal.pidfd_send_signal()", "use os.kill()"),
+        alarm=alarm.set_seconds,
+        setitimer=alarm.set,
+        getitimer=alarm.get,
+    )
+    patch(_thread, interrupt_main=_interrupt_main)
+    patch(os, kill=_kill, killpg=_kill, getpgrp=os.getpid, getpgid=lambda _: os.getpid())
+    patch(os, _exit=lambda status: _end(f"os._exit({status}) was called"), abort=lambda: _end("os.abort() was called"))
