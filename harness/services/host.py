@@ -54,8 +54,8 @@ class ServiceHost:
     @contextmanager
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # machines have clocks
         with (
-            tempfile.TemporaryDirectory(prefix="upheld-") as root,
             self._server(plan.python.hash_seed if plan.python else 0) as server,
+            tempfile.TemporaryDirectory(dir=server.folder, ignore_cleanup_errors=True) as root,
             on_one_processor(),
         ):
             if hasattr(os, "sched_setaffinity"):

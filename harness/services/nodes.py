@@ -15,9 +15,7 @@ from ..plan import Plan
 from ..simulator.node_errors import NodeError, ReportedError
 from . import channel
 from .processes import ForkServer, MachineProcess
-
-PATIENCE_S: Final = 20
-"""The real time for which a machine may run without waiting."""
+from .watchdog import explain_exit, running_lines
 
 WAKE: Final = "wake"
 
@@ -39,6 +37,7 @@ class ServiceNode:
     Attributes:
         out: The simulator's incarnation, which is the outbox.
         process: The process, or None if it is not running.
+        is_debugged: Whether the user may be in the debugger, which turns the watchdog off.
         effects: The function for each kind of effect.
     """
 
@@ -47,9 +46,11 @@ class ServiceNode:
         self.name = context.id
         self.out: Any = None
         self.process: MachineProcess | None = None
+        self.is_debugged = False
         self._wake_ns: int | None = None
         self.effects: dict[str, Callable[..., object]] = {
             "refused": self._refuse,
+            "approximated": lambda text: self.out.note("approximated", text),
             "crashed": self._crash,
             "raised": self._record_error,
             "imported": lambda names: current_run().server.request("import", names),
@@ -89,7 +90,10 @@ class ServiceNode:
         if self.process is not None:
             clock = self.context.clock
             now_ns = clock.monotonic_ns()
-            channel.send(self.process.descriptor, (now_ns, clock.wall_ns(), events))
+            try:
+                channel.send(self.process.descriptor, (now_ns, clock.wall_ns(), events))
+            except ConnectionError:
+                self._report_exit(self.process)
             self._apply_reply(self.process, now_ns)
 
     def kill(self) -> int:
@@ -98,12 +102,12 @@ class ServiceNode:
         return 0 if process is None else process.kill()
 
     def _apply_reply(self, process: MachineProcess, now_ns: int) -> None:
-        if not process.has_reply(PATIENCE_S):
-            self._refuse(f"it ran for {PATIENCE_S} s without waiting")
+        if not self.is_debugged and (refusal := process.watch()):
+            self._refuse(refusal)
         try:
             effects, wake_ns = channel.receive(process.descriptor)
         except (EOFError, ConnectionError):
-            self._crash("ProcessExit", f"the process ended with status {self.kill()}", "an unknown line")
+            self._report_exit(process)
         for kind, *arguments in effects:
             if self.process is process or kind == "refused":  # an effect may trigger a crash
                 self.effects[kind](*arguments)
@@ -113,6 +117,12 @@ class ServiceNode:
                 self.out.cancel_timer(WAKE)
             else:
                 self.out.set_timer(WAKE, wake_ns - now_ns)
+
+    def _report_exit(self, process: MachineProcess) -> NoReturn:
+        reason, is_crash = explain_exit(self.kill())
+        if not is_crash:
+            self._refuse(reason)
+        self._crash("ProcessExit", reason, running_lines(process.report)[0])
 
     def _refuse(self, reason: str) -> NoReturn:
         raise UsageError(f"{reason} (on {self.name})")

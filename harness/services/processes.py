@@ -4,16 +4,22 @@ from __future__ import annotations
 
 import os
 import select
+import shutil
+import signal
 import socket
 import subprocess
 import sys
+import tempfile
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
 from ...histories.errors import UsageError
 from ..simulator.clock import EPOCH_NS
 from . import channel
+from .runtime.fatal import REFUSED
+from .watchdog import explain_exit, watch
 
 ENVIRONMENT: Final = {"TZ": "UTC", "PYTHONUTF8": "1", "OMP_NUM_THREADS": "1", "OPENBLAS_NUM_THREADS": "1"}
 """Variables that are the same for every user. Numerical libraries must not start threads of their own."""
@@ -21,11 +27,33 @@ ENVIRONMENT: Final = {"TZ": "UTC", "PYTHONUTF8": "1", "OMP_NUM_THREADS": "1", "O
 REMOVED_VARIABLES: Final = ("_PROXY", "PYTHONASYNCIODEBUG", "PYTHONDEVMODE", "PYTEST_CURRENT_TEST")
 """The endings of the names of variables that machines do not inherit."""
 
+CLOSE_TIMEOUT_S: Final = 2
+CLEANER: Final = 'read -r _; chmod -R u+rwX "$0"; rm -rf "$0"'
+"""A script that removes a folder when its input ends, which is when the simulator and all its processes have ended."""
 
-class ForkServer:
-    """A running `runtime.fork_server`. It ends, with its machines, when this process does.
+
+class _Connection:
+    """The simulator's end of a channel. `_other` is the end to pass to the process, and then to close."""
+
+    pid: int
+
+    def __init__(self) -> None:
+        self._connection, self._other = socket.socketpair()
+        self._connection.setblocking(True)
+        self._other.setblocking(True)
+        self.descriptor = self._connection.fileno()
+        self._poll = select.poll()
+        self._poll.register(self.descriptor, select.POLLIN)
+
+    def has_reply(self, timeout_s: float) -> bool:
+        return bool(self._poll.poll(timeout_s * 1000))
+
+
+class ForkServer(_Connection):
+    """A running `runtime.fork_server`. It ends, with its machines, when this thread does.
 
     Attributes:
+        folder: A temporary folder, which is removed even if this process is killed.
         is_warm: Whether it has imported the libraries. From then on, every machine starts from the same state.
     """
 
@@ -37,15 +65,24 @@ class ForkServer:
         inherited = {name: value for name, value in os.environ.items() if not name.upper().endswith(REMOVED_VARIABLES)}
         path = os.pathsep.join(str(Path(each).absolute()) for each in folders)
         self.is_warm = False
-        self._connection, other = socket.socketpair()
-        self._connection.setblocking(True)
-        with other:
-            other.setblocking(True)
-            script = f"from {__package__}.runtime.fork_server import serve; serve({other.fileno()}, {EPOCH_NS})"
+        super().__init__()
+        self.folder = Path(tempfile.mkdtemp(prefix="upheld-")).resolve()
+        self._cleaner = subprocess.Popen(  # noqa: S603  # a fixed script
+            ["/bin/sh", "-c", CLEANER, self.folder],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
+        )
+        assert self._cleaner.stdin is not None
+        with self._other as other, (self.folder / "reports").open("ab") as reports:
+            self._reports = (self.folder / "reports").open("rb", buffering=0)
+            arguments = other.fileno(), reports.fileno(), EPOCH_NS
+            script = f"from {__package__}.runtime.fork_server import serve; serve{arguments}"
             self._process = subprocess.Popen(  # noqa: S603  # our own interpreter
                 [sys.executable, "-P", "-c", script],
                 env={**inherited, **ENVIRONMENT, "PYTHONHASHSEED": str(hash_seed), "PYTHONPATH": path},
-                pass_fds=[other.fileno()],
+                pass_fds=[other.fileno(), reports.fileno(), self._cleaner.stdin.fileno()],
                 stdout=2,
             )
         self.pid = self._process.pid
@@ -53,37 +90,66 @@ class ForkServer:
     def request(self, name: str, argument: Any, descriptors: Sequence[int] = ()) -> Any:
         try:
             socket.send_fds(self._connection, [b"."], descriptors)
-            channel.send(self._connection.fileno(), (name, argument))
-            return channel.receive(self._connection.fileno())
+            channel.send(self.descriptor, (name, argument))
+            if refusal := watch(self.pid, self.has_reply, self.take_report):
+                raise UsageError(f"{refusal} (in the fork server)")
+            return channel.receive(self.descriptor)
         except (EOFError, OSError) as error:
-            raise UsageError(f"the process that starts the machines ended with status {self.close()}") from error
+            reason = _refusal_in(self.take_report()) or explain_exit(self.close())[0]
+            raise UsageError(f"{reason} (in the fork server)") from error
+
+    def take_report(self) -> str:
+        """Return what the server and its machines have reported since the last call."""
+        return "" if self._reports.closed else self._reports.read().decode(errors="replace")
 
     def close(self) -> int:
+        """End the server and its machines, remove its folder, and return its exit status."""
         self._connection.close()
-        return self._process.wait()
+        self._reports.close()
+        with suppress(subprocess.TimeoutExpired):
+            self._process.wait(CLOSE_TIMEOUT_S)
+        self._process.kill()
+        status = self._process.wait()
+        shutil.rmtree(self.folder, ignore_errors=True)
+        with self._cleaner:
+            self._cleaner.kill()
+        return status
 
 
-class MachineProcess:
-    """The process of one incarnation of a machine. `boot` has the arguments of `runtime.fork_server._boot`."""
+def _refusal_in(report: str) -> str:
+    return report.partition(REFUSED)[2].partition("\n")[0]
+
+
+class MachineProcess(_Connection):
+    """The process of one incarnation of a machine. `boot` has the arguments of `runtime.fork_server._boot`.
+
+    Attributes:
+        report: After `kill`, the stacks that it dumped if it had died of a fatal signal.
+    """
 
     def __init__(self, server: ForkServer, boot: Mapping[str, Any]) -> None:
-        self._server = server
-        self._connection, other = socket.socketpair()
-        self._connection.setblocking(True)
-        with other:
-            other.setblocking(True)
-            self.pid: int = server.request("fork", boot, [other.fileno()])
-        self.descriptor = self._connection.fileno()
-        self._poll = select.poll()
-        self._poll.register(self.descriptor, select.POLLIN)
+        super().__init__()
+        self._server, self._name, self.report = server, boot["name"], ""
+        with self._other as other:
+            self.pid = server.request("fork", boot, [other.fileno()])
 
-    def has_reply(self, timeout_s: float) -> bool:
-        return bool(self._poll.poll(timeout_s * 1000))
+    def watch(self) -> str | None:
+        """Wait for a reply and return None, or return a refusal if the process is stuck."""
+        return watch(self.pid, self.has_reply, self._server.take_report)
 
     def kill(self) -> int:
-        """End the process, wait for it, and return its exit status."""
+        """End the process, wait for it, and return its exit status.
+
+        Raises:
+            UsageError: It had already ended with a refusal.
+        """
         with self._connection:
-            return int(self._server.request("kill", self.pid))
+            status = int(self._server.request("kill", self.pid))
+        if status != -signal.SIGKILL:
+            self.report = self._server.take_report()
+        if refusal := _refusal_in(self.report):
+            raise UsageError(f"{refusal} (on {self._name})")
+        return status
 
     def abandon(self) -> None:
         """Close the connection, for when the fork server is about to end."""

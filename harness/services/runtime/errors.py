@@ -31,11 +31,15 @@ def message_of(error: BaseException) -> str:
 
 
 def _locations(frames: Iterable[tuple[FrameType, int]]) -> list[str]:
-    """Return the user's first line among the frames, followed by a library's line if that comes before it."""
+    named = ((str(frame.f_globals.get("__name__")), frame.f_code.co_filename, line) for frame, line in frames)
+    return locate((file, line) for module, file, line in named if not is_standard(module))
+
+
+def locate(lines: Iterable[tuple[str, int | str]]) -> list[str]:
+    """Return the user's first line in a stack, followed by a library's line if that comes before it."""
     library: list[str] = []
-    for frame, line in frames:
-        file, module = frame.f_code.co_filename, str(frame.f_globals.get("__name__"))
-        if is_standard(module) or file.startswith("<"):
+    for file, line in lines:
+        if file.startswith("<"):
             continue
         if not is_library_file(file):
             return [f"{Path(file).name}:{line}", *library]
@@ -54,8 +58,11 @@ def refusing(call: str, advice: str) -> Callable[..., NoReturn]:
 
 def refuse(call: str, advice: str, frame: FrameType | None = None) -> NoReturn:
     """End the command with a usage error that names the call and the line of `frame`, or of the caller."""
-    where = ", through ".join(_locations(walk_stack(frame or sys._getframe())))
-    LINK.end("refused", scrub(f"{where}: {call} cannot be simulated; {advice}"))
+    LINK.end("refused", format_refusal(call, advice, walk_stack(frame or sys._getframe())))
+
+
+def format_refusal(call: str, advice: str, frames: Iterable[tuple[FrameType, int]]) -> str:
+    return scrub(f"{', through '.join(_locations(frames))}: {call} cannot be simulated; {advice}")
 
 
 def describe(error: BaseException) -> tuple[str, str, str]:

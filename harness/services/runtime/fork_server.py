@@ -17,17 +17,23 @@ from .link import LINK
 from .patching import patch_aliases
 
 PARTS: Final = (
+    "fatal",
+    "stdin",
     "threads",
     "clocks",
     "entropy",
     "signals",
     "hashing",
+    "refusals",
+    "libraries",
+    "seccomp",
 )
 """The modules whose `install` replaces a part of the standard library. Each is imported after those before it ran."""
 
 
-def serve(descriptor: int, epoch_ns: int) -> NoReturn:
+def serve(descriptor: int, report_descriptor: int, epoch_ns: int) -> NoReturn:
     """Run the server. It and its machines skip the interpreter's shutdown, which would wait for simulated threads."""
+    LINK.report_descriptor = report_descriptor
     try:
         _serve(descriptor, epoch_ns)
     except BaseException as error:  # noqa: BLE001  # it is printed

@@ -10,12 +10,13 @@ import _imp
 import _thread
 import gc
 from _random import Random
-from _thread import allocate_lock, start_new_thread
+from _thread import allocate_lock, get_ident, start_new_thread
 from collections.abc import Callable
 from itertools import count
 from math import ceil, inf
 from typing import Any, Final
 
+from .fatal import refuse_from_any_thread
 from .link import LINK
 
 STEP_NS: Final = 1_000
@@ -66,6 +67,7 @@ class Scheduler:
         self._idents = count(1)
         self.current = Thread(next(self._idents), None)
         self._threads = [self.current]
+        self._real_idents = {get_ident()}
         self._rng, self._preemption_rate = Random(0), 0.0
         self._now_ns = self._steps = self._waits = 0
         self._is_switching = True
@@ -90,6 +92,10 @@ class Scheduler:
 
     def step(self) -> int:
         """Count a step of the current thread, at which others may run first. Return the monotonic time after it."""
+        if get_ident() not in self._real_idents:
+            refuse_from_any_thread(
+                "a callback from a thread that C code started", "use a library that starts its threads with `threading`"
+            )
         if self._is_switching:
             return self._now_ns
         self._now_ns += STEP_NS
@@ -161,8 +167,11 @@ class Scheduler:
 
     def _supervise(self, thread: Thread) -> None:
         """Run a thread and wait for its real end, because the destructors of its local data belong to its turn."""
+        idents = [get_ident()]
 
         def run() -> None:
+            idents.append(get_ident())
+            self._real_idents.update(idents)
             body, thread.body = thread.body, None
             assert body is not None
             body()
@@ -170,7 +179,9 @@ class Scheduler:
         _run_in_real_thread(run)
         thread.is_done = True
         self._threads.remove(thread)
-        self._resume(self._choose())
+        following = self._choose()
+        self._real_idents.difference_update(idents)
+        self._resume(following)
 
 
 def _run_in_real_thread(function: Callable[[], None]) -> None:

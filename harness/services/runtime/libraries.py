@@ -1,0 +1,118 @@
+"""Hides, adapts or refuses particular modules when they are imported.
+
+An import is never refused, because programs import much that a test does not use. Libraries that do their I/O in C
+threads are refused at their entry points: seccomp would stop them too, but at an unpredictable time.
+"""
+
+from __future__ import annotations
+
+import dis
+import os
+import re
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from io import FileIO
+from traceback import walk_stack
+from typing import Any, Final
+
+from .errors import refusing
+from .imports import is_standard, note_machine_dependence
+from .link import LINK
+from .patching import patch
+from .refusals import NETWORK_ADVICE, PROCESS_ADVICE, TLS_ADVICE
+from .seccomp import real_pid
+
+ACCELERATORS: Final = frozenset({"uvloop", "zuvloop", "aiodns"})
+"""Packages that appear not to be installed to code that can do without them."""
+
+LOOP_ADVICE: Final = 'use the standard event loop (asyncio.run, or loop="asyncio" in uvicorn)'
+GEVENT_ADVICE: Final = "run the program with threads or asyncio"
+GRPC_ADVICE: Final = "grpcio does its I/O in C, so use grpclib"
+
+REFUSED: Final = {
+    "uvloop": ("Loop.__new__", "uvloop's event loop", LOOP_ADVICE),
+    "gevent.hub": ("Hub.__init__", "gevent's event loop", GEVENT_ADVICE),
+    "gevent.monkey": ("patch_all", "gevent.monkey.patch_all()", GEVENT_ADVICE),
+    "pycares": ("Channel.__init__", "the DNS resolver of aiodns and pycares", "use the default resolver"),
+    "zmq.sugar.context": ("Context.__init__", "zmq.Context()", NETWORK_ADVICE),
+    "grpc._channel": ("Channel.__init__", "a gRPC channel", GRPC_ADVICE),
+    "grpc._server": ("create_server", "grpc.server()", GRPC_ADVICE),
+    "grpc.aio._channel": ("Channel.__init__", "a gRPC channel", GRPC_ADVICE),
+    "grpc.aio._server": ("Server.__init__", "grpc.aio.server()", GRPC_ADVICE),
+    "OpenSSL.SSL": ("Connection.__init__", "a TLS handshake", TLS_ADVICE),
+    "multiprocessing.process": ("BaseProcess.start", "multiprocessing.Process.start()", PROCESS_ADVICE),
+    "multiprocessing.context": ("BaseContext.Pool", "multiprocessing.Pool()", PROCESS_ADVICE),
+    "concurrent.futures.process": ("ProcessPoolExecutor.submit", "ProcessPoolExecutor.submit()", PROCESS_ADVICE),
+}
+"""By module, the function to replace, and the two parts of its refusal."""
+
+
+def _refuse_use(function: str, call: str, advice: str, module: Any) -> None:
+    owner, _, name = function.rpartition(".")
+    patch(getattr(module, owner, None) if owner else module, **{name: refusing(call, advice)})
+
+
+def _adapt_psutil(psutil: Any) -> None:
+    """Let the simulated process ID stand for the real process."""
+    original = psutil._psplatform.Process.__init__
+
+    def initialize(self: Any, pid: int) -> None:
+        note_machine_dependence()
+        LINK.emit("approximated", "psutil reports the real process, so its figures differ between runs")
+        original(self, real_pid() if pid == os.getpid() else pid)
+
+    patch(psutil._psplatform.Process, __init__=initialize)
+
+
+def _find_in_linker_cache(name: str) -> str | None:
+    """Return the file name of a shared library, for which `ctypes.util.find_library` would run `ldconfig`."""
+    with suppress(OSError), FileIO("/etc/ld.so.cache") as cache:
+        if names := re.findall(rb"[/\0](lib%b\.so[.\d]*)(?=\0)" % re.escape(os.fsencode(name)), cache.read()):
+            return os.fsdecode(names[0])
+    return None
+
+
+ADAPTERS: Final[dict[str, Callable[[Any], None]]] = {
+    **{module: partial(_refuse_use, *fields) for module, fields in REFUSED.items()},
+    "psutil": _adapt_psutil,
+    "ctypes.util": partial(patch, _findSoname_ldconfig=_find_in_linker_cache),
+}
+
+
+def _is_import_optional() -> bool:
+    """Return whether the import in progress has an exception handler, in code that mentions ImportError."""
+    for frame, _ in walk_stack(sys._getframe()):
+        if not is_standard(str(frame.f_globals.get("__name__"))):
+            handlers = vars(dis.Bytecode(frame.f_code))["exception_entries"]
+            is_handled = any(each.start <= frame.f_lasti < each.end for each in handlers)
+            return is_handled and not {"ImportError", "ModuleNotFoundError"}.isdisjoint(frame.f_code.co_names)
+    return False
+
+
+class _Finder:
+    def find_spec(self, name: str, path: Any, target: Any = None) -> Any:
+        if name in ACCELERATORS and _is_import_optional():
+            raise ModuleNotFoundError(f"{name} is hidden because it cannot be simulated", name=name)
+        if name not in ADAPTERS:
+            return None
+        others = sys.meta_path[sys.meta_path.index(self) + 1 :]
+        spec = next(filter(None, (each.find_spec(name, path, target) for each in others)), None)
+        if spec and spec.loader:
+            execute = spec.loader.exec_module
+
+            def execute_and_adapt(module: Any) -> None:
+                execute(module)
+                if module.__name__ == name:  # a loader may serve several modules
+                    ADAPTERS[name](module)
+
+            patch(spec.loader, exec_module=execute_and_adapt)
+        return spec
+
+
+def install() -> None:
+    sys.meta_path.insert(0, _Finder())
+    for name, adapt in ADAPTERS.items():
+        if name in sys.modules:
+            adapt(sys.modules[name])

@@ -1,0 +1,164 @@
+"""Stops C code from opening connections, starting processes and sending signals, with seccomp filters (Linux).
+
+The kernel skips a trapped system call and raises SIGSYS in the calling thread. The handler is a ctypes callback, so it
+runs before the C code continues, and sees the Python stack. This catches accidents; it is not a security boundary.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import errno
+import os
+import struct
+import sys
+from _socket import AF_UNIX, SOCK_STREAM
+from collections.abc import Callable, Mapping
+from signal import SIG_SETMASK, SIGKILL, SIGSYS
+from typing import Any, Final, NamedTuple
+
+from .fatal import refuse_from_any_thread
+from .link import LINK
+from .refusals import NETWORK_ADVICE, PROCESS_ADVICE
+
+
+class Architecture(NamedTuple):
+    """A column of `NUMBERS`, the kernel's `AUDIT_ARCH` value, and the offsets of two registers in `ucontext_t`."""
+
+    column: int
+    identifier: int
+    result_offset: int
+    second_argument_offset: int
+
+
+ARCHITECTURES: Final = {
+    "x86_64": Architecture(0, 0xC000003E, 144, 112),
+    "aarch64": Architecture(1, 0xC00000B7, 184, 192),
+}
+NUMBERS: Final = {
+    "socket": (41, 198),
+    "connect": (42, 203),
+    "bind": (49, 200),
+    "execve": (59, 221),
+    "execveat": (322, 281),
+    "clone": (56, 220),
+    "clone3": (435, 435),
+    "fork": (57, None),
+    "vfork": (58, None),
+    "kill": (62, 129),
+    "tgkill": (234, 131),
+    "rt_sigqueueinfo": (129, 138),
+    "pidfd_send_signal": (424, 424),
+    "rt_sigprocmask": (14, 135),
+    "io_uring_setup": (425, 425),
+}
+ADVICE: Final = {
+    **dict.fromkeys(("socket", "connect", "bind"), NETWORK_ADVICE),
+    **dict.fromkeys(("execve", "execveat", "clone", "fork", "vfork"), PROCESS_ADVICE),
+    **dict.fromkeys(("kill", "tgkill", "rt_sigqueueinfo", "pidfd_send_signal"), "use os.kill()"),
+}
+"""The calls that can be trapped."""
+
+SYSTEM_SOCKETS: Final = (b"/nscd/", b"/run/systemd/", b"/sss/", b"/nslcd/", b"/winbindd/", b"/dev/log")
+"""Parts of the paths of daemons that libc tries for user names and logging. They appear not to be running."""
+
+# From the kernel's headers.
+LOAD, JUMP_IF_EQUAL, AND, RETURN = 0x20, 0x15, 0x54, 0x06
+NUMBER, ARCHITECTURE, FIRST_ARGUMENT, SECOND_ARGUMENT = 0, 4, 16, 24  # offsets in `seccomp_data`
+PR_SET_PDEATHSIG, PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, MODE_FILTER = 1, 22, 38, 2
+AF_NETLINK, SOCK_TYPE_MASK, CLONE_THREAD, SA_SIGINFO = 16, 0xF, 0x10000, 4
+SYSCALL_OFFSET: Final = 24  # in `siginfo_t`
+INSTRUCTION: Final = struct.Struct("HBBI")
+ALLOW: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x7FFF0000)
+TRAP: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x30000)
+
+
+def _skip(error: int) -> bytes:
+    """Return BPF code that skips the call, which then fails with `error`, or succeeds if that is 0."""
+    return INSTRUCTION.pack(RETURN, 0, 0, 0x50000 | error)
+
+
+def _when(field: int, value: int, code: bytes, mask: int = 0) -> bytes:
+    """Return BPF code that runs `code` if the field has the value."""
+    load = INSTRUCTION.pack(LOAD, 0, 0, field) + (INSTRUCTION.pack(AND, 0, 0, mask) if mask else b"")
+    return load + INSTRUCTION.pack(JUMP_IF_EQUAL, 0, len(code) // INSTRUCTION.size, value) + code
+
+
+UNSUPPORTED: Final = _skip(errno.EAFNOSUPPORT)
+COMMON_RULES: Final = {
+    "socket": (
+        _when(FIRST_ARGUMENT, AF_UNIX, _when(SECOND_ARGUMENT, SOCK_STREAM, ALLOW, SOCK_TYPE_MASK) + UNSUPPORTED)
+        + _when(FIRST_ARGUMENT, AF_NETLINK, UNSUPPORTED)
+        + TRAP
+    ),
+    **dict.fromkeys(("connect", "bind", "execve", "execveat", "vfork", "rt_sigqueueinfo", "pidfd_send_signal"), TRAP),
+    "rt_sigprocmask": _skip(0),  # a thread that blocked SIGSYS would die without a report
+    "clone3": _skip(errno.ENOSYS),  # a filter cannot read its flags, and libc falls back on `clone`
+    "io_uring_setup": _skip(errno.ENOSYS),
+}
+MACHINE_RULES: Final = {
+    "clone": _when(FIRST_ARGUMENT, 0, TRAP, CLONE_THREAD),
+    "fork": TRAP,
+    "kill": _when(SECOND_ARGUMENT, 0, ALLOW) + TRAP,
+}
+"""The rules for calls that the fork server itself needs."""
+
+_libc: Final[Any] = ctypes.CDLL(None)
+real_pid: Final[Callable[[], int]] = _libc.getpid
+
+
+class _Filters:
+    def __init__(self, architecture: Architecture) -> None:
+        self._architecture = architecture
+        self._numbers = {name: row[architecture.column] for name, row in NUMBERS.items()}
+        self._handler = ctypes.CFUNCTYPE(None, ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)(self._on_trap)
+
+    def confine_server(self) -> bool:
+        """Install the filter that machines inherit, and return whether the kernel accepted it."""
+        address = ctypes.cast(self._handler, ctypes.c_void_p).value
+        _libc.sigaction(SIGSYS, struct.pack("P128xiP", address, SA_SIGINFO, 0), None)
+        _libc.sigprocmask(SIG_SETMASK, bytes(128), None)
+        return _prctl(PR_SET_NO_NEW_PRIVS, 1) and self._add(COMMON_RULES)
+
+    def confine_machine(self) -> None:
+        to_itself = _when(FIRST_ARGUMENT, real_pid(), ALLOW) + TRAP  # as in `abort`
+        if not self._add({**MACHINE_RULES, "tgkill": to_itself}):
+            _note_missing()
+
+    def _add(self, rules: Mapping[str, bytes]) -> bool:
+        cases = b"".join(_when(NUMBER, number, code) for name, code in rules.items() if (number := self._numbers[name]))
+        program = _when(ARCHITECTURE, self._architecture.identifier, cases) + ALLOW
+        address = ctypes.cast(ctypes.c_char_p(program), ctypes.c_void_p).value
+        return _prctl(PR_SET_SECCOMP, MODE_FILTER, struct.pack("HP", len(program) // INSTRUCTION.size, address))
+
+    def _on_trap(self, _: int, info: int, context: int) -> None:
+        number = ctypes.c_int.from_address(info + SYSCALL_OFFSET).value
+        name = next(name for name in ADVICE if self._numbers[name] == number)
+        if name == "connect":
+            address = ctypes.c_ulong.from_address(context + self._architecture.second_argument_offset).value
+            path = ctypes.string_at(address + 2) if address else b""
+            if any(each in path for each in SYSTEM_SOCKETS):
+                ctypes.c_long.from_address(context + self._architecture.result_offset).value = -errno.ENOENT
+                return
+        refuse_from_any_thread(f"the system call {name}() from C code", ADVICE[name])
+
+
+def _prctl(option: int, value: int, pointer: bytes | None = None) -> bool:
+    return bool(_libc.prctl(option, ctypes.c_ulong(value), pointer, None, None) == 0)
+
+
+def _end_with_parent() -> None:
+    _prctl(PR_SET_PDEATHSIG, SIGKILL)
+
+
+def _note_missing() -> None:
+    LINK.emit("approximated", "seccomp is not available here, so connections and processes from C code go undetected")
+
+
+def install() -> None:
+    architecture = None
+    if sys.platform == "linux":
+        _end_with_parent()
+        LINK.at_boot.append(_end_with_parent)
+        architecture = ARCHITECTURES.get(os.uname().machine) if sys.maxsize > 1 << 32 else None
+    filters = architecture and _Filters(architecture)
+    LINK.at_boot.append(filters.confine_machine if filters and filters.confine_server() else _note_missing)
