@@ -15,6 +15,8 @@ from ..plan import Plan
 from ..simulator.node_errors import NodeError, ReportedError
 from . import channel
 from .processes import ForkServer, MachineProcess
+from .segments import Segment
+from .transport import Transport
 from .watchdog import explain_exit, running_lines
 
 WAKE: Final = "wake"
@@ -48,7 +50,9 @@ class ServiceNode:
         self.process: MachineProcess | None = None
         self.is_debugged = False
         self._wake_ns: int | None = None
+        self._transport = Transport(self)
         self.effects: dict[str, Callable[..., object]] = {
+            **self._transport.effects,
             "refused": self._refuse,
             "approximated": lambda text: self.out.note("approximated", text),
             "crashed": self._crash,
@@ -67,6 +71,7 @@ class ServiceNode:
             "reports_imports": not run.server.is_warm,
             "name": self.name,
             "nodes": context.peers,
+            "clients": tuple(f"c{number}" for number in sorted({each.client for each in run.plan.operations})),
             "folder": str(folder),
             "settings": thaw(context.settings),
             "seed": context.rng.below(1 << 52),
@@ -77,13 +82,17 @@ class ServiceNode:
         self.process = MachineProcess(run.server, boot)
         self._apply_reply(self.process, now_ns)
 
-    def on_message(self, sender: str, message: Message, _: Any, /) -> None:
-        pass
+    def on_message(self, sender: str, message: Message, out: Any, /) -> None:
+        assert isinstance(message, Segment)
+        self.out = out  # a client may not have started yet
+        self._transport.on_segment(sender, message)
 
     def on_timer(self, name: str, _: Any, /) -> None:
         if name == WAKE:
             self._wake_ns = None
             self.deliver()
+        else:
+            self._transport.on_timer(name)
 
     def deliver(self, *events: channel.Entry) -> None:
         """Let the process handle the events and run until it waits. Do not call this from an effect."""
@@ -99,6 +108,7 @@ class ServiceNode:
     def kill(self) -> int:
         """End the process, if any, and return its exit status."""
         process, self.process = self.process, None
+        self._transport.drop_all()
         return 0 if process is None else process.kill()
 
     def _apply_reply(self, process: MachineProcess, now_ns: int) -> None:

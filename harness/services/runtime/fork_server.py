@@ -23,6 +23,7 @@ PARTS: Final = (
     "clocks",
     "entropy",
     "signals",
+    "network",
     "hashing",
     "refusals",
     "libraries",

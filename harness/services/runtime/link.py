@@ -19,6 +19,7 @@ class Link:
     Attributes:
         name, nodes, folder, settings: As in `machine.Machine`.
         report_descriptor: The file for the reports of `fatal`.
+        clients: The host names of all clients.
         seed: The seed of this incarnation.
         is_traced: Whether the run has a full trace. It must not change the program's behavior.
         now_ns: The machine's monotonic time at the last event.
@@ -30,6 +31,7 @@ class Link:
     def __init__(self) -> None:
         self.name = self.folder = ""
         self.nodes: tuple[str, ...] = ()
+        self.clients: tuple[str, ...] = ()
         self.settings: Mapping[str, Any] = {}
         self.descriptor = self.report_descriptor = -1
         self.seed = self.now_ns = self.wall_offset_ns = 0

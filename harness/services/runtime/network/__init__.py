@@ -1,0 +1,10 @@
+"""Sockets, pipes, polling and host names. Traffic between machines goes through the simulator's `transport`."""
+
+from __future__ import annotations
+
+from . import datagrams, file_calls, names, pipes, polling, sockets, streams
+
+
+def install() -> None:
+    for part in (file_calls, pipes, polling, names, streams, datagrams, sockets):
+        part.install()
