@@ -29,6 +29,7 @@ ACCELERATORS: Final = frozenset({"uvloop", "zuvloop", "aiodns"})
 
 LOOP_ADVICE: Final = 'use the standard event loop (asyncio.run, or loop="asyncio" in uvicorn)'
 GEVENT_ADVICE: Final = "run the program with threads or asyncio"
+LIBPQ_ADVICE: Final = "libpq does its I/O in C, so use asyncpg or pg8000"
 GRPC_ADVICE: Final = "grpcio does its I/O in C, so use grpclib"
 
 REFUSED: Final = {
@@ -36,6 +37,9 @@ REFUSED: Final = {
     "gevent.hub": ("Hub.__init__", "gevent's event loop", GEVENT_ADVICE),
     "gevent.monkey": ("patch_all", "gevent.monkey.patch_all()", GEVENT_ADVICE),
     "pycares": ("Channel.__init__", "the DNS resolver of aiodns and pycares", "use the default resolver"),
+    "psycopg.connection": ("Connection.connect", "psycopg.connect()", LIBPQ_ADVICE),
+    "psycopg.connection_async": ("AsyncConnection.connect", "psycopg.AsyncConnection.connect()", LIBPQ_ADVICE),
+    "psycopg2": ("connect", "psycopg2.connect()", LIBPQ_ADVICE),
     "zmq.sugar.context": ("Context.__init__", "zmq.Context()", NETWORK_ADVICE),
     "grpc._channel": ("Channel.__init__", "a gRPC channel", GRPC_ADVICE),
     "grpc._server": ("create_server", "grpc.server()", GRPC_ADVICE),

@@ -114,6 +114,16 @@ def test_an_accelerator_is_hidden_if_optional_and_otherwise_refused(tmp_path):
 
 
 @pytest.mark.long
+def test_without_seccomp_the_run_is_approximated(tmp_path, monkeypatch):
+    (tmp_path / "sitecustomize.py").write_text("import sys\nsys.maxsize = 2**31 - 1")  # no filter fits 32 bits
+    monkeypatch.syspath_prepend(tmp_path)
+    close_servers()
+    trace = repr(list(run("masked").evidence.trace))
+    assert refusal("child").startswith("subprocess.run()")
+    assert "seccomp is not available" in trace
+
+
+@pytest.mark.long
 def test_an_import_in_the_fork_server_opens_no_socket(tmp_path):
     (tmp_path / "eager.py").write_text("import ctypes\nctypes.CDLL(None).socket(2, 1, 0)")
     server = ForkServer(f"{tmp_path}/service.py:SERVICE", 0)

@@ -27,7 +27,7 @@ def use(package, *others):
 @pytest.mark.parametrize(
     ("package", "call"),
     [
-        ("psycopg", "the system call socket"),
+        ("psycopg", "psycopg.connect"),
         ("pycurl", "the system call socket"),
         ("grpc", "a gRPC channel"),
         ("zmq", "zmq.Context"),

@@ -50,7 +50,7 @@ def use_uvicorn(port):
 
     loops = []
 
-    async def app(*_):
+    async def app(_scope, _receive, _send):
         loops.append(type(asyncio.get_running_loop()).__module__)
 
     threading.Timer(1, os.kill, [os.getpid(), signal.SIGINT]).start()
