@@ -13,7 +13,10 @@ from .values import Map, Value, to_json
 LIFECYCLE: Final = ("start", "crash", "restart")
 """The note kinds recorded for every node in every run. `start` and `restart` begin an incarnation; `crash` ends it."""
 
-TRANSPORT: Final = ("send", "deliver", "drop", "timer")
+OUTPUT: Final = "upheld.output"
+"""The note kind for a line that a machine of a service printed."""
+
+TRANSPORT: Final = ("send", "deliver", "drop", "timer", OUTPUT)
 """The note kinds that only a full trace has. `FACTS` lists their fields."""
 
 SIMULATOR_KINDS: Final = frozenset({*LIFECYCLE, *TRANSPORT})
@@ -30,6 +33,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "deliver": ("message_id", "sender", "type"),
     "drop": ("message_id", "to", "why"),
     "timer": ("name",),
+    OUTPUT: ("line",),
     # programs
     "misbehaved": ("how", "what"),
     # consensus
@@ -190,7 +194,7 @@ class Note(msgspec.Struct, frozen=True):
 
     @property
     def is_transport(self) -> bool:
-        """Whether the simulator recorded it for a message or a timer, as it does only in a full trace."""
+        """Whether the simulator recorded it for a message, a timer or output, as it does only in a full trace."""
         return self.kind in TRANSPORT and not self.is_own
 
     @property

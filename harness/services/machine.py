@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, Final, NamedTuple
+
+OUTPUT_SUFFIX: Final = ".output"
+"""Added to the path of a machine's folder, it gives the file that receives what the machine prints."""
 
 
 def address_of(name: str) -> str:

@@ -14,6 +14,7 @@ from ...impl.node import Context, Invocation, Message
 from ..plan import Plan
 from ..simulator.node_errors import NodeError, ReportedError
 from . import channel
+from .output import OutputRecorder
 from .processes import ForkServer, MachineProcess
 from .segments import Segment
 from .transport import Transport
@@ -51,6 +52,7 @@ class ServiceNode:
         self.is_debugged = False
         self._wake_ns: int | None = None
         self._transport = Transport(self)
+        self._output: OutputRecorder | None = None
         self.effects: dict[str, Callable[..., object]] = {
             **self._transport.effects,
             "refused": self._refuse,
@@ -79,6 +81,7 @@ class ServiceNode:
             "now_ns": now_ns,
             "wall_offset_ns": context.clock.wall_ns() - now_ns,
         }
+        self._output = OutputRecorder(out.kernel, folder) if out.kernel.full else None
         self.process = MachineProcess(run.server, boot)
         self._apply_reply(self.process, now_ns)
 
@@ -108,6 +111,8 @@ class ServiceNode:
     def kill(self) -> int:
         """End the process, if any, and return its exit status."""
         process, self.process = self.process, None
+        if process is not None and self._output:
+            self._output.collect(is_last=True)
         self._transport.drop_all()
         return 0 if process is None else process.kill()
 
@@ -118,6 +123,8 @@ class ServiceNode:
             effects, wake_ns = channel.receive(process.descriptor)
         except (EOFError, ConnectionError):
             self._report_exit(process)
+        if self._output:
+            self._output.collect()
         for kind, *arguments in effects:
             if self.process is process or kind == "refused":  # an effect may trigger a crash
                 self.effects[kind](*arguments)

@@ -80,7 +80,7 @@ class ForkServer(_Connection):
             arguments = other.fileno(), reports.fileno(), EPOCH_NS
             script = f"from {__package__}.runtime.fork_server import serve; serve{arguments}"
             self._process = subprocess.Popen(  # noqa: S603  # our own interpreter
-                [sys.executable, "-P", "-c", script],
+                [sys.executable, "-P", "-u", "-c", script],
                 env={**inherited, **ENVIRONMENT, "PYTHONHASHSEED": str(hash_seed), "PYTHONPATH": path},
                 pass_fds=[other.fileno(), reports.fileno(), self._cleaner.stdin.fileno()],
                 stdout=2,

@@ -18,7 +18,7 @@ import numpy as np
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ...histories.history import Header, HistoryBuilder
-from ...histories.trace import NO_FIELDS, TRANSPORT, Note, Trace
+from ...histories.trace import NO_FIELDS, OUTPUT, TRANSPORT, Note, Trace
 from ...histories.values import Map, freeze, thaw
 from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
@@ -238,8 +238,8 @@ def header_of(plan: Plan) -> Header:
 def digest_of(order: array[int], evidence: Evidence) -> str:
     """Return the hex BLAKE2b digest of the event order and the canonical JSON of the history and notes.
 
-    Message and timer notes are excluded, because only a full trace has them. The `clients` column is excluded because
-    it is derived.
+    Message, timer and output notes are excluded, because only a full trace has them. The `clients` column is excluded
+    because it is derived.
     """
     digest = blake2b(order.tobytes(), digest_size=16)
     columns = msgspec.structs.asdict(evidence.history.columns)
@@ -256,7 +256,7 @@ def _digested_notes(trace: Trace) -> list[tuple[Any, ...]]:
         if note.fields is NO_FIELDS
         else (note.time, note.node, note.kind, note.facts, note.fields)
         for note in trace
-        if note.kind not in TRANSPORT or note.fields is not NO_FIELDS
+        if note.kind not in TRANSPORT or note.fields is not NO_FIELDS or (note.is_own and note.kind == OUTPUT)
     ]
 
 

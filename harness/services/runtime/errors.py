@@ -70,9 +70,16 @@ def describe(error: BaseException) -> tuple[str, str, str]:
     return type(error).__name__, message_of(error), _locations(reversed([*walk_tb(error.__traceback__)]))[0]
 
 
+def report(error: BaseException, occasion: str) -> None:
+    """Record an unhandled exception that the process survives."""
+    LINK.on_exception(error)
+    LINK.emit("raised", *describe(error), occasion)
+
+
 def crash(error: BaseException, occasion: str) -> NoReturn:
     """End the process because of an exception. An I/O error or one of the user's own classes is an ordinary crash."""
     if not isinstance(error, SystemExit):
         sys.__excepthook__(type(error), error, error.__traceback__)
+    LINK.on_exception(error)
     is_pythons = isinstance(error, Exception) and is_standard(type(error).__module__)
     LINK.end("crashed", *describe(error), occasion, is_pythons and not isinstance(error, OSError | EOFError))

@@ -8,7 +8,7 @@ from _signal import SIG_IGN, SIGINT, SIGKILL, signal  # type: ignore[import-not-
 from _socket import CMSG_SPACE, socket
 from contextlib import suppress
 from importlib import import_module
-from os import _exit, chdir, close, fork, kill, waitpid, waitstatus_to_exitcode
+from os import _exit, chdir, close, dup, dup2, fork, kill, waitpid, waitstatus_to_exitcode
 from typing import Any, Final, NoReturn
 
 from .. import channel
@@ -25,6 +25,7 @@ PARTS: Final = (
     "signals",
     "network",
     "hashing",
+    "output",
     "refusals",
     "libraries",
     "seccomp",
@@ -35,9 +36,11 @@ PARTS: Final = (
 def serve(descriptor: int, report_descriptor: int, epoch_ns: int) -> NoReturn:
     """Run the server. It and its machines skip the interpreter's shutdown, which would wait for simulated threads."""
     LINK.report_descriptor = report_descriptor
+    stderr = dup(2)
     try:
         _serve(descriptor, epoch_ns)
     except BaseException as error:  # noqa: BLE001  # it is printed
+        dup2(stderr, 2)
         sys.__excepthook__(type(error), error, error.__traceback__)
         _exit(1)
     _exit(0)

@@ -26,6 +26,7 @@ class Link:
         wall_offset_ns: The difference between its wall clock and that time.
         handlers: The function for each kind of event. It must not wait or run the user's code.
         at_boot: Called in a new machine, before the user's code is imported.
+        on_exception: Called with each unhandled exception.
     """
 
     def __init__(self) -> None:
@@ -38,6 +39,7 @@ class Link:
         self.is_traced = False
         self.handlers: dict[str, Callable[..., object]] = {}
         self.at_boot: list[Callable[[], object]] = []
+        self.on_exception: Callable[[BaseException], object] = id
         self.effects: list[channel.Entry] = []
 
     def emit(self, *effect: Any) -> None:

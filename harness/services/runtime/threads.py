@@ -11,7 +11,7 @@ import threading
 from collections.abc import Callable
 from typing import Any, Final
 
-from .errors import describe
+from .errors import report
 from .imports import note_machine_dependence
 from .link import LINK
 from .patching import patch
@@ -68,7 +68,7 @@ def _spawn(function: Callable[[], object], owner: Any = None) -> Thread:
         except SystemExit:
             pass
         except BaseException as error:  # noqa: BLE001  # it ends only this thread
-            LINK.emit("raised", *describe(error), "in a thread")
+            report(error, "in a thread")
             if owner is None:
                 sys.__excepthook__(type(error), error, error.__traceback__)
             else:

@@ -1,0 +1,56 @@
+"""Copies what a machine has printed into a full trace, line by line."""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+from typing import Final
+
+from ...histories.trace import OUTPUT
+from ..simulator.kernel import Kernel
+from .machine import OUTPUT_SUFFIX
+from .runtime.errors import scrub
+
+LINE_MAX: Final = 1_000
+LINES_MAX: Final = 20_000
+"""The characters of a line, and the lines of one process, that a trace keeps."""
+
+READ_BYTES_MAX: Final = 1 << 22
+COLOR: Final = re.compile(r"\x1b\[[0-9;]*m")
+
+
+class OutputRecorder:
+    """Records the output of one process, whose machine has `folder`."""
+
+    def __init__(self, kernel: Kernel, folder: Path) -> None:
+        self._kernel, self._folder = kernel, folder
+        self._path = folder.with_suffix(OUTPUT_SUFFIX)
+        self._path.touch()
+        self._unfinished, self._lines = b"", 0
+
+    def collect(self, *, is_last: bool = False) -> None:
+        """Record the new lines at the current time, and empty the file. The process must not be running."""
+        if size := self._path.stat().st_size:
+            with self._path.open("rb") as file:
+                data = self._unfinished + file.read(READ_BYTES_MAX)
+            os.truncate(self._path, 0)
+            if size > READ_BYTES_MAX:
+                data += f"\n({size - READ_BYTES_MAX:,} bytes of output were not recorded)\n".encode()
+            *lines, rest = data.split(b"\n")
+            self._unfinished = rest[: 8 * LINE_MAX]
+            for line in lines:
+                self._record(line)
+        if is_last and self._unfinished:
+            self._record(self._unfinished)
+            self._unfinished = b""
+
+    def _record(self, line: bytes) -> None:
+        self._lines += 1
+        name = self._folder.name
+        if self._lines <= LINES_MAX:
+            text = COLOR.sub("", line.decode(errors="backslashreplace")).rstrip()
+            text = scrub(text).replace(str(self._folder), f"/{name}")
+            self._kernel.transport(name, OUTPUT, text[:LINE_MAX] + "…" * (len(text) > LINE_MAX))
+        elif self._lines == LINES_MAX + 1:
+            self._kernel.transport(name, OUTPUT, f"(output after {LINES_MAX:,} lines was not recorded)")
