@@ -12,8 +12,10 @@ from ...histories.errors import UsageError
 from ...histories.values import thaw
 from ...impl.node import Context, Invocation, Message
 from ..plan import Plan
+from ..randomness import SeededRng, stream
 from ..simulator.node_errors import NodeError, ReportedError
 from . import channel
+from .folders import Folder
 from .output import OutputRecorder
 from .processes import ForkServer, MachineProcess
 from .segments import Segment
@@ -48,6 +50,7 @@ class ServiceNode:
         self.context, self._current_run = context, current_run
         self.name = context.id
         self.out: Any = None
+        self.folder: Folder
         self.process: MachineProcess | None = None
         self.is_debugged = False
         self._wake_ns: int | None = None
@@ -64,9 +67,12 @@ class ServiceNode:
 
     def on_start(self, out: Any, /) -> None:
         run, context, self.out, self._wake_ns = self._current_run(), self.context, out, None
+        if previous := run.machines.get(self.name):
+            self.folder = previous.folder
+        else:
+            self.folder = Folder(run.root / self.name, SeededRng(stream(run.plan.seed, "torn", self.name)))
         run.machines[self.name] = self
-        folder = run.root / self.name
-        folder.mkdir(exist_ok=True)
+        self.effects.update(file=self.folder.track, sync=self._sync)
         now_ns = context.clock.monotonic_ns()
         boot = {
             "reference": run.reference,
@@ -74,14 +80,14 @@ class ServiceNode:
             "name": self.name,
             "nodes": context.peers,
             "clients": tuple(f"c{number}" for number in sorted({each.client for each in run.plan.operations})),
-            "folder": str(folder),
+            "folder": str(self.folder.path),
             "settings": thaw(context.settings),
             "seed": context.rng.below(1 << 52),
             "is_traced": out.kernel.full,
             "now_ns": now_ns,
             "wall_offset_ns": context.clock.wall_ns() - now_ns,
         }
-        self._output = OutputRecorder(out.kernel, folder) if out.kernel.full else None
+        self._output = OutputRecorder(out.kernel, self.folder.path) if out.kernel.full else None
         self.process = MachineProcess(run.server, boot)
         self._apply_reply(self.process, now_ns)
 
@@ -126,7 +132,7 @@ class ServiceNode:
         if self._output:
             self._output.collect()
         for kind, *arguments in effects:
-            if self.process is process or kind == "refused":  # an effect may trigger a crash
+            if self.process is process or kind in {"refused", "file"}:  # an effect may trigger a crash
                 self.effects[kind](*arguments)
         if wake_ns != self._wake_ns:
             self._wake_ns = wake_ns
@@ -140,6 +146,16 @@ class ServiceNode:
         if not is_crash:
             self._refuse(reason)
         self._crash("ProcessExit", reason, running_lines(process.report)[0])
+
+    def _sync(self, *changes: Any) -> None:
+        self.folder.begin_sync(*changes)
+        self.out.store("files", None)  # for the faults that act on a write
+        self.out.sync()
+        self.out.wait_first(self._complete_sync)
+
+    def _complete_sync(self) -> None:
+        self.folder.complete_sync()
+        self.deliver(("synced",))
 
     def _refuse(self, reason: str) -> NoReturn:
         raise UsageError(f"{reason} (on {self.name})")

@@ -25,7 +25,7 @@ class OutputRecorder:
 
     def __init__(self, kernel: Kernel, folder: Path) -> None:
         self._kernel, self._folder = kernel, folder
-        self._path = folder.with_suffix(OUTPUT_SUFFIX)
+        self._path = folder.parent.with_suffix(OUTPUT_SUFFIX)
         self._path.touch()
         self._unfinished, self._lines = b"", 0
 

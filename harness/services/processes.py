@@ -18,6 +18,7 @@ from typing import Any, Final
 from ...histories.errors import UsageError
 from ..simulator.clock import EPOCH_NS
 from . import channel
+from .folders import memory_folder
 from .runtime.fatal import REFUSED
 from .watchdog import explain_exit, watch
 
@@ -66,7 +67,7 @@ class ForkServer(_Connection):
         path = os.pathsep.join(str(Path(each).absolute()) for each in folders)
         self.is_warm = False
         super().__init__()
-        self.folder = Path(tempfile.mkdtemp(prefix="upheld-")).resolve()
+        self.folder = Path(tempfile.mkdtemp(prefix="upheld-", dir=memory_folder())).resolve()
         self._cleaner = subprocess.Popen(  # noqa: S603  # a fixed script
             ["/bin/sh", "-c", CLEANER, self.folder],
             stdin=subprocess.PIPE,

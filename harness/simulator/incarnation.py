@@ -65,7 +65,7 @@ class Incarnation:
         self.kernel, self.address, self.clock, self.failed = network.kernel, address, clock, failed
         self.alive, self.busy = True, False
         self.code: Any = None
-        self._network, self._endpoint = network, endpoint
+        self._network, self.endpoint = network, endpoint
         self._event_queue, self._sequence = self.kernel.event_queue, self.kernel.sequence
         self._routes: dict[str, Route] = {}
         self._timers: dict[str, Timer] = {}
@@ -82,7 +82,7 @@ class Incarnation:
         try:
             route = self._routes[to]
         except KeyError:
-            route = self._routes[to] = self._network.route(self._endpoint, to)
+            route = self._routes[to] = self._network.route(self.endpoint, to)
         if message.__class__ not in CHECKED:
             require_immutable(message.__class__)
         route.sent += 1

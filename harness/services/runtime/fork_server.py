@@ -20,8 +20,10 @@ PARTS: Final = (
     "fatal",
     "stdin",
     "threads",
+    "files",  # it needs the real clock
     "clocks",
     "entropy",
+    "sqlite",
     "signals",
     "network",
     "hashing",

@@ -9,17 +9,17 @@ import asyncio
 import socketserver
 import sys
 from os import O_APPEND, O_CREAT, O_WRONLY, close, devnull, dup2
-from os import open as open_descriptor
 from typing import Any
 
 from ..machine import OUTPUT_SUFFIX
 from .errors import report
 from .link import LINK
 from .patching import patch
+from .paths import own_root, real_open
 
 
 def _redirect(path: str) -> None:
-    descriptor = open_descriptor(path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
+    descriptor = real_open(path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
     dup2(descriptor, 1)
     dup2(descriptor, 2)
     close(descriptor)
@@ -41,4 +41,4 @@ def install() -> None:
     patch(asyncio.BaseEventLoop, default_exception_handler=default_exception_handler)
     patch(socketserver.BaseServer, handle_error=handle_error)
     _redirect(devnull)
-    LINK.at_boot.insert(0, lambda: _redirect(LINK.folder + OUTPUT_SUFFIX))
+    LINK.at_boot.insert(0, lambda: _redirect(own_root() + OUTPUT_SUFFIX))

@@ -1,0 +1,167 @@
+"""A machine's real folders, and what a power loss leaves of them.
+
+The model is a file system with one ordered journal for metadata, such as ext4 with `noauto_da_alloc`:
+
+- A file has the contents and length that it had when its last completed sync began. Without a sync, it is empty.
+- Names (creation, rename, link, deletion) are as they were when the last completed sync of anything began.
+- A torn power loss also keeps a prefix of each file's changed range, and either all or none of the changes to names.
+
+Syncs in C code are invisible. A file that Python did not create, or that has the format of an embedded database, is
+therefore kept whole. All names are then kept too, since such a sync may just have happened.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import stat
+from collections import deque
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Final, TypeAlias
+
+from ..randomness import SeededRng
+from .tree import HOME, TEMPORARY, Tree, scan
+
+MEMORY_FOLDER: Final = "/dev/shm"  # noqa: S108  # only the parent of a private folder
+MEMORY_FREE_MIN_BYTES: Final = 1 << 30
+
+DATABASE_HEADER: Final = re.compile(
+    rb"SQLite format 3\0|\x37\x7f\x06[\x82\x83]|[\xcd-\xd1]\x9a\x57\x13|.{12}\x61\x15\x06\0|.{16}\xde\xc0\xef\xbe",
+    re.DOTALL,
+)
+"""The first bytes of SQLite, its write-ahead log, GDBM, Berkeley DB and LMDB."""
+
+HEADER_BYTES: Final = 20
+KEPT_WHOLE: Final = "a power loss kept all file names, and all data in files that C code writes (such as sqlite3)"
+
+
+def memory_folder() -> str | None:
+    """Return a folder in a memory file system, or None if there is no large one or the user has set TMPDIR."""
+    if "TMPDIR" in os.environ or not os.access(MEMORY_FOLDER, os.W_OK):
+        return None
+    return MEMORY_FOLDER if shutil.disk_usage(MEMORY_FOLDER).free >= MEMORY_FREE_MIN_BYTES else None
+
+
+@dataclass(eq=False)
+class _File:
+    """The durable contents of a file that Python created."""
+
+    data: bytearray = field(default_factory=bytearray)
+
+
+_Names: TypeAlias = dict[str, tuple[int, _File | None, str]]
+
+
+class Folder:
+    """The storage of one machine. It outlasts the machine's processes.
+
+    Attributes:
+        path: The working directory. Its parent also holds the home and temporary folders.
+    """
+
+    def __init__(self, root: Path, rng: SeededRng) -> None:
+        self._root, self._rng, self.path = root, rng, root / root.name
+        self._create()
+
+    def _create(self) -> None:
+        self._files: dict[int, _File] = {}
+        self._syncs: deque[tuple[_Names | None, list[tuple[_File, int, bytes]]]] = deque()
+        self._names: _Names = {f"{self.path}{each}": (stat.S_IFDIR | 0o755, None, "") for each in ("", HOME, TEMPORARY)}
+        self._restore_names()
+
+    def wipe(self) -> None:
+        shutil.rmtree(self._root)
+        self._create()
+
+    def track(self, inode: int, is_created: bool) -> None:  # noqa: FBT001  # from the process
+        """Record that Python created a file, or that this inode number no longer stands for such a file."""
+        if is_created:
+            self._files[inode] = _File()
+        else:
+            self._files.pop(inode, None)
+
+    def begin_sync(self, tree: Tree | None, tails: list[tuple[int, int, bytes]]) -> None:
+        """Queue the names if they have changed, and the contents of each inode from an offset to its end."""
+        writes = [(self._files[inode], offset, data) for inode, offset, data in tails if inode in self._files]
+        self._syncs.append((None if tree is None else self._resolve(tree), writes))
+
+    def complete_sync(self) -> None:
+        """Make the oldest queued sync durable."""
+        names, writes = self._syncs.popleft()
+        if names is not None:
+            self._names = names
+        for file, offset, data in writes:
+            file.data[offset:] = data
+
+    def _resolve(self, tree: Tree) -> _Names:
+        return {path: (mode, self._files.get(inode), target) for path, (mode, inode, target) in tree.items()}
+
+    def lose_power(self, out: Any) -> None:
+        """Drop what was not synced. `out` is the simulator's incarnation, whose process must have ended."""
+        self._syncs.clear()
+        tree = scan(str(self._root))
+        for path, (_, inode, _) in tree.items():
+            if inode in self._files and _is_database(path):
+                del self._files[inode]
+        names = self._resolve(tree)
+        if _has_unknown_file(names) or _has_unknown_file(self._names):
+            self._names = names
+            out.kernel.note(out.address, "approximated", (KEPT_WHOLE,))
+        paths = {file: Path(path) for path, (_, file, _) in names.items() if file}
+        changed = {file: data for file, path in paths.items() if (data := path.read_bytes()) != file.data}
+        out.endpoint.disk.crash()  # its pending write only stands for a sync, and must not count as torn
+        if out.endpoint.torn and (changed or names != self._names):
+            out.kernel.fire("torn")
+            self._names = names if self._rng.below(2) else self._names
+            for file, data in changed.items():
+                self._tear(file, data)
+        for file in changed:
+            _rewrite(paths[file], file.data)
+        if names != self._names:
+            old = self._root.rename(f"{self._root}.old")
+            self._restore_names({file: old / path.relative_to(self._root) for file, path in paths.items()})
+            shutil.rmtree(old)
+
+    def _tear(self, file: _File, data: bytes) -> None:
+        shared = min(len(data), len(file.data))
+        differences = int.from_bytes(data[:shared]) ^ int.from_bytes(file.data[:shared])
+        start, end = shared - (differences.bit_length() + 7) // 8, len(data)
+        if end == len(file.data):
+            end -= ((differences & -differences).bit_length() - 1) // 8
+        cut = start + self._rng.below(end - start + 1)
+        file.data[: None if len(data) < len(file.data) else cut] = data[:cut]
+
+    def _restore_names(self, existing: dict[_File, Path] | None = None) -> None:
+        self._root.mkdir()
+        self._files, existing = {}, existing or {}
+        for name, (mode, file, target) in self._names.items():
+            path = Path(name)
+            if target:
+                path.symlink_to(target)
+            elif file is None:
+                path.mkdir(stat.S_IMODE(mode) | stat.S_IRWXU)
+            else:
+                if existing.setdefault(file, path) is path:
+                    path.write_bytes(file.data)
+                else:
+                    path.hardlink_to(existing[file])
+                path.chmod(stat.S_IMODE(mode))
+                self._files[path.stat().st_ino] = file
+
+
+def _has_unknown_file(names: _Names) -> bool:
+    return not all(file or target or stat.S_ISDIR(mode) for mode, file, target in names.values())
+
+
+def _is_database(path: str) -> bool:
+    with Path(path).open("rb") as file:
+        return bool(DATABASE_HEADER.match(file.read(HEADER_BYTES)))
+
+
+def _rewrite(path: Path, data: bytearray) -> None:
+    mode = stat.S_IMODE(path.stat().st_mode)
+    path.chmod(mode | stat.S_IWUSR)
+    path.write_bytes(data)
+    path.chmod(mode)

@@ -1,0 +1,228 @@
+"""Watches how the program opens and changes real files, and simulates O_SYNC, random devices and waits for `flock`."""
+
+from __future__ import annotations
+
+import fcntl
+import io
+import os
+import sys
+import tempfile
+from collections.abc import Callable
+from contextlib import suppress
+from fcntl import fcntl as real_fcntl
+from fcntl import flock
+from functools import partial
+from os import fstat, lstat
+from os import open as real_open
+from stat import S_ISDIR, S_ISREG
+from typing import Any, Final
+
+from ..tree import HOME, TEMPORARY
+from . import file_status, syncs
+from .audit import on_event
+from .errors import refuse
+from .imports import note_machine_dependence
+from .link import LINK
+from .patching import patch, patch_builtin_type
+from .paths import STREAMS, check_change, check_read, is_own, path_of, resolve
+from .scheduler import wait
+from .syncs import JOURNAL, fsync
+
+RANDOM_DEVICES: Final = frozenset({"/dev/random", "/dev/urandom"})
+CHANGE_FLAGS: Final = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
+LOCK_RETRY_S: Final = 0.001
+
+_real_io_open: Final = io.open
+_used: Final[set[str]] = set()
+"""Has "sync" or "random" once such a file has been opened. Until then, reads and writes need no inspection."""
+
+
+def _status(path: str) -> os.stat_result | None:
+    try:
+        return lstat(path)
+    except OSError:
+        return None
+
+
+def _before_open(name: Any, flags: int, dir_fd: int | None = None) -> str:
+    if os.fsdecode(name) in STREAMS:
+        return ""
+    path = resolve(name, dir_fd)
+    (check_change if flags & CHANGE_FLAGS else check_read)("open()", path)
+    if (flags & os.O_TRUNC or (flags & os.O_ACCMODE and not flags & os.O_APPEND)) and (status := _status(path)):
+        JOURNAL.lengths.pop(status.st_ino, None)
+    return path
+
+
+def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = None) -> int:
+    resolved = _before_open(path, flags, dir_fd)
+    if os.fsdecode(path) in STREAMS:  # they lead to the output file, which only grows
+        flags = flags & ~os.O_TRUNC | os.O_APPEND
+    is_new = flags & os.O_CREAT and is_own(resolved) and not _status(resolved)
+    descriptor = real_open(path, flags, mode, dir_fd=dir_fd)
+    if is_new:
+        file_status.INODES.pop(inode := fstat(descriptor).st_ino, None)
+        JOURNAL.track(inode, is_created=True)
+    if flags & os.O_DSYNC:
+        _used.add("sync")
+    if resolved in RANDOM_DEVICES:
+        _used.add("random")
+    return descriptor
+
+
+def _open(  # the signature of `open`
+    file: Any,
+    mode: str = "r",
+    buffering: int = -1,
+    encoding: str | None = None,
+    errors: str | None = None,
+    newline: str | None = None,
+    closefd: bool = True,  # noqa: FBT001, FBT002  # as above
+    opener: Any = None,
+) -> Any:
+    stream = _real_io_open(
+        file, mode, buffering, encoding, errors, newline, closefd, opener or partial(_os_open, mode=0o666)
+    )
+    if _used:
+        buffer = getattr(stream, "buffer", stream)
+        raw: Any = getattr(buffer, "raw", buffer)
+        if _is_synchronous(raw.fileno()):
+            raw.write = partial(os.write, raw.fileno())
+        elif _is_random(raw.fileno()):
+            raw.read, raw.readinto = os.urandom, _fill_randomly
+    return stream
+
+
+def _fill_randomly(buffer: Any) -> int:
+    view = memoryview(buffer).cast("B")
+    view[:] = os.urandom(len(view))
+    return len(view)
+
+
+def _is_random(descriptor: int) -> bool:
+    return "random" in _used and path_of(descriptor) in RANDOM_DEVICES
+
+
+def _is_synchronous(descriptor: int) -> bool:
+    return "sync" in _used and is_own(path_of(descriptor)) and bool(real_fcntl(descriptor, fcntl.F_GETFL) & os.O_DSYNC)
+
+
+def _write(write: Callable[..., int], descriptor: int, *arguments: Any, **keywords: Any) -> int:
+    written = write(descriptor, *arguments, **keywords)
+    if _is_synchronous(descriptor):
+        fsync(descriptor)
+    return written
+
+
+def _pwritev(write: Callable[..., int], descriptor: int, buffers: Any, offset: int, flags: int = 0) -> int:
+    sync_flags = flags & (getattr(os, "RWF_SYNC", 0) | getattr(os, "RWF_DSYNC", 0))
+    written = _write(write, descriptor, buffers, offset, flags ^ sync_flags)
+    if sync_flags:
+        fsync(descriptor)
+    return written
+
+
+def _on_open(name: Any, mode: str | None, flags: int) -> None:
+    """Check a direct use of `io.FileIO`."""
+    if mode is None or sys._getframe(1).f_back is None or sys._getframe(2).f_code is _open.__code__:
+        return
+    if _is_synchronous(name) if isinstance(name, int) else _before_open(name, flags) in RANDOM_DEVICES:
+        refuse("io.FileIO() on a random device or with O_SYNC", "use open() with buffering=0")
+
+
+def _change_name(call: str, name: Any, dir_fd: int | None) -> os.stat_result | None:
+    check_change(call, path := resolve(name, dir_fd, follows=False))
+    JOURNAL.has_new_names = True
+    return _status(path) if is_own(path) else None
+
+
+def _forget(status: os.stat_result | None) -> None:
+    """Stop tracking a file whose last name is about to be removed, because its inode number may be reused."""
+    if status and S_ISREG(status.st_mode) and status.st_nlink == 1:
+        JOURNAL.track(status.st_ino, is_created=False)
+    elif status and S_ISDIR(status.st_mode):
+        file_status.INODES.pop(status.st_ino, None)
+
+
+def _on_remove(call: str, name: Any, dir_fd: int) -> None:
+    if _status(resolve(name, dir_fd, follows=False)):
+        _forget(_change_name(call, name, dir_fd))
+
+
+def _on_rename(source: Any, target: Any, source_fd: int, target_fd: int) -> None:
+    moved, replaced = _change_name("os.rename()", source, source_fd), _change_name("os.rename()", target, target_fd)
+    if moved and moved != replaced:
+        _forget(replaced)
+
+
+def _on_link(source: Any, target: Any, source_fd: int, target_fd: int) -> None:
+    check_change("os.link()", resolve(source, source_fd))
+    _change_name("os.link()", target, target_fd)
+
+
+def _on_mkdir(name: Any, _: int, dir_fd: int) -> None:
+    if not _status(resolve(name, dir_fd, follows=False)):
+        _change_name("os.mkdir()", name, dir_fd)
+
+
+def _on_truncate(name: Any, _: int) -> None:
+    check_change("os.truncate()", path := resolve(name))
+    if status := fstat(name) if isinstance(name, int) else _status(path):
+        JOURNAL.lengths.pop(status.st_ino, None)
+
+
+def _truncate_stream(self: io.FileIO, size: int | None = None, *, truncate: Any = io.FileIO.truncate) -> Any:
+    JOURNAL.lengths.pop(fstat(self.fileno()).st_ino, None)  # it has no audit event
+    return truncate(self, size)
+
+
+def _on_attribute(event: str, name: Any, *arguments: Any) -> None:
+    dir_fd = None if event.endswith("xattr") else arguments[-1]
+    check_change(f"{event}()", resolve(name, dir_fd, follows=event != "os.utime"))
+    JOURNAL.has_new_names |= event == "os.chmod"
+
+
+def _flock(descriptor: Any, operation: int) -> None:
+    while not operation & fcntl.LOCK_NB:
+        with suppress(BlockingIOError):
+            return flock(descriptor, operation | fcntl.LOCK_NB)
+        wait(bool, LOCK_RETRY_S)
+    return flock(descriptor, operation)
+
+
+def _depending(function: Callable[..., Any], *arguments: Any, **keywords: Any) -> Any:
+    note_machine_dependence()
+    return function(*arguments, **keywords)
+
+
+def _boot() -> None:
+    tempfile.tempdir = LINK.folder + TEMPORARY
+    os.environ.update(HOME=LINK.folder + HOME, TMPDIR=tempfile.tempdir, PWD=LINK.folder)
+
+
+def install() -> None:
+    file_status.install()
+    syncs.install()
+    file_status.patch_os(open=_os_open)
+    patch(io, open=_open)
+    patch_builtin_type(io.FileIO, truncate=_truncate_stream)
+    read = os.read
+    patch(os, read=lambda fd, size: os.urandom(size) if _is_random(fd) else read(fd, size))
+    patch(os, **{name: partial(_write, getattr(os, name)) for name in ("write", "writev", "pwrite", "sendfile")})
+    patch(os, pwritev=partial(_pwritev, os.pwritev))
+    patch(fcntl, flock=_flock)
+    for module, name in ((os, "getcwd"), (os.path, "expanduser"), (tempfile, "_gettempdir")):
+        patch(module, **{name: partial(_depending, getattr(module, name))})
+    for kind in ("CACHE", "CONFIG", "DATA", "STATE"):
+        os.environ.pop(f"XDG_{kind}_HOME", None)
+    on_event("open", _on_open)
+    on_event("os.rename", _on_rename)
+    on_event("os.link", _on_link)
+    on_event("os.symlink", lambda _, name, dir_fd: _change_name("os.symlink()", name, dir_fd))
+    on_event("os.mkdir", _on_mkdir)
+    on_event("os.truncate", _on_truncate)
+    for event in ("os.remove", "os.rmdir"):
+        on_event(event, partial(_on_remove, f"{event}()"))
+    for event in ("os.chmod", "os.chown", "os.utime", "os.setxattr", "os.removexattr"):
+        on_event(event, partial(_on_attribute, event))
+    LINK.at_boot.append(_boot)

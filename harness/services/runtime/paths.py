@@ -1,0 +1,85 @@
+"""Resolves paths, and refuses access that would share files between machines or runs."""
+
+from __future__ import annotations
+
+import os
+import sys
+from fcntl import fcntl
+from os import close, readlink
+from typing import Any, Final
+
+from .errors import refuse
+from .imports import note_machine_dependence
+from .link import LINK
+
+STREAMS: Final = frozenset(
+    {"/dev/null", "/dev/stdout", "/dev/stderr", "/dev/fd/1", "/dev/fd/2", "/proc/self/fd/1", "/proc/self/fd/2"}
+)
+real_open: Final = os.open
+F_GETPATH: Final = 50
+O_PATH: Final = getattr(os, "O_PATH", os.O_NONBLOCK)
+
+
+def own_root() -> str:
+    """Return the parent of this machine's folders."""
+    return LINK.folder.rpartition("/")[0]
+
+
+def is_own(path: str) -> bool:
+    return bool(LINK.name) and f"{path}/".startswith(f"{own_root()}/")
+
+
+def path_of(descriptor: int) -> str:
+    """Return the real path of an open file, or "" if it has none."""
+    try:
+        if sys.platform == "linux":
+            path = readlink(f"/proc/self/fd/{descriptor}")
+        else:
+            path = os.fsdecode(fcntl(descriptor, F_GETPATH, bytes(1024)).rstrip(b"\0"))
+    except OSError:
+        return ""
+    return path if path.startswith("/") and not path.startswith("/memfd:") else ""
+
+
+def resolve(path: Any, dir_fd: int | None = None, *, follows: bool = True) -> str:
+    """Return the real path for a name, which need not exist, or for a descriptor."""
+    if isinstance(path, int):
+        return path_of(path)
+    path, dir_fd = os.fsdecode(path), None if dir_fd == -1 else dir_fd
+    parent, name = os.path.split(path.rstrip("/"))
+    if not follows and name not in {"", ".", ".."}:
+        return f"{resolve(parent or '.', dir_fd).rstrip('/')}/{name}"
+    try:
+        descriptor = real_open(path, O_PATH, dir_fd=dir_fd)
+    except OSError as error:
+        if name in {"", ".", ".."}:
+            return ""
+        path = resolve(path, dir_fd, follows=False)
+        try:
+            target = readlink(path)
+        except OSError:
+            return str(path)
+        return resolve(os.path.join(os.path.dirname(path), target)) if isinstance(error, FileNotFoundError) else path
+    path = path_of(descriptor)
+    close(descriptor)
+    return str(path)
+
+
+def check_read(call: str, path: str) -> None:
+    """Refuse if a real path belongs to another machine."""
+    if is_own(path):
+        note_machine_dependence()
+    elif LINK.name and path.startswith(f"{own_root().rpartition('/')[0]}/") and not path.startswith(f"{own_root()}."):
+        refuse(f"{call} in another machine's folder", "machines share no files, so send the data over the network")
+
+
+def check_change(call: str, path: str) -> None:
+    """Refuse unless this machine may change what is at a real path."""
+    check_read(call, path)
+    if is_own(path) or not path or path in STREAMS or "__pycache__" in path.split("/"):
+        return
+    if not (sys.pycache_prefix and f"{path}/".startswith(f"{resolve(sys.pycache_prefix)}/")):
+        refuse(
+            f"{call} on {path!r}",
+            "all machines and runs would share this change, so use a relative path or one in `machine.folder`",
+        )

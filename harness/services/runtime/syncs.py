@@ -1,0 +1,156 @@
+"""Syncs, which take virtual time and tell `folders.Folder` what becomes durable.
+
+A sync sends only the new end of a file that was changed in append mode alone. It sends other files whole.
+"""
+
+from __future__ import annotations
+
+import errno
+import mmap
+import os
+import stat
+from collections.abc import Iterable
+from contextlib import suppress
+from fcntl import F_GETFL, fcntl
+from io import FileIO
+from os import fstat, listdir
+from os import open as real_open
+from typing import Any, Final
+
+from ..tree import scan
+from .audit import on_event
+from .imports import note_machine_dependence
+from .link import LINK
+from .patching import patch
+from .paths import is_own, own_root, path_of
+from .scheduler import wait
+
+C_SYNCS: Final = frozenset({"fsync", "fdatasync", "msync", "sync", "syncfs"})
+
+
+class Journal:
+    """What has changed since the last sync.
+
+    Attributes:
+        is_active: Whether a crash is a power loss. Otherwise, a sync only takes time.
+        has_new_names: Whether any name may have changed.
+        lengths: The synced length of each inode that can only have been appended to since.
+        mapped: The inodes that have been mapped into memory.
+    """
+
+    def __init__(self) -> None:
+        self.is_active = self.has_new_names = False
+        self.lengths: dict[int, int] = {}
+        self.mapped: set[int] = set()
+        self._begun = self._completed = 0
+
+    def boot(self) -> None:
+        self.is_active = LINK.name in LINK.nodes and bool(LINK.settings.get("power_loss"))
+
+    def track(self, inode: int, *, is_created: bool) -> None:
+        self.has_new_names = True
+        self.lengths.pop(inode, None)
+        if self.is_active:
+            LINK.emit("file", inode, is_created)
+
+    def sync(self, inodes: Iterable[int] = (), *, is_global: bool = False, descriptor: int = -1) -> None:
+        """Sync all names, and these files or all files. `descriptor` may refer to the only one."""
+        if LINK.name not in LINK.nodes:
+            return
+        tree, tails = None, []
+        if self.is_active:
+            if self.has_new_names or descriptor < 0:
+                tree, self.has_new_names = scan(own_root()), False
+            if descriptor < 0 and tree:
+                paths = {inode: path for path, (mode, inode, _) in tree.items() if stat.S_ISREG(mode)}
+                tails = [self._tail(inode, path) for inode, path in paths.items() if is_global or inode in inodes]
+            else:
+                tails = [self._tail(inode, path_of(descriptor), appends=_appends(descriptor)) for inode in inodes]
+        number = self._begun = self._begun + 1
+        LINK.emit("sync", tree, tails)
+        wait(lambda: self._completed >= number)
+
+    def _tail(self, inode: int, path: str, *, appends: bool = False) -> tuple[int, int, bytes]:
+        offset = self.lengths.get(inode, 0)
+        with FileIO(real_open(path, os.O_RDONLY)) as file:
+            file.seek(offset)
+            data = file.readall()
+        if inode in self.lengths or (appends and inode not in self.mapped and not _can_overwrite(inode)):
+            self.lengths[inode] = offset + len(data)
+        return inode, offset, data
+
+    def complete(self) -> None:
+        self._completed += 1
+
+    def on_c_symbol(self, _: object, name: object) -> None:
+        """Keep all files whole if the program syncs through ctypes."""
+        if name in C_SYNCS:
+            note_machine_dependence()
+            if self.is_active:
+                for _, inode, _ in scan(own_root()).values():
+                    self.track(inode, is_created=False)
+                self.is_active = False
+
+
+JOURNAL: Final = Journal()
+
+
+def _appends(descriptor: int) -> bool:
+    flags = fcntl(descriptor, F_GETFL)
+    return bool(flags & os.O_APPEND) or not flags & os.O_ACCMODE
+
+
+def _can_overwrite(inode: int) -> bool:
+    for descriptor in map(int, listdir("/dev/fd")):
+        with suppress(OSError):
+            if fstat(descriptor).st_ino == inode and not _appends(descriptor):
+                return True
+    return False
+
+
+def fsync(fd: Any) -> None:
+    descriptor = fd if isinstance(fd, int) else fd.fileno()
+    status, path = fstat(descriptor), path_of(descriptor)
+    if not stat.S_ISREG(status.st_mode) and not stat.S_ISDIR(status.st_mode):
+        raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
+    if is_own(path):
+        inodes = [status.st_ino] if stat.S_ISREG(status.st_mode) else []
+        JOURNAL.sync(inodes, descriptor=-1 if path.endswith(" (deleted)") else descriptor)
+
+
+class _Map(mmap.mmap):
+    """A memory map. Flushing any part of a shared one syncs the whole file."""
+
+    def __init__(
+        self,
+        fileno: int,
+        length: int,  # noqa: ARG002  # `__new__` uses it
+        flags: int = mmap.MAP_SHARED,
+        prot: int = mmap.PROT_WRITE,
+        access: int = mmap.ACCESS_DEFAULT,
+        *_: Any,
+        **__: Any,
+    ) -> None:
+        writes = (
+            flags & mmap.MAP_SHARED and prot & mmap.PROT_WRITE and access in {mmap.ACCESS_DEFAULT, mmap.ACCESS_WRITE}
+        )
+        self._inodes = [fstat(fileno).st_ino] if writes and is_own(path_of(fileno)) else []
+        for inode in self._inodes:
+            JOURNAL.mapped.add(inode)
+            JOURNAL.lengths.pop(inode, None)
+
+    def flush(self, offset: int = 0, size: int | None = None, /) -> None:
+        if offset < 0 or not 0 <= (len(self) if size is None else size) <= len(self) - offset:
+            raise ValueError("flush values out of range")
+        if self._inodes:
+            if offset % mmap.PAGESIZE:
+                raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
+            JOURNAL.sync(self._inodes)
+
+
+def install() -> None:
+    patch(os, fsync=fsync, fdatasync=fsync, sync=lambda: JOURNAL.sync(is_global=True))
+    patch(mmap, mmap=_Map)
+    on_event("ctypes.dlsym", JOURNAL.on_c_symbol)
+    LINK.handlers["synced"] = JOURNAL.complete
+    LINK.at_boot.append(JOURNAL.boot)

@@ -1,0 +1,162 @@
+"""Uses files. Run as a script, it performs one behavior on the real system, and is then killed."""
+
+import atexit
+import fcntl
+import json
+import mmap
+import os
+import shutil
+import signal
+import sqlite3
+import sys
+import tempfile
+import threading
+import time
+from pathlib import Path
+from types import SimpleNamespace
+
+
+def sync(name):
+    descriptor = os.open(name, os.O_RDONLY)
+    os.fsync(descriptor)
+    os.close(descriptor)
+
+
+def write(name, text, mode="w", *, flushes=True, syncs=False):
+    with Path(name).open(mode) as file:
+        file.write(text)
+        if flushes:
+            file.flush()
+        if syncs:
+            os.fdatasync(file)
+
+
+def truncate(name):
+    with Path(name).open("a") as file:
+        file.truncate(0)
+
+
+def contents():
+    return {str(each): each.read_text("latin1") for each in Path().rglob("*") if each.is_file()}
+
+
+def names():
+    Path("d/e").mkdir(parents=True)
+    write("d/e/a", "1")
+    Path("d/s").symlink_to("e/a")
+    shutil.copytree("d", "copy", symlinks=True)
+    os.link("d/e/a", "b")
+    os.utime("b", (5, 5))
+    write("result", str([Path("b").samefile("d/s"), Path("b").samefile("copy/s"), Path("b").stat().st_mtime]))
+    shutil.rmtree("d")
+    with tempfile.NamedTemporaryFile() as file, tempfile.TemporaryFile() as unnamed:
+        os.fsync(unnamed)
+        shutil.copy(file.name, "temporary")
+
+
+def errors():
+    write("a", "")
+    for name, mode in [("a", "x"), ("no/a", "w"), ("a/b", "w"), (".", "w"), ("", "r"), (os.devnull, "w")]:
+        try:
+            write(name, "", mode, syncs=True)
+        except OSError as error:
+            write("a", str(error), "a")
+
+
+def locks():
+    def hold():
+        with Path("a").open("a") as file:
+            fcntl.flock(file, fcntl.LOCK_EX)
+            fcntl.lockf(file, fcntl.LOCK_EX)
+            write("a", "(", "a")
+            time.sleep(0.01)
+            write("a", ")", "a")
+
+    (thread := threading.Thread(target=hold)).start()
+    hold()
+    thread.join()
+
+
+def cleanup():
+    atexit.register(write, "atexit", "")
+    with Path("a").open("w") as file:
+        try:
+            print("flushed", file=file, flush=True)
+            print("buffered", file=file)
+            end()
+        finally:
+            write("finally", "")
+
+
+def mapped():
+    write("a", "...")
+    with Path("a").open("r+b") as file, mmap.mmap(file.fileno(), 0) as memory:
+        memory[:1] = b"1"
+        memory.flush()
+        memory[1:2] = b"2"
+
+
+def synchronous():
+    os.write(os.open("a", os.O_CREAT | os.O_WRONLY | os.O_DSYNC), b"1")
+    with os.fdopen(os.open("b", os.O_CREAT | os.O_WRONLY | os.O_SYNC), "w") as file:
+        file.write("2")
+
+
+def database(name="db"):
+    if name == "db":
+        Path(name).touch()
+    with sqlite3.connect(name) as connection:
+        connection.execute("create table committed(a)")
+
+
+def busy_database():
+    def insert():
+        with sqlite3.connect("db") as connection:
+            connection.execute("insert into committed values (1)")
+            time.sleep(0.02)
+
+    database()
+    (thread := threading.Thread(target=insert)).start()
+    insert()
+    thread.join()
+
+
+def save(omitted):
+    write("a", "old", syncs=True)
+    write("b", "new", flushes=omitted != "flush", syncs=omitted != "file")
+    Path("b").replace("a")
+    if omitted != "directory":
+        sync(".")
+
+
+def observe():
+    write(Path.home() / "a", "")
+    with Path("/dev/urandom").open("rb") as device:
+        seen = [device.read(8), os.read(os.open("/dev/random", os.O_RDONLY), 8)]
+    seen += sqlite3.connect(":memory:").execute("select random(), julianday('now'), date('now')")
+    write(
+        "a", str([seen, Path().stat(), [(each.inode(), each.stat().st_ctime_ns) for each in os.scandir(Path.home())]])
+    )
+
+
+def end():
+    if __name__ == "__main__":
+        os.kill(os.getpid(), signal.SIGKILL)
+    time.sleep(1000)
+
+
+def start(machine):
+    """Report the files as a note, and perform the steps for this second of the run."""
+    from upheld.harness.services.runtime.link import LINK  # the script does not need it
+
+    LINK.emit("approximated", json.dumps(contents()))
+    for steps in machine.settings.get("rounds", [])[LINK.now_ns // 10**9 :][:1]:
+        for name, *arguments in steps:
+            (globals().get(name) or getattr(os, name.removeprefix("os.")))(*arguments)
+
+
+SERVICE = SimpleNamespace(start=start, connect=None, perform=None, definite=())
+
+if __name__ == "__main__":
+    globals()[sys.argv[1]]()
+    end()

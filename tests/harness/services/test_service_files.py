@@ -1,0 +1,155 @@
+"""Files of simulated machines, compared with real files and with a model of power losses."""
+
+import json
+import random
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import service_runs
+from service_runs import SECOND
+
+from upheld import UsageError
+from upheld.harness.plan import Fault, Occurrence
+from upheld.harness.services.folders import KEPT_WHOLE, Folder
+
+PROGRAM = Path(__file__).parent / "programs/file_behaviors.py"
+
+
+def run(*rounds, power_loss=True, faults=(), crash="crash", seed=0):
+    """Perform each round of steps in its own incarnation."""
+    crashes = [
+        Fault(fault=crash, nodes=("n1",), at_ns=(i + 1) * SECOND, undo_after_ns=1000) for i in range(len(rounds))
+    ]
+    settings = {"rounds": rounds, "power_loss": power_loss}
+    result = service_runs.run(
+        PROGRAM.name, until_s=len(rounds) + 1, faults=(*faults, *crashes), settings=settings, seed=seed
+    )
+    assert not result.errors
+    return result
+
+
+def notes(result):
+    return [each.facts[0] for each in result.evidence.trace if each.kind == "approximated"]
+
+
+def survivors(*steps, **options):
+    return json.loads(notes(run(steps, **options))[-1])
+
+
+@pytest.mark.parametrize("behavior", ["names", "errors", "locks", "cleanup", "mapped", "synchronous", "busy_database"])
+def test_a_crash_leaves_the_same_files_as_a_real_kill(behavior, tmp_path):
+    assert subprocess.call([sys.executable, PROGRAM, behavior], cwd=tmp_path) == -signal.SIGKILL
+    real = {str(each.relative_to(tmp_path)): each.read_text("latin1") for each in tmp_path.rglob("*") if each.is_file()}
+    assert survivors([behavior], power_loss=False) == real
+    if behavior == "cleanup":
+        assert real == {"a": "flushed\n"}
+    else:
+        assert survivors([behavior], ["os.sync"], ["write", "lost", ""]).items() >= real.items()
+
+
+@pytest.mark.parametrize(
+    ("steps", "files"),
+    [
+        pytest.param([["write", "a", "1"]], {}, id="no fsync"),
+        pytest.param([["write", "a", "1"], ["sync", "a"]], {"a": "1"}, id="fsync"),
+        pytest.param([["save", "flush"]], {"a": ""}, id="no flush"),
+        pytest.param([["save", "file"]], {"a": ""}, id="no fsync of the file"),
+        pytest.param([["save", "directory"]], {"a": "old", "b": "new"}, id="no fsync of the directory"),
+        pytest.param([["save", None]], {"a": "new"}, id="atomic replacement"),
+        pytest.param([["mapped"]], {"a": "1.."}, id="mmap"),
+        pytest.param([["synchronous"]], {"a": "1", "b": "2"}, id="O_SYNC"),
+    ],
+)
+def test_a_power_loss_keeps_only_what_was_synced(steps, files):
+    assert survivors(*steps) == files
+
+
+@pytest.mark.parametrize("seed", [*range(5), *(pytest.param(each, marks=pytest.mark.long) for each in range(5, 60))])
+def test_power_losses_agree_with_a_model(seed):
+    rng, names, durable, rounds, expected = random.Random(seed), {}, {}, [], [{}]
+    for _ in range(5):
+        rounds.append(steps := [])
+        for number in range(40):
+            (name, other), text = rng.sample("abc", 2), f"{number},"
+            kind = rng.choice(["a", "w", "r+", "sync", "sync", "truncate", "rename", "link", "remove"])
+            kind = kind if name in names else "a"
+            file = names.setdefault(name, {"now": "", "synced": ""})
+            if kind in {"a", "w", "r+"}:
+                file["now"] = {"a": file["now"] + text, "w": text, "r+": text + file["now"][len(text) :]}[kind]
+                steps.append(["write", name, text, kind])
+            elif kind in {"rename", "link"}:
+                if other not in names or (kind == "rename" and names[other] is not file):
+                    names[other] = names.pop(name) if kind == "rename" else file
+                    steps.append([kind, name, other])
+            else:
+                steps.append([kind, name])
+            if kind == "sync":
+                file["synced"], durable = file["now"], dict(names)
+            elif kind == "truncate":
+                file["now"] = ""
+            elif kind == "remove":
+                del names[name]
+        names = dict(durable)
+        for file in names.values():
+            file["now"] = file["synced"]
+        expected.append({name: file["now"] for name, file in names.items()})
+    assert list(map(json.loads, notes(run(*rounds)))) == expected
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        Fault(fault="crash", on=Occurrence("n1", "sync", 2), undo_after_ns=SECOND),
+        Fault(fault="disk-slow", on=Occurrence("n1", "sync", 1), amount_ns=SECOND),
+    ],
+)
+def test_a_crash_during_a_sync_loses_its_data(fault):
+    assert survivors(*[["write", "a", "1", "a"], ["sync", "a"]] * 2, faults=[fault]) == {"a": "1"}
+
+
+def test_a_torn_write_keeps_a_prefix():
+    steps, faults = [["write", "a", "1"], ["sync", "a"], ["write", "a", "23", "a"]], [Fault(fault="torn", at_ns=0)]
+    assert {survivors(*steps, faults=faults, seed=seed)["a"] for seed in range(12)} == {"1", "12", "123"}
+    assert run(steps, faults=faults).fired["torn"] == 1
+
+
+def test_a_wipe_removes_synced_files():
+    assert survivors(["save", None], crash="wipe") == {}
+
+
+def test_a_sync_copies_only_the_end_of_a_log(monkeypatch):
+    sent, begin = [], Folder.begin_sync
+    monkeypatch.setattr(Folder, "begin_sync", lambda self, tree, tails: (sent.extend(tails), begin(self, tree, tails)))
+    run([["write", "a", "1", "a"], ["sync", "a"]] * 5)
+    assert [data for *_, data in sent] == [b"1"] * 5
+
+
+@pytest.mark.parametrize("name", ["db", "created-in-c"])
+def test_a_database_is_kept_whole(name):
+    _, note, files = notes(run([["database", name]]))
+    assert note == KEPT_WHOLE
+    assert "committed" in json.loads(files)[name]
+
+
+def test_status_and_random_devices_follow_the_seed():
+    first, again, other = (survivors(["observe"], power_loss=False, seed=seed) for seed in (1, 1, 2))
+    assert first == again != other
+    assert "2020-09-13" in first["a"]
+
+
+@pytest.mark.parametrize(
+    "step", ["truncate", *(pytest.param(each, marks=pytest.mark.long) for each in ("mkdir", "database"))]
+)
+def test_a_change_outside_the_folder_is_refused(step, tmp_path):
+    with pytest.raises(UsageError, match=r"file_behaviors.py:\d+: .* would share this change"):
+        run([["symlink", str(tmp_path), "link"], [step, "link/a"]])
+    assert not any(tmp_path.iterdir())
+
+
+@pytest.mark.long
+def test_reading_from_another_machine_is_refused():
+    with pytest.raises(UsageError, match="another machine's folder"):
+        run([["sync", "../../n2/n2"]])
