@@ -5,10 +5,11 @@ from __future__ import annotations
 import os
 from collections.abc import Callable
 from errno import EAGAIN, EBADF, EINVAL
-from heapq import heappop, heappush
+from heapq import heapify, heappop, heappush
 from select import POLLERR, POLLHUP, POLLIN, POLLOUT
 from typing import Any, Final, TypeVar
 
+from ..errors import refuse
 from ..scheduler import wait
 
 T = TypeVar("T")
@@ -119,6 +120,19 @@ def lookup(descriptor: int) -> File:
 
 def duplicate(descriptor: int) -> int:
     return allocate(lookup(descriptor))
+
+
+def duplicate_to(descriptor: int, target: int, inheritable: bool = True) -> int:  # noqa: ARG001, FBT001, FBT002  # as in `os.dup2`
+    file = lookup(descriptor)
+    if target not in FILES and target not in _free:
+        refuse(f"os.dup2 of a socket or pipe to descriptor {target}", "use os.dup")
+    file.references += 1
+    if target in FILES:
+        close(target)
+    _free.remove(target)
+    heapify(_free)
+    FILES[target] = file
+    return target
 
 
 def close(descriptor: int) -> None:

@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from ..errors import refuse
 from ..patching import patch
-from .descriptors import DESCRIPTOR_MIN, FILES, close, descriptor_of, duplicate, lookup
+from .descriptors import DESCRIPTOR_MIN, close, descriptor_of, duplicate, duplicate_to, lookup
 from .file_objects import open_descriptor, read_into, scatter
 
 SENDFILE_MAX_BYTES: Final = 1 << 18
@@ -38,15 +38,6 @@ def _sendfile(descriptor: int, source: int, offset: int | None, count: int) -> i
     if offset is None:
         os.lseek(source, sent, os.SEEK_CUR)
     return sent
-
-
-def _dup2(descriptor: int, target: int, inheritable: bool = True) -> int:  # noqa: ARG001, FBT001, FBT002  # as in `os`
-    if target not in FILES:
-        refuse(f"os.dup2 of a socket or pipe to descriptor {target}", "use os.dup")
-    replaced, FILES[target] = FILES[target], lookup(descriptor)
-    FILES[target].references += 1
-    replaced.release()
-    return target
 
 
 def _fcntl(descriptor: int, command: int, argument: int = 0) -> int:
@@ -89,7 +80,7 @@ def install() -> None:
         os,
         close=close,
         dup=duplicate,
-        dup2=_dup2,
+        dup2=duplicate_to,
         sendfile=_sendfile,
         readv=read_into,
         read=lambda descriptor, size: lookup(descriptor).read(size),
