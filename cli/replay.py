@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Annotated
 
@@ -26,6 +28,10 @@ def replay(
     as_test: Annotated[
         bool, Option("--as-test", help="Print a failure of `stress` as a pytest test; run nothing.")
     ] = False,
+    debug: Annotated[bool, Option("--debug", help="Stop a service in pdb at the failing event.")] = False,
+    debug_at: Annotated[
+        str | None, Option(metavar="MACHINE@TIME", help="Stop a service in pdb at this event, such as n1@1.25s.")
+    ] = None,
     store: StoreOption = STORE,
 ) -> Status:
     """Run a saved plan again and report whether it still fails.
@@ -36,20 +42,55 @@ def replay(
     A plan can name code to import or run, which is listed on standard error. Replay only plans that you trust.
     """
     from ..harness.campaigns.store import Store
+    from ..harness.plan import read_plan
     from ..harness.world import ReplayOptions, find_plan, load_world
 
     if not plan.exists() and plan.suffix != ".json":
         plan = Store(store).find(str(plan))
     saved = find_plan(plan)
+    is_service = saved.world == "simulator" and read_plan(saved.path).python is not None
+    if (debug or debug_at is not None) and not is_service:
+        option = "--debug" if debug else "--debug-at"
+        raise UsageError(f"{option}: {plan} is not a run of a Python service; replay it without this option")
     if as_test:
         if saved.world != "threads":
             raise UsageError(f"--as-test: {plan} is not a run of `upheld stress`; `upheld runs` lists the saved runs")
         return _print_test(output, saved.path, modules or [])
     options = ReplayOptions(store=store, modules=modules or (), warn=output.print_error)
+    run = partial(load_world(saved.world, options.modules).replay, saved.path, options)
+    if is_service:
+        return _replay_service(output, saved.path, run, debug=debug, debug_at=debug_at)
     with output.progress(f"replaying {saved.path}"):
-        result = load_world(saved.world, options.modules).replay(saved.path, options)
+        result = run()
     printer = PRINTERS.get(saved.world, print_verdict)
     return printer(output, saved.path, result)
+
+
+def _replay_service(
+    output: Output, path: Path, run: Callable[[], object], *, debug: bool, debug_at: str | None
+) -> Status:
+    """Replay with `breakpoint()` enabled, and without a progress line, which would overwrite the prompt."""
+    from ..harness.plan import read_plan
+    from ..harness.services.debugging import DebuggerQuit, DebugSession, format_time
+    from .debugging import locate_failure, parse_stop
+
+    if debug_at is not None:
+        session = DebugSession(stop=parse_stop(debug_at, read_plan(path)))
+    else:
+        session = locate_failure(run, output.print_error) if debug else DebugSession()
+    try:
+        with session.active():
+            result = run()
+    except DebuggerQuit as error:
+        output.print_error(str(error))
+        output.emit_json({"plan": str(path.absolute()), "claims": []})
+        return Status.UNDECIDED
+    if stop := session.stop:
+        raise UsageError(
+            f"{stop.machine} does not run at or after {format_time(stop.since_ns)}; "
+            "pass --debug-at one of the times that `upheld show` lists"
+        )
+    return PRINTERS["simulator"](output, path, result)
 
 
 def _print_test(output: Output, path: Path, modules: list[str]) -> Status:

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 
     from ..checkers.assessment import Question
     from ..reports.inputs import ReportInput
+    from ..reports.services.account import Entry
     from ..reports.timeline import View
 
 
@@ -42,6 +43,7 @@ def show(
     process: Annotated[list[str] | None, Option(help="Only this process or session. Repeatable.")] = None,
     key: Annotated[str | None, Option(help="Only operations on this key.")] = None,
     node: Annotated[list[str] | None, Option(help="Only operations served by this node. Repeatable.")] = None,
+    machine: Annotated[list[str] | None, Option(help="Only this machine of a service. Repeatable.")] = None,
     time: Annotated[
         str | None,
         Option(metavar="FROM..TO", help="Only between these times, such as 80ms..1.5s, 2s.. or ..90ms."),
@@ -62,7 +64,8 @@ def show(
     """Draw a history as a timeline.
 
     Time runs down, with one column per process. Faults span all columns, the operations of the counterexample have bold
-    lines, and pending operations have an open end. A run of `stress` also shows its source lines.
+    lines, and pending operations have an open end. A run of `stress` also shows its source lines, and a run of a
+    service its traffic and output.
     """
     start_quickly()
     from ..checkers.assessment import Question
@@ -89,7 +92,8 @@ def show(
         around=around,
         whole=all,
     )
-    output.show(lambda: _render(report_input, view))
+    account = _filter_account(report_input, machine or [], view)
+    output.show(lambda: _render(report_input, view, account))
     if output.json:  # expensive: it contains every event
         output.emit_json(report_input.to_json())
     return Status.UPHELD
@@ -170,7 +174,25 @@ def _read_and_check(path: str, reading: Reading, question: Question) -> ReportIn
     return ReportInput(path=path, history=history, verdicts=result["verdicts"], frontier=result["frontier"])
 
 
-def _render(report_input: ReportInput, view: View) -> RenderableType:
+def _filter_account(report_input: ReportInput, machines: list[str], view: View) -> list[Entry]:
+    """Return the entries of a service's account in the view's time, for these machines or else the view's nodes."""
+    account = report_input.account
+    if machines and not account:
+        raise UsageError(f"--machine: {report_input.path} is not a run of a Python service; use --node or --process")
+    known = sorted({*report_input.trace.nodes, *(each.machine for each in account)} - {""})
+    if unknown := [name for name in machines if name not in known]:
+        raise UsageError(f"--machine: the run has no machine {unknown[0]!r}; use one of {', '.join(known)}")
+    names = {*(machines or view.nodes or known)}
+    return [
+        each
+        for each in account
+        if each.kind == "fault" or names & {each.machine, each.to}
+        if each.time_ns >= (view.since_ns or 0)
+        if view.until_ns is None or each.time_ns // 1_000 <= view.until_ns // 1_000  # as the times are printed
+    ]
+
+
+def _render(report_input: ReportInput, view: View, account: list[Entry]) -> RenderableType:
     from rich.console import Group
     from rich.text import Text
 
@@ -183,7 +205,7 @@ def _render(report_input: ReportInput, view: View) -> RenderableType:
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}" if plan else ""
     requested = {verdict.get("consistency") for verdict in report_input.verdicts}
     outcomes = [verdict["verdict"] for verdict in report_input.verdicts]
-    explanations = [
+    explanations: list[RenderableType] = [
         render_verdict(verdict.get("claim", report_input.path), verdict, about)
         for verdict in report_input.verdicts
         if verdict["verdict"] != "upheld" and not (verdict.get("implied_by") and verdict["implied_by"] in requested)
@@ -194,6 +216,10 @@ def _render(report_input: ReportInput, view: View) -> RenderableType:
         from ..harness.threads.reporting.rows import format_rows
 
         explanations.append(indented(format_rows(report_input.stress.interleaving)))
+    if account:
+        from ..reports.services.terminal import AccountText
+
+        explanations = [AccountText(account), Text(), *explanations]
     drawing = HistoryTimeline(
         report_input.history,
         marked=report_input.marked,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
@@ -22,6 +23,7 @@ from ..histories.values import Map
 if TYPE_CHECKING:
     from ..harness.threads.plan import StressPlan
     from ..harness.threads.reporting.rows import Row
+    from .services.account import Entry
 
 NO_TRACE: Final = Trace()
 
@@ -78,6 +80,15 @@ class ReportInput:
             for time, node, kind, facts, *fields in notes
         ]
 
+    @cached_property
+    def account(self) -> list[Entry]:
+        """The account of a run of a service; empty for any other history."""
+        if self.plan is None or self.plan.python is None:
+            return []
+        from .services.account import build_account  # noqa: PLC0415  # only services need it
+
+        return build_account(self.plan, self.history, self.trace, self.marked)
+
     def to_json(self) -> dict[str, Any]:
         """Return the events and verdicts as JSON values."""
         return {
@@ -86,6 +97,7 @@ class ReportInput:
             "marked": sorted(self.marked),
             "verdicts": list(self.verdicts),
             "frontier": self.frontier,
+            **({"account": msgspec.to_builtins(self.account)} if self.account else {}),
             **({"interleaving": msgspec.to_builtins(self.stress.interleaving)} if self.stress else {}),
         }
 

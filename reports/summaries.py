@@ -31,6 +31,8 @@ from .findings import (
 )
 from .partitions import CAPTION, NOTE, partition_rows
 from .run_coverage import first_screen_lines
+from .services.account import build_account
+from .services.terminal import render_brief, render_saved_brief
 from .stored import stored_searches
 from .text import (
     SIGNS,
@@ -123,7 +125,9 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
     anomalies = [verdict.anomaly for verdict in replayed.verdicts.values() if isinstance(verdict, Refuted)]
     marked = {operation.invocation for anomaly in anomalies for operation in anomaly.operations}
     facts = [note for anomaly in anomalies for note in anomaly.facts]
-    if anomalies:
+    if anomalies and plan.python:
+        parts += render_brief(build_account(plan, history, replayed.run.evidence.trace, marked))
+    elif anomalies:
         parts += [Text(), HistoryTimeline(history, marked=marked, facts=facts)]
     return Group(*parts)
 
@@ -188,6 +192,7 @@ def render_failure(row: ClaimResult | FailureResult, *, is_whole: bool = False) 
     if lines := list(row.story) if is_whole else explanation_lines(row.story):
         yield indented(lines)
     if replay := replay_command(row):
+        yield from render_saved_brief(row.plan)
         sizes = ((row.plan_operations, "operation"), (row.plan_faults, "fault"))
         size = ", ".join(counted(number, word) for number, word in sizes if number)
         yield Text(f"replay ({size}):" if size else "replay:")

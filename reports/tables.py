@@ -17,6 +17,7 @@ from ..harness.campaigns.store import StoredRun
 from ..harness.modules import display_path
 from .rows import Rows
 from .run_coverage import count_runs, detail_lines
+from .services.terminal import render_saved_brief
 from .stored import kills_label, kills_notes, stored_search_lines
 from .summaries import replay_command
 from .text import command_line, counted, format_counts, indented, plain, tally, variant_label, verdict_word, whole_ms
@@ -81,7 +82,7 @@ def _render_below_row(row: ClaimResult) -> list[RenderableType]:
     if lines := detail_lines(row):
         parts.append(indented(lines, style="dim"))
     if row.replay:
-        parts.append(command_line(row.replay))
+        parts += [*render_saved_brief(row.plan), command_line(row.replay)]
     if sum(failure.runs for failure in row.failures) > 1:
         parts += [part for failure in row.failures for part in _failure(failure, is_shown=failure.replay == row.replay)]
     return parts

@@ -15,6 +15,7 @@ from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..simulator.node_errors import NodeError, ReportedError
 from . import channel
+from .debugging import SESSION, DebugSession
 from .folders import Folder
 from .output import OutputRecorder
 from .processes import ForkServer, MachineProcess
@@ -53,6 +54,7 @@ class ServiceNode:
         self.folder: Folder
         self.process: MachineProcess | None = None
         self.is_debugged = False
+        self._debug: DebugSession | None = None
         self._wake_ns: int | None = None
         self._transport = Transport(self)
         self._output: OutputRecorder | None = None
@@ -87,6 +89,10 @@ class ServiceNode:
             "now_ns": now_ns,
             "wall_offset_ns": context.clock.wall_ns() - now_ns,
         }
+        if out.kernel.full and (session := SESSION.get()):
+            self._debug, self.is_debugged = session, True
+            self.effects.update(stopped=session.on_stopped, quit=session.on_quit)
+            boot["debug_event"] = session.event_for(self.name, out.kernel.now)
         self._output = OutputRecorder(out.kernel, self.folder.path) if out.kernel.full else None
         self.process = MachineProcess(run.server, boot)
         self._apply_reply(self.process, now_ns)
@@ -106,6 +112,8 @@ class ServiceNode:
     def deliver(self, *events: channel.Entry) -> None:
         """Let the process handle the events and run until it waits. Do not call this from an effect."""
         if self.process is not None:
+            if self._debug:
+                events = (*events, self._debug.event_for(self.name, self.out.kernel.now))
             clock = self.context.clock
             now_ns = clock.monotonic_ns()
             try:

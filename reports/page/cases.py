@@ -21,6 +21,8 @@ from ...specs.consistency.models import MODELS
 from ..coverage import list_coverage, summarize_coverage
 from ..findings import describe_variant
 from ..inputs import ReportInput
+from ..services.account import Entry
+from ..services.brief import select_entries
 from ..text import counted, variant_label
 from ..verdicts import format_basis
 from .drawing import drawing
@@ -49,6 +51,7 @@ class Case:
         others: The names of the other verdicts, by outcome.
         frontier: The strongest upheld, weakest refuted and undecided models, each with its definition or reason.
         actors, turns: For a run of `stress`, its threads or tasks, and the rows that each runs without interruption.
+        account, brief: For a run of a service, all entries of its account, and the main ones.
         replay: The replay command, or "".
         plan: The plan as JSON, or "".
         data: The diagram data, as JSON that is safe to embed.
@@ -66,6 +69,8 @@ class Case:
     frontier: Sequence[Mapping[str, Any]]
     actors: Sequence[str]
     turns: Sequence[tuple[str, Sequence[object]]]
+    account: Sequence[Entry]
+    brief: Sequence[Entry]
     replay: str
     plan: str
     data: str
@@ -124,6 +129,8 @@ def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | Claim
         frontier=_frontier(item.frontier) if item.frontier else (),
         actors=list(dict.fromkeys(row.actor for row in rows if row.actor)),
         turns=[(actor, list(turn)) for actor, turn in groupby(rows, lambda row: row.actor)],
+        account=item.account,
+        brief=select_entries(item.account),
         replay=replay,
         plan=write_plan(plan).decode() if plan else "",
         data=_to_embeddable_json(drawing(item)),

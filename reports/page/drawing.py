@@ -18,6 +18,7 @@ from ...histories.values import Value, thaw, to_json
 from ..columns import RETRIES
 from ..faults import faults_in
 from ..inputs import ReportInput
+from ..services.traffic import readable_trace
 from ..transactions import format_micro_operation, has_only_transactions, micro_operations
 from .escaping import visible
 from .steps import Lanes, PageSteps
@@ -34,7 +35,8 @@ class _Drawing:
     def __init__(self, report_input: ReportInput) -> None:
         self.report_input, self.history = report_input, report_input.history
         self.lanes = Lanes(report_input.history, report_input.trace)
-        self.steps = PageSteps(report_input.history, report_input.trace)
+        trace = readable_trace(report_input.trace) if report_input.account else report_input.trace
+        self.steps = PageSteps(report_input.history, trace)
         self.texts = Table()
 
     def to_json(self) -> dict[str, Any]:

@@ -27,6 +27,7 @@ PARTS: Final = (
     "signals",
     "network",
     "hashing",
+    "breakpoints",
     "output",
     "refusals",
     "libraries",

@@ -5,14 +5,15 @@ A class takes `__hash__` from `object` when it is defined, so this applies to al
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from itertools import count
 from typing import Any, Final
 from weakref import ref
 
 from .patching import patch, patch_builtin_type
 
-_numbers: Final = count(1)
+_numbers = count(1)
 _known: Final[dict[int, tuple[int, object]]] = {}
 """By address, the number of each hashed object, and a reference that keeps the entry from outliving it."""
 
@@ -23,6 +24,19 @@ def _hash(self: object) -> int:
         keeper = ref(self, lambda _: _known.pop(address)) if type(self).__weakrefoffset__ else self
         entry = _known[address] = next(_numbers), keeper
     return entry[0]
+
+
+@contextmanager
+def unnumbered() -> Iterator[None]:
+    """Take back the numbers that objects get within the block, which belongs to the debugger and not to the run."""
+    global _numbers  # noqa: PLW0603
+    first = next(_numbers)
+    try:
+        yield
+    finally:
+        _numbers = count(first)
+        for address in [address for address, (number, _) in _known.items() if number > first]:
+            _known.pop(address, None)
 
 
 def install() -> None:

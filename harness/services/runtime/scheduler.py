@@ -11,7 +11,8 @@ import _thread
 import gc
 from _random import Random
 from _thread import allocate_lock, get_ident, start_new_thread
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from itertools import count
 from math import ceil, inf
 from typing import Any, Final
@@ -70,7 +71,7 @@ class Scheduler:
         self._real_idents = {get_ident()}
         self._rng, self._preemption_rate = Random(0), 0.0
         self._now_ns = self._steps = self._waits = 0
-        self._is_switching = True
+        self._is_switching, self._is_frozen = True, False
 
     def boot(self) -> None:
         self._rng.seed(LINK.seed + 1)
@@ -89,6 +90,16 @@ class Scheduler:
         else:
             thread.interrupts.append(handler)
             thread.deadline_ns = -inf
+
+    @contextmanager
+    def frozen(self) -> Iterator[None]:
+        """Stop time and all other threads, for the debugger."""
+        before = self._is_switching, self._is_frozen
+        self._is_switching = self._is_frozen = True
+        try:
+            yield
+        finally:
+            self._is_switching, self._is_frozen = before
 
     def step(self) -> int:
         """Count a step of the current thread, at which others may run first. Return the monotonic time after it."""
@@ -124,6 +135,8 @@ class Scheduler:
             return True
         if timeout_s is not None and timeout_s <= 0:
             return False
+        if self._is_frozen:
+            raise RuntimeError("this call would wait, but the simulation is stopped in the debugger")
         self._waits += 1
         if self._waits % WAITS_PER_COLLECTION == 0:
             gc.collect(1 if self._waits % WAITS_PER_COLLECTION**2 else 2)

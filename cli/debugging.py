@@ -1,0 +1,69 @@
+"""The debugger of `upheld replay`: chooses where a replay of a service stops."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from ..checkers.verdict import Refuted
+from ..claims.verification import ReplayResult
+from ..harness.plan import Plan
+from ..harness.services.debugging import DebugSession, Stop
+from ..histories.errors import UsageError
+from ..histories.event import Kind, Operation
+from ..reports.services.account import build_account, client_of, format_call
+from ..reports.text import plain
+from .options import parse_nanoseconds
+
+
+def parse_stop(text: str, plan: Plan) -> Stop:
+    """Parse the value of `--debug-at`, or raise `UsageError`."""
+    machine, _, time = text.partition("@")
+    machines = [*plan.node_ids, *(f"c{number}" for number in sorted({each.client for each in plan.operations}))]
+    if not time:
+        raise UsageError(f"--debug-at: {text!r} is not MACHINE@TIME; use a value such as n1@1.25s")
+    if machine not in machines:
+        raise UsageError(f"--debug-at: the run has no machine {machine!r}; use one of {', '.join(machines)}")
+    time_ns = parse_nanoseconds(time, "--debug-at") or 0
+    return Stop(machine, time_ns, time_ns)
+
+
+def locate_failure(replay: Callable[[], Any], announce: Callable[[str], object]) -> DebugSession:
+    """Replay without the debugger, and return a session that stops at the failure.
+
+    Raises:
+        UsageError: The run has no wrong operation and no exception.
+    """
+    try:
+        result: ReplayResult = replay()
+    except UsageError:  # a programming error in the service; any other error recurs in the next replay
+        return DebugSession(is_post_mortem=True)
+    anomalies = [each.anomaly for each in result.verdicts.values() if isinstance(each, Refuted)]
+    cited = next(({each.invocation for each in anomaly.operations} for anomaly in anomalies if anomaly.operations), ())
+    if operations := [each for each in result.run.evidence.history.operations if each.invocation in cited]:
+        last = max(operations, key=lambda each: (each.outcome is Kind.OK, each.completion or 0))
+        stop = _find_request(result, last)
+        announce(plain(f"stopping where {stop.machine} handles {format_call(last)} of {client_of(last)}"))
+        return DebugSession(stop=stop)
+    if result.run.errors:
+        return DebugSession(is_post_mortem=True)
+    raise UsageError("--debug: this replay has no wrong operation and no exception; use --debug-at MACHINE@TIME")
+
+
+def _find_request(result: ReplayResult, operation: Operation) -> Stop:
+    """Return the arrival of the request at the node that answered last, or the invocation if no node answered."""
+    run, client = result.run, client_of(operation)
+    begin_ns, end_ns = operation.invoked_ns or 0, operation.completed_ns or run.ended_ns
+    arrivals = [
+        (each.arrived_ns, each)
+        for each in build_account(run.plan, run.evidence.history, run.evidence.trace, ())
+        if each.kind == "data" and each.arrived_ns is not None and begin_ns <= each.arrived_ns <= end_ns
+    ]
+    answer = next((each for _, each in reversed(arrivals) if each.to == client), None)
+    if answer is None:
+        return Stop(client, begin_ns, begin_ns)
+    route = client, answer.machine, answer.connection
+    requests = [
+        at for at, each in arrivals if (each.machine, each.to, each.connection) == route and at <= answer.time_ns
+    ]
+    return Stop(answer.machine, max(requests, default=answer.time_ns), answer.time_ns)

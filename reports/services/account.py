@@ -1,0 +1,147 @@
+"""Merges the history and the trace of a service into one list of entries."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from operator import itemgetter
+from typing import Final, Literal, TypeAlias
+
+import msgspec
+from msgspec.structs import replace
+
+from ...harness.plan import Plan
+from ...harness.services.debugging import format_time
+from ...histories.event import Kind, Missing, Operation
+from ...histories.history import History
+from ...histories.trace import OUTPUT, Trace
+from ...histories.values import to_json
+from ..faults import ShownFault
+from .traffic import read_transfers
+
+LATE_NS: Final = 50_000_000
+"""Data that takes longer than this gets a second entry when it arrives."""
+
+
+class Entry(msgspec.Struct, frozen=True, kw_only=True):
+    """One line of an account. docs/service-failures.md describes the fields."""
+
+    time_ns: int
+    kind: Literal["operation", "fault", "lifecycle", "output", "connection", "data", "arrival"]
+    text: str
+    machine: str = ""
+    to: str = ""
+    connection: int | None = None
+    arrived_ns: int | None = None
+    losses: tuple[str, ...] = ()
+    is_marked: bool = False
+
+    @property
+    def time(self) -> str:
+        return format_time(self.time_ns)
+
+    @property
+    def place(self) -> str:
+        """Such as `n1`, or `c0>n1 #2` for the second connection of the run."""
+        return self.machine + f">{self.to}" * bool(self.to) + f" #{self.connection}" * bool(self.connection)
+
+    @property
+    def delivery(self) -> str:
+        """What became of the traffic, or "" for other entries."""
+        if self.kind not in {"connection", "data"}:
+            return ""
+        parts = [f"lost: {', '.join(dict.fromkeys(self.losses))}"] if self.losses else []
+        if self.arrived_ns is not None:
+            parts.append("resent, " * bool(parts) + f"arrives {format_time(self.arrived_ns)}")
+        return "; ".join(parts) or "still in transit"
+
+
+Ranked: TypeAlias = Iterator[tuple[float, Entry]]
+"""Entries, each with a number that orders it among simultaneous ones."""
+
+
+def build_account(plan: Plan, history: History, trace: Trace, marked: Collection[int]) -> list[Entry]:
+    """Return the account of a run. `marked` has the invocation indices of the counterexample."""
+    is_power_loss = bool(plan.settings.get("power_loss"))
+    ranked = [
+        *_faults(history),
+        *_operations(history, trace, marked),
+        *_notes(trace, "power loss: unsynced writes may be lost" if is_power_loss else "crash: the process is killed"),
+        *_traffic(trace),
+    ]
+    return [entry for _, entry in sorted((((each.time_ns, rank), each) for rank, each in ranked), key=itemgetter(0))]
+
+
+def client_of(operation: Operation) -> str:
+    """Return the name of the machine that performed an operation."""
+    return f"c{operation.session}" if isinstance(operation.session, int) else operation.session
+
+
+def format_call(operation: Operation) -> str:
+    arguments = (to_json(part) for part in (operation.key, operation.argument) if part is not None)
+    return f"{operation.action}({', '.join(arguments)})"
+
+
+def _format_outcome(operation: Operation) -> str:
+    if operation.outcome is not Kind.OK:
+        return f"{'failed' if operation.outcome is Kind.FAIL else 'unknown'}: {operation.error}"
+    result = operation.result
+    return (
+        "ok" if isinstance(result, Missing) or (result is None and operation.argument is not None) else to_json(result)
+    )
+
+
+def _operations(history: History, trace: Trace, marked: Collection[int]) -> Ranked:
+    """Put a completion after the notes of its time, unless the client's next operation starts then."""
+    starts = {(each.session, each.invoked_ns): each.invocation for each in history.operations}
+    for each in history.operations:
+        call, is_marked = format_call(each), each.invocation in marked
+        entry = Entry(
+            time_ns=each.invoked_ns or 0,
+            kind="operation",
+            machine=client_of(each),
+            text=f"calls {call}",
+            is_marked=is_marked,
+        )
+        yield -1, entry
+        if each.completed_ns is not None:
+            rank = -1 if starts.get((each.session, each.completed_ns), -1) > each.invocation else len(trace)
+            yield rank, replace(entry, time_ns=each.completed_ns, text=f"{call} -> {_format_outcome(each)}")
+
+
+def _faults(history: History) -> Ranked:
+    for event in history.of("nemesis"):
+        action = event.action.removeprefix("undo-")
+        if action != "crash":  # the trace has each crash and restart
+            name = ShownFault(action, None if isinstance(event.value, Missing) else event.value, event.index).name
+            text = f"fault: {name}" if action == event.action else f"fault ends: {name}"
+            yield -1, Entry(time_ns=event.time or 0, kind="fault", text=text)
+
+
+def _notes(trace: Trace, injected_crash: str) -> Ranked:
+    for position, note in enumerate(trace):
+        match note.kind, note.facts:
+            case kind, (str(line),) if kind == OUTPUT:
+                yield position, Entry(time_ns=note.time, kind="output", machine=note.node, text=line)
+            case "crash", (why,):
+                text = injected_crash if why == "fault" else f"crash: {why}"
+                yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text)
+            case "restart", _:
+                yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text="restarts")
+
+
+def _traffic(trace: Trace) -> Ranked:
+    numbers = {0: 0}
+    for each in read_transfers(trace):
+        entry = Entry(
+            time_ns=trace[each.sent].time,
+            kind="data" if each.segment.kind in {"data", "udp"} else "connection",
+            text=each.text,
+            machine=each.sender,
+            to=each.receiver,
+            connection=numbers.setdefault(each.segment.connection, len(numbers)) or None,
+            arrived_ns=None if each.arrived is None else trace[each.arrived].time,
+            losses=tuple(each.losses),
+        )
+        yield each.sent, entry
+        if entry.kind == "data" and each.arrived and (time_ns := trace[each.arrived].time) > entry.time_ns + LATE_NS:
+            yield each.arrived, replace(entry, kind="arrival", time_ns=time_ns, text=f"arrives late: {each.text}")

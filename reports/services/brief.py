@@ -1,0 +1,54 @@
+"""Chooses the entries of an account that are most likely to explain a failure."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Sequence
+from typing import Final
+
+from .account import Entry
+
+ENTRIES_MAX: Final = 24
+REPEATS_MAX: Final = 8
+"""Entries that occur more often than this, apart from their numbers, are routine, as heartbeats are."""
+
+SETUP: Final = ("connect to", "connection opened", "close")
+
+
+def _shape(entry: Entry) -> tuple[str, ...]:
+    """Return what is equal in the repetitions of a message. For binary data, that is its size."""
+    binary = re.search(r"[\d,]+ bytes?:", entry.text)
+    return entry.kind, binary[0] if binary else re.sub(r"\d+", "0", entry.text)
+
+
+def select_entries(account: Sequence[Entry]) -> list[Entry]:
+    """Return up to `ENTRIES_MAX` entries from before the end of the counterexample, in order."""
+    marked = [index for index, entry in enumerate(account) if entry.is_marked]
+    entries = account[: marked[-1] + 1] if marked else account
+    repeats = Counter(map(_shape, entries))
+    anchors = marked[-ENTRIES_MAX:] or [len(entries)]
+    is_calling: dict[str, bool] = {}
+    seen: set[object] = set()
+    ranked = []
+    for index, entry in enumerate(entries):
+        if entry.kind == "operation":
+            is_calling[entry.machine] = entry.is_marked and entry.text.startswith("calls ")
+        is_involved = is_calling.get(entry.machine) or is_calling.get(entry.to)
+        if entry.is_marked:
+            rank = 0
+        elif entry.kind in {"fault", "lifecycle"}:
+            rank = 1
+        elif entry.kind == "connection" and entry.text.startswith(SETUP) and not entry.losses:
+            continue
+        elif is_involved:
+            rank = 2
+        elif entry.kind == "operation" or repeats[_shape(entry)] <= REPEATS_MAX:
+            rank = 2 if entry.losses else 3
+        elif (key := (entry.machine, entry.to, entry.losses[:1])) not in seen and entry.losses:
+            seen.add(key)
+            rank = 4
+        else:
+            continue
+        ranked.append((rank, min(abs(index - anchor) for anchor in anchors), -index))
+    return [entries[index] for index in sorted(-index for *_, index in sorted(ranked)[:ENTRIES_MAX])]

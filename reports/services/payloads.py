@@ -1,0 +1,81 @@
+"""Describes the bytes of a connection as HTTP messages, escaped text or a short dump."""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_right
+from collections.abc import Iterator, Sequence
+from itertools import accumulate, pairwise
+from typing import Final, NamedTuple
+
+from ..text import counted, plain
+
+TEXT_MAX: Final = 1_000
+DUMP_BYTES_MAX: Final = 8
+STRINGS_MAX: Final = 60
+
+HEAD: Final = re.compile(
+    rb"(?:([A-Z]+ \S+) HTTP/1\.[01]|HTTP/1\.[01] (\d{3}[^\r\n]*))\r\n((?:[^\r\n]+\r\n)*)\r\n",
+)
+LENGTH: Final = re.compile(rb"(?im)^content-length: *(\d{1,18})")
+CHUNKED: Final = re.compile(rb"(?im)^transfer-encoding:.*chunked")
+CHUNK: Final = re.compile(rb"(?:\r\n)?(?:0\r\n\r\n|([0-9a-fA-F]{1,15})[^\r\n]*\r\n)")
+NOT_TEXT: Final = re.compile("[\0-\x08\x0e-\x1a\ufffd]")
+
+
+class _Span(NamedTuple):
+    """A part of a stream that ends before the offset `end`. `title` is the first line of an HTTP header."""
+
+    end: int
+    kind: str
+    title: str = ""
+
+
+def describe_bytes(data: bytes) -> str:
+    """Return text in quotes with escapes, or the size, first bytes and strings of binary data."""
+    size = counted(len(data), "byte")
+    if len(NOT_TEXT.findall(data.decode(errors="replace"))) * 10 > len(data):
+        strings = b" ".join(re.findall(rb"[ -~]{4,}", data))[:STRINGS_MAX].decode()
+        dump = data[:DUMP_BYTES_MAX].hex(" ") + " …" * (len(data) > DUMP_BYTES_MAX)
+        return f"{size}: {dump}" + (f" |{strings}|" if strings else "")
+    text = plain(data[:TEXT_MAX].replace(b"\\", b"\\\\").decode(errors="backslashreplace"))
+    return f"'{text}'" + (f"… of {size}" if len(data) > TEXT_MAX else "")
+
+
+def describe_stream(segments: Sequence[bytes]) -> Iterator[str]:
+    """Yield a description of each segment of one direction of a connection."""
+    stream = b"".join(segments)
+    spans = [*_http_spans(stream), _Span(len(stream), "other")]
+    starts = [0, *(span.end for span in spans)]
+    for begin, end in pairwise(accumulate(map(len, segments), initial=0)):
+        parts = []
+        for index in range(bisect_right(starts, begin) - 1, bisect_right(starts, end - 1)):
+            start, span = starts[index], spans[index]
+            first, last = max(begin, start), min(end, span.end)
+            share = f"bytes {first - start + 1}-{last - start} of {span.end - start}"
+            is_split = (first, last) != (start, span.end)
+            if span.kind == "header":
+                parts.append(span.title + f" [header {share}]" * is_split)
+            elif span.kind == "body" and first < last:
+                parts.append("body " * (not parts) + describe_bytes(stream[first:last]) + f" [{share}]" * is_split)
+            elif span.kind == "other":
+                parts.append(describe_bytes(stream[first:last]))
+        yield " ".join(parts) or f"chunk marker {describe_bytes(stream[begin:end])}"
+
+
+def _http_spans(stream: bytes) -> Iterator[_Span]:
+    """Yield the parts of the HTTP/1 messages with which the stream starts."""
+    at = 0
+    while head := HEAD.match(stream, at):
+        at = head.end()
+        yield _Span(at, "header", plain((head[1] or head[2])[:TEXT_MAX].decode(errors="backslashreplace")))
+        if CHUNKED.search(head[3]):
+            while chunk := CHUNK.match(stream, at):
+                at = min(chunk.end() + int(chunk[1] or b"0", 16), len(stream))
+                yield from (_Span(chunk.end(), "marker"), _Span(at, "body"))
+                if not chunk[1]:
+                    break
+        elif not (head[2] and HEAD.match(stream, at)):  # a response to HEAD has a length but no body
+            length = LENGTH.search(head[3])
+            at = min(at + int(length[1]), len(stream)) if length else len(stream) if head[2] else at
+            yield _Span(at, "body")

@@ -1,0 +1,103 @@
+"""Reads the traffic of a service from its trace, without acknowledgments and retransmissions."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass, field
+from typing import Final
+
+import msgspec
+
+from ...harness.services.segments import Segment
+from ...histories.errors import MalformedHistory
+from ...histories.trace import Note, Trace
+from ...histories.values import Value, thaw
+from ..text import truncate
+from .payloads import describe_bytes, describe_stream
+
+LABEL_MAX: Final = 24
+
+
+@dataclass
+class Transfer:
+    """A segment with all its retransmissions.
+
+    Attributes:
+        sent, arrived: The positions in the trace of its first transmission, and of its first arrival if any.
+        losses: Why each transmission before that arrival was lost.
+    """
+
+    sender: str
+    receiver: str
+    segment: Segment
+    sent: int
+    arrived: int | None = None
+    losses: list[str] = field(default_factory=list)
+    text: str = ""
+
+
+def read_transfers(trace: Trace) -> list[Transfer]:
+    """Return the described transfers, in the order in which they were first sent."""
+    transfers: dict[object, Transfer] = {}
+    by_message: dict[Value, Transfer] = {}
+    for position, note in enumerate(trace):
+        match note.kind, note.facts:
+            case "send", (number, str(to), _, body) if (segment := _decode(body, position)).kind != "ack":
+                key = note.node, segment.source, segment.connection, segment.kind, segment.sequence
+                new = Transfer(note.node, to, segment, position)
+                by_message[number] = transfers.setdefault(key if segment.connection else number, new)
+            case "deliver", (number, *_) if number in by_message and by_message[number].arrived is None:
+                by_message[number].arrived = position
+            case "drop", (number, to, why) if number in by_message and by_message[number].arrived is None:
+                by_message[number].losses.append(f"{to} is down" if why == "its receiver is dead" else str(why))
+    found = list(transfers.values())
+    _describe(found)
+    return found
+
+
+def readable_trace(trace: Trace) -> Trace:
+    """Return a trace for diagrams, whose messages are the transfers."""
+    notes = {position: [note] for position, note in enumerate(trace) if not note.is_transport}
+    for number, each in enumerate(read_transfers(trace)):
+        label, time = truncate(each.text, LABEL_MAX), trace[each.sent].time
+        notes[each.sent] = [Note(time, each.sender, "send", (number, each.receiver, label, each.text))]
+        if each.arrived is not None:
+            notes[each.arrived] = [
+                Note(trace[each.arrived].time, each.receiver, "deliver", (number, each.sender, label))
+            ]
+        elif each.losses:
+            notes[each.sent].append(Note(time, each.sender, "drop", (number, each.receiver, each.losses[0])))
+    return Trace((note for position in sorted(notes) for note in notes[position]), nodes=trace.nodes)
+
+
+def _decode(body: Value, position: int) -> Segment:
+    try:
+        return msgspec.convert(thaw(body), Segment)
+    except msgspec.ValidationError as error:
+        raise MalformedHistory(
+            f"line {position + 2} of the trace is not a segment: {error}", hint="Replay the run to record it again"
+        ) from error
+
+
+def _describe(transfers: list[Transfer]) -> None:
+    accepted = {each.segment.connection for each in transfers if each.segment.kind == "synack"}
+    opened_by = {each.segment.connection: each.sender for each in transfers if each.segment.kind == "syn"}
+    streams: dict[object, list[Transfer]] = defaultdict(list)
+    for each in transfers:
+        segment = each.segment
+        match segment.kind:
+            case "data":
+                streams[each.sender, segment.source, segment.connection].append(each)
+            case "udp":
+                each.text = f"UDP to port {segment.target}: {describe_bytes(segment.data)}"
+            case "syn":
+                each.text = f"connect to port {segment.target}"
+            case "rst" if not segment.connection:
+                each.text = f"UDP port {segment.source} is closed"
+            case "rst" if segment.connection not in accepted and opened_by.get(segment.connection) == each.receiver:
+                each.text = "connection refused"
+            case kind:
+                each.text = {"synack": "connection opened", "fin": "close", "rst": "connection reset"}[kind]
+    for stream in streams.values():
+        for each, text in zip(stream, describe_stream([each.segment.data for each in stream]), strict=True):
+            each.text = text
