@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from .harness.plan import Fault, Plan
     from .harness.servers.node import Server
     from .harness.servers.starting import cluster
+    from .harness.services.definition import Service
     from .harness.simulator.run import Run, run_plan
     from .harness.swarm import generate_plan
     from .harness.system import Budget, Experiment, System, Variant
@@ -97,6 +98,7 @@ __all__ = [
     "SequentialClient",
     "SequentialNode",
     "Server",
+    "Service",
     "StressResult",
     "Stressed",
     "System",
@@ -141,6 +143,7 @@ _MODULES = {
     "claims.claim": ("Claim", "Derived", "Examination", "Trials"),
     "harness.plan": ("Fault", "Plan"),
     "harness.servers.node": ("Server",),
+    "harness.services.definition": ("Service",),
     "harness.servers.starting": ("cluster",),
     "claims.exhaustive.scope": ("Scope",),
     "harness.threads": ("StressResult", "Stressed", "exercise", "stress"),

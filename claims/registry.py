@@ -1,7 +1,8 @@
 """The registry of systems and claims: built-in ones, those of installed plug-ins, and those of a user's modules.
 
-A registered module exports `SYSTEM`, `CLAIMS` (a sequence), or both. It is found through the entry-point group
-`upheld.systems`, or is named on the command line. Its *origin* (dotted name or path) loads it in any process.
+A registered module exports `SYSTEM`, `CLAIMS` (a sequence), or both, or else services. It is found through the
+entry-point group `upheld.systems`, or is named on the command line. Its *origin* (dotted name or path)
+loads it in any process.
 """
 
 from __future__ import annotations
@@ -13,11 +14,20 @@ from functools import cached_property
 from importlib.metadata import EntryPoint, entry_points
 from typing import Final
 
-from ..harness.modules import display_path, import_plugin, is_module, origin_of_file, split_origin
+from ..harness.modules import (
+    display_path,
+    import_plugin,
+    is_module,
+    names_service,
+    names_suite,
+    origin_of_file,
+    split_origin,
+)
 from ..harness.system import AS_STATED, System
 from ..histories.errors import UsageError, no_such
 from .cap.classes import cap_claims
 from .claim import Claim, Derived, Trials
+from .services.finding import default_service, service_origins
 
 GROUP: Final = "upheld.systems"
 """The entry-point group of plug-ins."""
@@ -106,7 +116,8 @@ class Registry:
         Raises:
             UsageError: There is no such system; the message suggests similar names.
         """
-        module = self._origins.get(origin_of_file(name) or name)
+        services = self._services_in(name)
+        module = self._origins.get(default_service(services) if services else origin_of_file(name) or name)
         if module is not None and module.system is not None:
             return module.system
         if name not in self.systems:
@@ -188,6 +199,12 @@ class Registry:
     def _origins(self) -> dict[str, Module]:
         return {module.origin: module for module in self.modules}
 
+    def _services_in(self, name: str) -> list[str]:
+        """Return the origins of the registered services of a file or module."""
+        source = origin_of_file(name) or name
+        found = [each for each in self._origins if names_service(each) and split_origin(each)[0] == source]
+        return [] if source in self._origins else found
+
     def _resolve(self, name: str) -> Sequence[Claim]:
         if name in self.claims:
             return (self.claims[name],)
@@ -198,6 +215,8 @@ class Registry:
         origin = origin_of_file(name) or name
         if origin in self._origins:
             return self._origins[origin].claims
+        if services := self._services_in(name):
+            return [claim for each in services for claim in self._origins[each].claims]
         names = [*self.claims, *self.systems, *self.chapters, *self._origins]
         raise no_such("claim, system, chapter or module", name, names)
 
@@ -226,7 +245,7 @@ def open_registry(names: Iterable[str] = ()) -> Registry:
         UsageError: A named module cannot be imported, or exports neither SYSTEM nor CLAIMS.
     """
     names = tuple(names)
-    has_suite = any(split_origin(name)[1] for name in names)
+    has_suite = any(names_suite(name) for name in names)
     registry = Registry(() if has_suite else tuple(load(origin) for origin in BUILT_IN))
     for point in () if has_suite else _plugins():
         try:
@@ -235,9 +254,8 @@ def open_registry(names: Iterable[str] = ()) -> Registry:
             message = f"skipping the plug-in {point.name}: {problem}"
             registry = Registry(registry.modules, (*registry.problems, message))
     origins = [origin_of_file(name) or name for name in names if not registry.knows(name)]
-    user_modules = [
-        load(origin) for origin in dict.fromkeys(origins) if is_module(origin) and not registry.knows(origin)
-    ]
+    origins = [each for origin in origins if is_module(origin) for each in service_origins(origin) or [origin]]
+    user_modules = [load(origin) for origin in dict.fromkeys(origins) if not registry.knows(origin)]
     return Registry((*registry.modules, *user_modules), registry.problems)
 
 
@@ -247,11 +265,13 @@ def load(origin: str) -> Module:
     Raises:
         UsageError: It cannot be imported, or exports neither SYSTEM nor CLAIMS.
     """
+    if services := service_origins(origin):
+        origin = default_service(services)
     module = import_plugin(origin)
     system, claims = getattr(module, "SYSTEM", None), getattr(module, "CLAIMS", ())
     if system is None and not claims:
         raise UsageError(
-            f"{display_path(origin)}: exports neither SYSTEM nor CLAIMS; define them, or {suite_hint(origin)}"
+            f"{display_path(origin)}: exports neither SYSTEM nor CLAIMS; define them or a Service, or {suite_hint(origin)}"
         )
     if system is not None and not isinstance(system, System):
         raise UsageError(

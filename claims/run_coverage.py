@@ -8,12 +8,13 @@ from dataclasses import dataclass
 from typing import Final
 
 from ..harness.campaigns.campaign import Campaign, RunCount
-from ..harness.modules import display_path
+from ..harness.modules import display_path, names_service
 from ..harness.simulator.node_errors import NodeError
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from .action_coverage import action_entries, field_entries
 from .claim import Claim, Trials
 from .registry import Registry
+from .services.coverage import by_relevance, untried_faults
 
 ACCEPT_ADVICE: Final = (
     'To count such runs as failures and decide on the rest, pass --accept-undecided (in pytest, undecided="accept")'
@@ -57,7 +58,10 @@ class RunAccount:
         errors = [(error, count.runs, count.seed) for error, count in self.campaign.errors.values()]
         actions = () if tally.failures else (*action_entries(self.claim, tally.steps), *field_entries(tally.fields))
         runs = (each for each in entries if each.count)
-        return Coverage((*runs, *self._fault_entries(), *actions, *error_entries(errors)))
+        others = [*error_entries(errors), *tally.entries.values()]
+        if names_service(self.campaign.group.origin):
+            others = [*(() if tally.failures else untried_faults(self.campaign.group)), *by_relevance(others)]
+        return Coverage((*runs, *self._fault_entries(), *actions, *others))
 
     def blocking_reason(self) -> str:
         """Return why the undecided and killed runs keep the claim from being upheld, or "" if they do not."""
@@ -137,8 +141,9 @@ class RunAccount:
 
 def unfired_advice(campaign: Campaign) -> str:
     """Return the remedies for fault kinds that never had an effect."""
+    field = "faults" if names_service(campaign.group.origin) else "budget"
     return (
-        f"Raise --runs. If they cannot affect the system, remove them from its `budget`, or pass {_fired_faults_option(campaign)}\n"
+        f"Raise --runs. If they cannot affect the system, remove them from its `{field}`, or pass {_fired_faults_option(campaign)}\n"
         'To decide without them, pass --accept-undecided (in pytest, undecided="accept")'
     )
 

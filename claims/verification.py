@@ -21,7 +21,7 @@ from ..harness.campaigns.runner import Runner, SelectFailures
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
 from ..harness.faults import kinds_of
-from ..harness.modules import display_path, split_origin
+from ..harness.modules import display_path, names_service, names_suite
 from ..harness.ordered_links import DISORDERING_FAULTS
 from ..harness.plan import read_plan
 from ..harness.simulator.run import Run, run_plan
@@ -151,7 +151,7 @@ def _campaign_until_decided(group: RunGroup, failed: Container[tuple[str, str]],
     """Return a campaign that runs until each claim that has not already failed has enough runs."""
     claims = [claim for claim in group.claims if (group.name, claim) not in failed]
     needed = options.runs or group.system.variant(group.variant).runs
-    is_suite = bool(split_origin(group.origin)[1])
+    is_suite = names_suite(group.origin)
     fault_wait = SUITE_FAULT_WAIT if is_suite and not options.accepts_undecided else 0
     seeds = range(options.seed, options.seed + max(needed * SEEDS_PER_RUN, fault_wait))
     killed_max = SUITE_KILLED_MAX if is_suite and not options.accepts_undecided else None
@@ -210,7 +210,8 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
         checked = [claim for claim in checked if _applies_to(claim, options)] or checked
     check_fault_budget(system, options)
     groups = [with_state_coverage(group, registry, options) for group in run_groups(checked, registry, options)]
-    seeds = range(options.seed, options.seed + (options.runs or RUNS))
+    runs = system.variant(options.variant).runs if names_service(groups[0].origin) else RUNS
+    seeds = range(options.seed, options.seed + (options.runs or runs))
     campaigns = [_campaign_over_seeds(seeds, group, options) for group in groups]
     with Runner(options) as runner:
         if not options.keeps_going:
@@ -257,7 +258,8 @@ def check_fault_budget(system: System, options: Options) -> None:
     """Raise a UsageError if none of the requested fault kinds is within the system's fault budget."""
     if not options.faults:
         return
-    requested, variant = kinds_of(options.faults), system.variant(options.variant, options.mutants)
+    variant = system.variant(options.variant, options.mutants)
+    requested = (variant.fault_kinds or kinds_of)(options.faults)
     if requested and variant.ordered_links and DISORDERING_FAULTS.issuperset(requested):
         raise UsageError(
             f"{system.name} has ordered links, which rule out {' and '.join(requested)}; "

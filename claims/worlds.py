@@ -13,6 +13,8 @@ from ..harness.campaigns.store import Store
 from ..harness.locations import locate_module
 from ..harness.modules import origin_of_file
 from ..harness.plan import Plan, module_of, read_plan
+from ..harness.services.plans.faults import SUPPORTED
+from ..harness.services.versions import version_changes
 from ..harness.simulator.run import Run, Simulator
 from ..harness.world import ReplayOptions, World
 from ..histories.errors import UsageError
@@ -59,3 +61,21 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
         plan = Store(options.store).with_module(plan, name, registry.origin_of(plan.system))
         cls.save(replace(result, run=dataclasses.replace(result.run, plan=plan)), options.store, name)
         return result
+
+
+class ServicesWorld(SimulatorWorld):
+    """Unmodified Python programs in the simulator. A replay is exact with the same Python and libraries."""
+
+    name = "services"
+    faults = frozenset(SUPPORTED)
+
+    @classmethod
+    def replay(cls, path: Path, options: ReplayOptions, /) -> ReplayResult:
+        plan = read_plan(path)
+        if unsupported := {each.fault for each in plan.faults} - cls.faults:
+            raise UsageError(f"{path}: cannot inject {min(unsupported)!r} into a service; remove it from the plan")
+        changes = ", ".join(version_changes(plan.python.versions if plan.python else {}))
+        if changes:
+            options.warn(f"the replay may differ, because the run was saved with {ascii(changes)[1:-1]}")
+        result = super().replay(path, options)
+        return replace(result, is_same_code=False) if changes else result

@@ -22,7 +22,10 @@ def run(
     output: Output,
     system: Annotated[
         str,
-        Argument(autocompletion=name_completer("systems"), help="System name or file; see `upheld list systems`."),
+        Argument(
+            autocompletion=name_completer("systems"),
+            help="System name, file, or file.py:SERVICE; see `upheld list systems`.",
+        ),
     ],
     *,
     variant: Annotated[str, Option(help="Implementation to run.")] = "reference",
@@ -41,7 +44,9 @@ def run(
     claim: Annotated[
         list[str] | None, Option(autocompletion=name_completer("claims"), help="Check only this claim. Repeatable.")
     ] = None,
-    runs: Annotated[int, Option(min=1, help="Maximum number of runs.")] = 1000,
+    runs: Annotated[
+        int | None, Option(min=1, help="Maximum number of runs. Default: 1000, or a service's `runs`.")
+    ] = None,
     keep_going: Annotated[bool, Option("--keep-going", "-k", help="Run all seeds, even after a failure.")] = False,
     results: Annotated[
         Path | None,
@@ -78,7 +83,7 @@ def run(
     """
     from ..claims import verification
     from ..claims.stored_kills import with_kills_provenance
-    from ..harness.modules import split_origin
+    from ..harness.modules import names_suite
     from ..histories.errors import UsageError
     from ..reports.reached import render_coverage
     from ..reports.summaries import leading_refutation, render_run
@@ -107,7 +112,7 @@ def run(
             counts_states=options.details,
             is_guided=guide is not None and bool(one_of("--guide", guide, ("spec",))),
         )
-        if split_origin(system)[1]:
+        if names_suite(system):
             claims = applicable_claims(claims or registry.select(), registry, settings, claim or ())
         try:
             result, status = verification.run_system(system, registry, settings, claims), None

@@ -63,16 +63,22 @@ def _report_claims(output: Output, path: Path, result: ReplayResult) -> Status:
     status = most_severe(status_of(row.verdict) for row in result.results)
     if not result.is_same_code or result.expected in {"", result.digest}:
         return status
+    from ..harness.campaigns.determinism import SERVICE_ADVICE
+
+    advice = (
+        "does the system use the system clock or its own random number generator? "
+        "If the run was saved with PYTHONHASHSEED set, replay it with the same value"
+    )
     output.print_error(
         f"{path}: the replay differs from the saved run: digest {result.digest}, expected {result.expected}. "
-        "The code has not changed; does the system use the system clock or its own random number generator? "
-        "If the run was saved with PYTHONHASHSEED set, replay it with the same value."
+        f"The code has not changed; {SERVICE_ADVICE if result.run.plan.python else advice}."
     )
     return most_severe([status, Status.USAGE_ERROR])
 
 
 PRINTERS: Final[Mapping[str, Callable[[Output, Path, Any], Status]]] = {
     "simulator": _print_simulation,
+    "services": _print_simulation,
     "exhaustive": _print_schedule,
     "maelstrom": lambda output, _, result: print_maelstrom_result(output, result),
     "threads": lambda output, path, result: print_stress_result(output, str(path), result),

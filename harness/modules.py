@@ -1,7 +1,7 @@
 """Loading of user modules by origin: a file path or dotted name that identifies the module in any process.
 
 An origin may end in `@SUITE` or `:Name@SUITE`. It then stands for the system and the claims that a conformance suite
-builds around the implementation in that module.
+builds around the implementation in that module. One that ends in `:NAME` stands for those of the service with that name.
 """
 
 from __future__ import annotations
@@ -20,14 +20,24 @@ from ..specs.model import Model
 from ..specs.objects import model_named
 
 SUITE_SUFFIX: Final = re.compile(r"(:[^\W\d][\w.]*)?@[a-z][a-z0-9-]*\Z")
+SERVICE_SUFFIX: Final = re.compile(r"(?<=\w):[^\W\d]\w*\Z")
+SERVICE_LOADER: Final = "..claims.services.loading"
 SUITE_LOADER: Final = "..claims.conformance.loading"
-"""The module that builds the system of a suite. It is imported by name, because it is in a higher layer."""
+"""The modules that build these systems. They are imported by name, because they are in a higher layer."""
 
 
 def split_origin(origin: str) -> tuple[str, str]:
-    """Return the file or module of an origin, and the suffix that names a conformance suite, or ""."""
-    suffix = SUITE_SUFFIX.search(origin)
+    """Return the file or module of an origin, and the suffix that names a conformance suite or a service, or ""."""
+    suffix = SUITE_SUFFIX.search(origin) or SERVICE_SUFFIX.search(origin)
     return (origin[: suffix.start()], suffix[0]) if suffix else (origin, "")
+
+
+def names_suite(origin: str) -> bool:
+    return bool(SUITE_SUFFIX.search(origin))
+
+
+def names_service(origin: str) -> bool:
+    return bool(SERVICE_SUFFIX.search(origin))
 
 
 def origin_of_file(name: str, folder: Path = Path()) -> str:
@@ -42,8 +52,12 @@ def import_origin(origin: str) -> ModuleType:
     Raises:
         UsageError: The file does not exist.
     """
-    if split_origin(origin)[1]:
-        module: ModuleType = importlib.import_module(SUITE_LOADER, __package__).suite_module(origin)
+    module: ModuleType
+    if names_service(origin):
+        module = importlib.import_module(SERVICE_LOADER, __package__).service_module(origin)
+        return module
+    if names_suite(origin):
+        module = importlib.import_module(SUITE_LOADER, __package__).suite_module(origin)
         return module
     if not origin.endswith(".py"):
         return importlib.import_module(origin)

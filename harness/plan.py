@@ -77,6 +77,9 @@ class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
         key: The key that it acts on, or None.
         argument: Its argument, or None. It may contain `LAST`.
         node: The node to contact first, or "" to let the client choose.
+        timeout_ns: Its timeout in the simulator, or 0 for the plan's `client_timeout_ns`.
+        undoes: An action such as "acquire", or "". The simulator skips this operation unless the client has a success
+            of that action, with a result other than false, that it has not yet tried to undo.
     """
 
     client: int
@@ -85,6 +88,8 @@ class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
     key: Any = None
     argument: Any = None
     node: str = ""
+    timeout_ns: Annotated[int, msgspec.Meta(ge=0)] = 0
+    undoes: str = ""
 
 
 class Occurrence(msgspec.Struct, frozen=True):

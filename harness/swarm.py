@@ -224,7 +224,9 @@ def kinds_within(budget: Budget, variant: Variant, profile: str, *, beyond_budge
     unsupported = {"join", "leave"} if variant.operator is None else set()
     unsupported |= DISORDERING_FAULTS if variant.ordered_links else set()
     return tuple(
-        kind for kind in kinds_of(profile) if kind not in unsupported and (beyond_budget or _is_allowed(budget, kind))
+        kind
+        for kind in (variant.fault_kinds or kinds_of)(profile)
+        if kind not in unsupported and (beyond_budget or _is_allowed(budget, kind))
     )
 
 

@@ -132,6 +132,9 @@ class Variant:
             says. The faults duplication and reordering are not injected. Messages can still be lost.
         keeps_clients: Whether a client lives on after an indeterminate operation, under a new process number. Its
             method `on_timeout(out)` is called when an operation times out.
+        restart_delays_ns: The times after which a node restarts from its first, second, ... exception, as under a
+            supervisor. The last one repeats. Without any, the node stays down until the heal.
+        fault_kinds: Returns the fault kinds of a profile, for a variant that has its own names for faults.
     """
 
     nodes: NodeFactory
@@ -151,6 +154,8 @@ class Variant:
     checks_message_values: bool = False
     ordered_links: bool = False
     keeps_clients: bool = False
+    restart_delays_ns: tuple[int, ...] = ()
+    fault_kinds: Callable[[str], tuple[str, ...]] | None = None
 
 
 @renamed_fields(forsaken="permanent_crashes")

@@ -124,6 +124,7 @@ AnyWorld: TypeAlias = type[World[Any, Any, Any]]
 
 _BUILT_IN: Final = {
     "simulator": "..claims.worlds:SimulatorWorld",
+    "services": "..claims.worlds:ServicesWorld",
     "exhaustive": "..claims.exhaustive.counterexample:ExhaustiveWorld",
     "maelstrom": ".maelstrom.world:MaelstromWorld",
     "threads": ".threads.world:ThreadsWorld",
@@ -131,7 +132,7 @@ _BUILT_IN: Final = {
     "sql": ".sql.world:SqlWorld",
     "model-based": ".model_based.world:ModelBasedWorld",
 }
-"""The built-in worlds, imported on first use. Two are in `claims`, because their replay checks the system's claims."""
+"""The built-in worlds, imported on first use. Three are in `claims`, because their replay checks the system's claims."""
 
 _REGISTERED: Final[dict[str, AnyWorld]] = {}
 
@@ -232,4 +233,6 @@ def _infer_plan(path: Path) -> SavedPlan:
         fields = {}  # the simulator's plan reader reports the error
     if bytes(fields.get("program", b"null")) != b"null":
         return SavedPlan(path, "maelstrom")
+    if bytes(fields.get("python", b"null")) != b"null":
+        return SavedPlan(path, "services")
     return SavedPlan(path, "exhaustive" if "schedule" in fields else "simulator")

@@ -22,6 +22,8 @@ def first_screen_lines(rows: Sequence[ClaimResult], *, names_systems: bool = Fal
         *([f"not tested: these faults never had an effect: {', '.join(sorted(missed))}"] if missed else []),
         *_abbreviate(untaken_action_lines(upheld), "claim"),
         *_abbreviate(list(_exception_lines(rows, names_systems=names_systems)), "exception"),
+        *_abbreviate(_error_lines(rows), "error"),
+        *_abbreviate(_caveat_lines(rows), "note"),
     ]
 
 
@@ -42,6 +44,8 @@ def detail_lines(row: ClaimResult) -> list[str]:
         *(f"accepted {counted(each.count, f'{each.name} run')}; {each.reason}" for each in accepted),
         *untaken_action_lines([row]),
         *_exception_lines([row], names_systems=False),
+        *_error_lines([row]),
+        *_caveat_lines([row]),
     ]
 
 
@@ -71,6 +75,28 @@ def _exception_lines(rows: Iterable[ClaimResult], *, names_systems: bool) -> Ite
     for (system, site), entry in most_frequent.items():
         reason = " ".join(entry.reason.splitlines())
         yield f"exception{system and ' in '}{system}: {site} in {counted(entry.count, 'run')}, {reason}"
+
+
+def _error_lines(rows: Sequence[ClaimResult]) -> list[str]:
+    """Return a line for each site of an error in the operations of a service."""
+    return [
+        f"{_prefix(row, rows)}{counted(each.count, 'operation')} ended with {each.name}"
+        + (each.reason and f": {' '.join(each.reason.splitlines()):.100}")
+        for row in rows
+        for each in _entries(row, "error")
+    ]
+
+
+def _caveat_lines(rows: Sequence[ClaimResult]) -> list[str]:
+    return [
+        _prefix(row, rows) + each.name + (f" ({counted(each.count, 'run')})" if each.count else "")
+        for row in rows
+        for each in _entries(row, "caveat")
+    ]
+
+
+def _prefix(row: ClaimResult, rows: Sequence[ClaimResult]) -> str:
+    return f"{row.system}: " if len(rows) > 1 else ""
 
 
 def _abbreviate(lines: list[str], noun: str) -> list[str]:

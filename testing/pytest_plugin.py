@@ -39,6 +39,7 @@ if TYPE_CHECKING:
     from .conforming import Conform
     from .fixtures import CheckHistory, RecordHistory, Simulate, Stress
     from .model_based import SpecTest
+    from .services import CheckService
 
 __all__ = [
     "check_history",
@@ -227,6 +228,14 @@ def stress(request: pytest.FixtureRequest) -> Stress:
     from .fixtures import Stress
 
     return Stress(_folder(request.node), _seed(request.config), _runs(request.config))
+
+
+@pytest.fixture
+def check_service(request: pytest.FixtureRequest) -> CheckService:
+    """Test a Python service in the simulator: `check_service(SERVICE)`. See `upheld.testing.services.CheckService`."""
+    from .services import CheckService
+
+    return CheckService(request.module, _folder(request.node), _seed(request.config), _runs(request.config))
 
 
 @pytest.fixture

@@ -13,6 +13,9 @@ from functools import partial
 from math import ceil
 from typing import Final, Literal
 
+import msgspec
+
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ..simulator.node_errors import NodeError
 from .executors import Job, SeedResult
@@ -78,6 +81,7 @@ class ClaimTally:
         took_ns: The longest time from the heal until the claim held, for each conclusive run that measured it.
         steps: How often the runs took each action of the specification, if the checker is `Refines`.
         fields: How often each field that its trace mapping expected was compared.
+        entries: The first of each of the runs' coverage entries, by name, with the total count.
     """
 
     runs: int = 0
@@ -94,6 +98,7 @@ class ClaimTally:
     took_ns: list[int] = field(default_factory=list)
     steps: Counter[str] = field(default_factory=Counter)
     fields: Counter[str] = field(default_factory=Counter)
+    entries: dict[str, CoverageEntry] = field(default_factory=dict)
 
     def add(self, seed: int, summary: VerdictSummary, result: RunResult) -> None:
         """Count one run. A refutation counts even if the run completed too few operations."""
@@ -107,6 +112,9 @@ class ClaimTally:
         self.rechecked += summary.is_rechecked
         self.steps.update(summary.steps)
         self.fields.update(summary.fields)
+        for each in summary.entries:
+            first = self.entries.get(each.name)
+            self.entries[each.name] = msgspec.structs.replace(first, count=first.count + each.count) if first else each
         if count := {"vacuous": self.vacuous, "undecided": self.undecided, KILLED: self.killed}.get(outcome):
             count.add(seed, reason)
             self.reasons[reason] += 1

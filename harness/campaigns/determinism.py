@@ -45,6 +45,11 @@ OTHER_ENVIRONMENT: Final[Mapping[str, str]] = {
 }
 """Environment variables that imitate a different user on a different machine."""
 
+SERVICE_ADVICE: Final = (
+    "two runs of one plan differ (check for files outside the machine's folder, environment variables such as HOME, "
+    "uses of id(), and C extensions that read a clock or draw random numbers)"
+)
+
 
 class RunSnapshot(msgspec.Struct, frozen=True):
     """The parts of a run that must be identical in every run of its plan.
@@ -103,6 +108,9 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
     run, first, *repeats = _run_repeatedly(plan, system)
     hash_seed, other_hash_seed, *_ = _fresh_hash_seeds(pinned_hash_seed)
     fresh = _in_fresh_process(plan, system_reference, hash_seed)
+    if plan.python and (other := next((each for each in (*repeats, fresh) if each != first), None)):
+        difference = describe_difference(first, other)
+        raise NondeterministicRun(_subject(plan, system_reference), f"{SERVICE_ADVICE}. {difference}")
     for repeat in repeats:
         if first != repeat:
             reason = "consecutive runs in one process differ"

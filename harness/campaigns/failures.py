@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
+from typing import Final
 
 import msgspec
 
@@ -22,11 +23,14 @@ from ..shrinking.failure import (
     reads_all,
     recovery_ns,
 )
-from ..shrinking.shrink import ShrinkResult, shrink
+from ..shrinking.shrink import CHEAP_STRATEGIES, ShrinkResult, shrink
 from ..simulator.run import Run
 from .checking import apply_checker
 from .run_group import Property, RunGroup
 from .store import Store
+
+SERVICE_REPLAYS_MAX: Final = 500
+"""The limit for shrinking a run of a service, in which each replay starts several processes."""
 
 
 class ShrunkFailure(msgspec.Struct, frozen=True, kw_only=True):
@@ -171,7 +175,10 @@ class Reproduction:
         failure = self.reproduce_original(plan)
         if failure.plan == plan and self.is_expected(failure):
             return ShrinkResult(plan, failure.run, 1)
-        return shrink(*self.prepare_shrinking(failure, plan), until=until)
+        prepared = self.prepare_shrinking(failure, plan)
+        if plan.python:
+            return shrink(*prepared, until=until, strategies=CHEAP_STRATEGIES, replays_max=SERVICE_REPLAYS_MAX)
+        return shrink(*prepared, until=until)
 
     def prepare_shrinking(self, failure: Failure, original: Plan) -> tuple[Failure, Reproduction]:
         """Return the failure and predicate for shrinking, restricted to plans that keep the claim's preconditions.

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from ...checkers.verdict import Refuted, RunChecker
 from ...histories.errors import UpheldError
 from ...histories.evidence import Evidence
-from ..modules import split_origin
+from ..modules import names_suite
 from ..plan import Plan
 from ..simulator.node_errors import NodeError, first_programming_error
 from ..simulator.run import Run
@@ -23,7 +23,7 @@ from .checking import apply_checker
 
 def expects_errors(plan: Plan, origin: str) -> bool:
     """Return whether programming errors are mere crashes in runs of `plan`, whose system is defined at `origin`."""
-    return bool(plan.mutants or split_origin(origin)[1])
+    return bool(plan.mutants or names_suite(origin))
 
 
 def find_fatal_error(run: Run, origin: str, checkers: Iterable[RunChecker] = ()) -> NodeError | None:

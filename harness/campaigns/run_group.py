@@ -18,6 +18,7 @@ from ...checkers.step_limits import RECHECKED
 from ...checkers.traces.reached import Arrival
 from ...checkers.traces.refines import fields_compared, steps_taken
 from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict, is_vacuous, verdict_name
+from ...histories.coverage import CoverageEntry
 from ...histories.evidence import Evidence
 from ..experiment import EXPERIMENT, experiment_plan
 from ..guards.user_code import blaming
@@ -37,6 +38,9 @@ from .variation import Variation
 
 EVENTS_FACTOR: Final = 4
 """The factor by which the event limit grows when a run that reached it is repeated."""
+
+TALLIED_KINDS: Final = frozenset({"error", "caveat"})
+"""The kinds of entry in the coverage of a run that a campaign adds up."""
 
 PLAN_ADVICE: Final = (
     "a workload needs `minimum` (counts by action) and `operations(stage, rng)`, which returns a list of "
@@ -84,6 +88,7 @@ class VerdictSummary(msgspec.Struct, frozen=True, omit_defaults=True):
         is_rechecked: Whether a step or event limit was reached and raised.
         steps: How often the run took each action of the specification, if the checker is `Refines`.
         fields: How often each field that its trace mapping expected was compared.
+        entries: The entries of its coverage whose kinds are in `TALLIED_KINDS`.
     """
 
     word: str = msgspec.field(name="verdict")
@@ -95,6 +100,7 @@ class VerdictSummary(msgspec.Struct, frozen=True, omit_defaults=True):
     is_rechecked: bool = False
     steps: dict[str, int] = {}
     fields: dict[str, int] = {}
+    entries: list[CoverageEntry] = []
 
 
 class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -273,6 +279,7 @@ class RunGroup:
             is_rechecked=is_repeated or RECHECKED in verdict.evidence,
             steps=steps_taken(verdict),
             fields=fields_compared(verdict),
+            entries=[each for each in verdict.coverage.entries if each.kind in TALLIED_KINDS],
         )
 
     def _describe_shortfall(self, run: Run) -> str:

@@ -65,14 +65,14 @@ class Store:
 
     root: Path
 
-    def save(self, name: str, run: Run, verdicts: Sequence[dict[str, Any]], *, world: str = Simulator.name) -> Path:
+    def save(self, name: str, run: Run, verdicts: Sequence[dict[str, Any]], *, world: str = "") -> Path:
         """Save a run, replacing any run of the same name, point `latest` at it, and return its folder.
 
         Args:
             name: The name of the run's folder, below the system's folder.
             run: The plan and the recorded history and trace.
             verdicts: One object per claim, with `claim` and the fields from `checkers.verdict.describe`.
-            world: The name of the world that replays the run.
+            world: The name of the world that replays the run. Default: the simulator, or that of services.
         """
         files = {
             "plan.json": write_plan(run.plan),
@@ -80,6 +80,7 @@ class Store:
             "trace.jsonl": b"".join(trace.write(run.evidence.trace)),
             "verdicts.json": msgspec.json.format(msgspec.json.encode(verdicts)) + b"\n",
         }
+        world = world or ("services" if run.plan.python else Simulator.name)
         return self.write(run.plan.system, name, files, world=world)
 
     def with_source(self, plan: Plan, name: str, origin: str) -> Plan:

@@ -8,11 +8,12 @@ import tempfile
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from ...impl.node import Context
+from ...specs.model import Model
 from ..plan import Plan
 from ..programs.host import on_one_processor
 from .nodes import ServiceClient, ServiceNode, ServiceRun
@@ -39,17 +40,21 @@ class ServiceHost:
         reference: The location, as `origin:NAME`, of an object with `start`, `connect`, `perform` and `definite`.
         warm_up: Runs a fixed plan with the given hash seed. A new fork server imports the libraries that it uses.
         cancel: Whether an async client is cancelled after a timeout, and not replaced.
+        model: The model, which says whose results are mere acknowledgements.
+        packages: The installed top-level packages that the warm-up imported.
     """
 
     reference: str
     warm_up: Callable[[int], object]
     cancel: bool = True
+    model: Model[Any] | None = None
+    packages: set[str] = field(default_factory=set)
 
     def node(self, context: Context) -> ServiceNode:
         return ServiceNode(context, lambda: _STATE.run)
 
     def client(self, context: Context) -> ServiceClient:
-        return ServiceClient(context, lambda: _STATE.run, cancel=self.cancel)
+        return ServiceClient(context, lambda: _STATE.run, cancel=self.cancel, model=self.model)
 
     @contextmanager
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # machines have clocks
@@ -82,6 +87,7 @@ class ServiceHost:
                 servers[key] = ForkServer(self.reference, hash_seed)
                 self.warm_up(hash_seed)
                 servers[key].is_warm = True
+                self.packages.update(servers[key].packages)
             yield servers[key]
         except BaseException:
             if key in servers:

@@ -11,6 +11,8 @@ from typing import Any, Final, NoReturn
 from ...histories.errors import UsageError
 from ...histories.values import thaw
 from ...impl.node import Context, Invocation, Message
+from ...specs.model import Model, acknowledgements
+from ...specs.workloads.base import is_result_required
 from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..simulator.node_errors import NodeError, ReportedError
@@ -64,6 +66,7 @@ class ServiceNode:
             "approximated": lambda text: self.out.note("approximated", text),
             "crashed": self._crash,
             "raised": self._record_error,
+            "uses": lambda package: current_run().server.packages.update([package]),
             "imported": lambda names: current_run().server.request("import", names),
         }
 
@@ -179,16 +182,22 @@ class ServiceNode:
 class ServiceClient(ServiceNode):
     """Implements `impl.node.Client`. Its process starts with its first operation, and again after it was ended."""
 
-    def __init__(self, context: Context, current_run: Callable[[], ServiceRun], *, cancel: bool) -> None:
+    def __init__(
+        self, context: Context, current_run: Callable[[], ServiceRun], *, cancel: bool, model: Model[Any] | None
+    ) -> None:
         super().__init__(context, current_run)
         self._cancels, self._number = cancel, 0
-        self.effects.update(completed=self._complete, failed=self._fail, stuck=self.kill)
+        self._model, self._action = model, ""
+        self.effects.update(
+            completed=self._complete, unencodable=self._complete_unencodable, failed=self._fail, stuck=self.kill
+        )
 
     def on_invoke(self, invocation: Invocation, out: Any, /) -> None:
         if self.process is None:
             self.on_start(out)
         node = invocation.node or self.context.rng.choice(self.context.peers)
         self._number += 1
+        self._action = invocation.action
         call = [invocation.action, thaw(invocation.key), thaw(invocation.argument), node]
         self.deliver(("invoke", self._number, json.dumps(call)))
 
@@ -201,7 +210,19 @@ class ServiceClient(ServiceNode):
 
     def _complete(self, number: int, result: str) -> None:
         if number == self._number:
-            self.out.complete("ok", json.loads(result))
+            value, model = json.loads(result), self._model
+            if value is None and model is not None and not is_result_required(model, self._action, None):
+                value = acknowledgements(model)[self._action]
+            self.out.complete("ok", value)
+
+    def _complete_unencodable(self, number: int, text: str) -> None:
+        """Handle a result that is not JSON, which only a plain write may return."""
+        if number == self._number and (self._model is None or is_result_required(self._model, self._action, text)):
+            self._refuse(
+                f"{self._action} returned {text}, which is not a JSON value; "
+                "return results in the form in which they were written, or None"
+            )
+        self._complete(number, "null")
 
     def _fail(self, number: int, is_definite: bool, kind: str, message: str, location: str) -> None:  # noqa: FBT001  # from the process
         if number == self._number:

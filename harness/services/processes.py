@@ -56,6 +56,7 @@ class ForkServer(_Connection):
     Attributes:
         folder: A temporary folder, which is removed even if this process is killed.
         is_warm: Whether it has imported the libraries. From then on, every machine starts from the same state.
+        packages: The installed top-level packages that machines imported until then.
     """
 
     def __init__(self, reference: str, hash_seed: int) -> None:
@@ -66,6 +67,7 @@ class ForkServer(_Connection):
         inherited = {name: value for name, value in os.environ.items() if not name.upper().endswith(REMOVED_VARIABLES)}
         path = os.pathsep.join(str(Path(each).absolute()) for each in folders)
         self.is_warm = False
+        self.packages: set[str] = set()
         super().__init__()
         self.folder = Path(tempfile.mkdtemp(prefix="upheld-", dir=memory_folder())).resolve()
         self._cleaner = subprocess.Popen(  # noqa: S603  # a fixed script

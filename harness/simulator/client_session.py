@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
@@ -56,7 +56,8 @@ class ClientSession(Session):
         self._pending: PendingOperation | None = None
         self._deadline = 0
         self._drops_late = network.kernel.variant.drops_late
-        self._has_deadline_event = False
+        self._has_deadline_event = self._has_own_timeout = False
+        self._successes: defaultdict[str, int] = defaultdict(int)
         self._observed: dict[Any, Value] = {}
         self.incarnation: ClientIncarnation | FrontClient = self._new_incarnation()
 
@@ -90,22 +91,35 @@ class ClientSession(Session):
         ):
             self._advance()
             return
+        if planned.undoes:
+            if not self._successes[planned.undoes]:
+                self._advance()
+                return
+            self._successes[planned.undoes] -= 1
         key = freeze(planned.key)
         argument = resolve(planned.argument, self._observed.get(identity(key)))
         self._pending = PendingOperation(planned.action, key, kernel.active_faults > 0)
         self._record(INVOKE, MISSING if argument is None else argument, planned.node or None)
-        self._deadline = kernel.now + kernel.plan.client_timeout_ns
-        if not self._has_deadline_event:
+        self._deadline = kernel.now + (planned.timeout_ns or kernel.plan.client_timeout_ns)
+        self._has_own_timeout = planned.timeout_ns > 0
+        if self._has_own_timeout:
+            kernel.at(self._deadline, self._time_out, self._pending)
+        elif not self._has_deadline_event:
             self._has_deadline_event = True
             kernel.at(self._deadline, self._expire)
         self.incarnation.invoke(Invocation(action=planned.action, key=key, argument=argument, node=planned.node))
 
     def _expire(self, _: None, __: None) -> None:
         """Handle a deadline, which may belong to an operation that has already completed."""
-        self._has_deadline_event = self._pending is not None and self._kernel.now < self._deadline
+        pending = None if self._has_own_timeout else self._pending
+        self._has_deadline_event = pending is not None and self._kernel.now < self._deadline
         if self._has_deadline_event:
             self._kernel.at(self._deadline, self._expire)
-        elif self._pending is not None:
+        elif pending is not None:
+            self._time_out(pending, None)
+
+    def _time_out(self, operation: PendingOperation, _: None) -> None:
+        if self._pending is operation:
             self._give_up("timeout")
             if self._kernel.variant.keeps_clients and isinstance(self.incarnation, ClientIncarnation):
                 self.incarnation.time_out()
@@ -128,6 +142,7 @@ class ClientSession(Session):
         assert self._pending is not None
         if result is not None and not isinstance(result, bool):
             self._observed[identity(self._pending.key)] = result
+        self._successes[self._pending.action] += result is not False
         if self._pending.during_fault:
             self._kernel.busy[self._pending.action] += 1
 

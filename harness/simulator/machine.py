@@ -62,7 +62,7 @@ class Machine(Endpoint):
         self._changes: list[DiskChange] = []
         self._pauses = 0
         self._torn_rng = SeededRng(stream(plan.seed, "torn", name))
-        self._incarnations = 0
+        self._incarnations = self._failures = 0
         self._new_incarnation()
 
     # --- incarnations
@@ -143,7 +143,15 @@ class Machine(Endpoint):
 
     def failed(self, error: BaseException) -> None:
         """Record an exception in the node's code as a finding, and crash the node."""
-        self.crash(self.kernel.record_exception(self.name, error, self.kernel.variant.nodes))
+        kernel, delays_ns = self.kernel, self.kernel.variant.restart_delays_ns
+        if self.crash(kernel.record_exception(self.name, error, kernel.variant.nodes)) and delays_ns:
+            delay_ns = delays_ns[min(self._failures, len(delays_ns) - 1)]
+            kernel.at(kernel.now + delay_ns, self._supervise, self.incarnation)
+            self._failures += 1
+
+    def _supervise(self, failed: NodeIncarnation, _: None) -> None:
+        if self.incarnation is failed:
+            self.restart()
 
     # --- faults
 

@@ -74,6 +74,8 @@ def report_imports() -> None:
             module = load(name, importer)
             if (file := getattr(module, "__file__", None)) and not is_library_file(file):
                 _unshare(package)
+            elif name == package and not is_standard(package):
+                LINK.emit("uses", package)
             return module
         finally:
             _importing.pop()

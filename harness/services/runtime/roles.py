@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any, NoReturn
 
+from ..definition import is_async
 from ..machine import Machine, ServiceCall
 from .errors import crash, describe
 from .link import LINK
@@ -75,7 +76,7 @@ class _Client:
 
     def run(self, service: Any) -> NoReturn:
         self._service = service
-        if inspect.iscoroutinefunction(service.perform) or inspect.iscoroutinefunction(service.connect):
+        if is_async(service):
             self._loop = loop = _new_loop()
             loop.call_soon(self._start_next)
             while True:
@@ -120,12 +121,8 @@ class _Client:
             return
         try:
             LINK.emit("completed", number, json.dumps(result, default=_as_json, allow_nan=False))
-        except (TypeError, ValueError, RecursionError):
-            LINK.end(
-                "refused",
-                f"{call.action} returned {result!r:.60}, which is not a JSON value; "
-                "return results in the form in which they were written, or None",
-            )
+        except Exception:  # noqa: BLE001  # iterating over the result may raise anything
+            LINK.emit("unencodable", number, f"{result!r:.60}")
 
     def _awaited(self, awaitable: Any) -> Any:
         if self._loop is None:

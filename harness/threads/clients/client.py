@@ -91,11 +91,11 @@ def exercise(
         raise UsageError("the client is async; give a plain function, which may call asyncio.run")
     accept = [accept] if isinstance(accept, str) else accept
     initial = freeze_for_recording(initial)
-    workload = workload_for(_with_initial(model, initial), actions)
+    workload = workload_for(with_initial_value(model, initial), actions)
     entries = []
     if workload.initial_read is not None:
         initial = _read_initial(invoke, workload, workload.initial_read, timeout)
-        workload = workload_for(_with_initial(model, initial), actions)
+        workload = workload_for(with_initial_value(model, initial), actions)
         reason = f"taken from a first read: {to_json(initial)}"
         entries.append(
             CoverageEntry(kind="initial", name="value", treatment="interpreted", reason=reason, remedy="pass initial=")
@@ -130,7 +130,7 @@ def exercise(
     return _with_hints(replace(verdict, notes=(*verdict.notes, *notes)), model, initial)
 
 
-def _with_initial(model: Model[Any] | str, initial: Value | Missing) -> Model[Any]:
+def with_initial_value(model: Model[Any] | str, initial: Value | Missing) -> Model[Any]:
     """Return the model with the initial value, or raise `UsageError` if it does not take it."""
     resolved = model_named(model) if isinstance(model, str) else model
     if isinstance(initial, Missing):

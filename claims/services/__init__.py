@@ -1,0 +1,1 @@
+"""The system and the claim that test a `Service`."""

@@ -1,0 +1,104 @@
+"""The verdict on one run of a service: its history must be consistent, and its final reads must succeed."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from ...checkers.assess import assess
+from ...checkers.assessment import Question
+from ...checkers.coverage import add_entries
+from ...checkers.verdict import Undecided, Upheld, Verdict, finding_fields, is_vacuous
+from ...harness.threads.clients.update_results import set_aside_optional_results
+from ...histories.coverage import CoverageEntry
+from ...histories.event import Kind, Operation
+from ...histories.evidence import Evidence
+from ...histories.history import History
+from ...histories.values import identity
+from ...specs.workloads import Workload
+from ...specs.workloads.containers import ContainerWorkload
+from ...specs.workloads.locks import LockWorkload
+
+RECOVERY_ADVICE: Final = "If the service needs longer to recover, raise its `time_scale`"
+
+
+@dataclass(frozen=True)
+class ServiceChecker:
+    """Implements `RunChecker`."""
+
+    question: Question
+    workload: Workload
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        if not evidence.history.operations:
+            return Undecided("the run has no operations", is_vacuous=True)
+        history, entries = set_aside_optional_results(evidence.history, self.workload.model, {})
+        final = _split_at(evidence.history, "final")[1]
+        entries += [*_error_entries(evidence.history), *_caveats(evidence, final)]
+        verdict = add_entries(assess(history, self.question).verdict, entries)
+        if (isinstance(verdict, Upheld) or is_vacuous(verdict)) and (problem := self._why_unread(history, final)):
+            return Undecided(problem, **finding_fields(verdict))
+        return verdict
+
+    def count_at_risk(self, evidence: Evidence) -> int:
+        """Return the number of writes that succeeded before the faults ended."""
+        writes = self.workload.write_actions or self.workload.actions
+        early = _split_at(evidence.history, "heal")[0]
+        has_failed = any(each.outcome is not Kind.OK for each in _split_at(evidence.history, "final")[1])
+        count = sum(each.outcome is Kind.OK and each.action in writes for each in early)
+        return count or int(has_failed)  # a service that stays down must not count as vacuous
+
+    def _why_unread(self, history: History, final: Sequence[Operation]) -> str:
+        """Return why the final reads could have missed a lost write, or "". A shrunk plan may have none."""
+        succeeded = [each for each in final if each.outcome is Kind.OK]
+        read = set(map(_call_of, succeeded))
+        unread = [each for each in final if _call_of(each) not in read]
+        if isinstance(self.workload, LockWorkload) and succeeded:
+            unread = []
+        elif isinstance(self.workload, ContainerWorkload):
+            is_empty = any(each.result is None for each in succeeded) or self._is_drained(history)
+            unread = [] if is_empty else [each for each in final if each.outcome is not Kind.OK]
+        if not unread:
+            return ""
+        error = Counter(str(each.error or "timeout") for each in unread).most_common(1)[0][0]
+        return (
+            f"after all faults had ended, a final {unread[0].action} succeeded on no node ({error}). {RECOVERY_ADVICE}"
+        )
+
+    def _is_drained(self, history: History) -> bool:
+        succeeded = [each for each in history.operations if each.outcome is Kind.OK]
+        added = {each.argument for each in succeeded if each.action in self.workload.write_actions}
+        return added <= {each.result for each in succeeded}
+
+
+def _call_of(operation: Operation) -> object:
+    return identity((operation.action, operation.key, operation.argument))
+
+
+def _split_at(history: History, phase: str) -> tuple[list[Operation], list[Operation]]:
+    """Return the operations that were invoked before a phase began, and the others."""
+    began_ns = next((each.time for each in history if each.process == "phases" and each.action == phase), None)
+    parts: tuple[list[Operation], list[Operation]] = [], []
+    for each in history.operations:
+        parts[began_ns is not None and (each.invoked_ns or 0) >= began_ns].append(each)
+    return parts
+
+
+def _error_entries(history: History) -> Iterator[CoverageEntry]:
+    """Yield an entry for each type and line of an exception in `perform`, with its first message."""
+    messages: dict[str, list[str]] = {}
+    for each in history.operations:
+        if each.error is not None:
+            site, _, message = str(each.error).partition(": ")
+            messages.setdefault(site, []).append(message)
+    for site, found in messages.items():
+        yield CoverageEntry(kind="error", name=site, treatment="interpreted", count=len(found), reason=found[0])
+
+
+def _caveats(evidence: Evidence, final: Sequence[Operation]) -> Iterator[CoverageEntry]:
+    texts = {f"approximated: {note.facts[0]}" for note in evidence.trace.of_kind("approximated")}
+    silent = {each.node for each in final} - {each.node for each in final if each.outcome is Kind.OK}
+    texts |= {f"not read: {node} served no final read" for node in silent}
+    return (CoverageEntry(kind="caveat", name=text, treatment="interpreted", count=1) for text in sorted(texts))

@@ -1,0 +1,35 @@
+"""The coverage of a campaign that is specific to services."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from ...harness.campaigns.run_group import RunGroup
+from ...harness.faults import PROFILES
+from ...harness.services.definition import DEFAULT_FAULTS
+from ...harness.services.plans.faults import POWER_LOSS, has_power_loss
+from ...histories.coverage import CoverageEntry
+
+NETWORK_ERROR: Final = re.compile(r"\w*(timeout|connect|oserror|brokenpipe|cancel|urlerror|readerror)", re.IGNORECASE)
+"""Matches the names of the errors that faults are expected to cause."""
+
+DATA_ERROR: Final = re.compile(r"\w*(Value|Decode|Type|Key|Index|Attribute|Assertion|Name|Unpickling)Error")
+"""Matches the names of the errors that suggest a garbled reply or a mistake."""
+
+
+def by_relevance(entries: Iterable[CoverageEntry]) -> list[CoverageEntry]:
+    """Sort errors from the most to the least suspicious, and then by frequency."""
+    return sorted(
+        entries, key=lambda each: (not DATA_ERROR.match(each.name), bool(NETWORK_ERROR.match(each.name)), -each.count)
+    )
+
+
+def untried_faults(group: RunGroup) -> Iterator[CoverageEntry]:
+    """Yield an entry for the main kinds of fault that the runs leave out, if there are any."""
+    untried = [kind for kind in DEFAULT_FAULTS if kind not in group.kinds]
+    untried += [] if has_power_loss(group.profile) else [POWER_LOSS]
+    untried += ["clocks"] if set(group.kinds).isdisjoint(PROFILES["clocks"]) else []
+    if untried:
+        yield CoverageEntry(kind="caveat", name=f"faults not tried: {', '.join(untried)}", treatment="ignored")

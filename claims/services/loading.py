@@ -1,0 +1,76 @@
+"""Builds the system and the claim for which the origin `file.py:NAME` or `module:NAME` of a service stands."""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+
+from ...checkers.assessment import Question
+from ...harness.modules import display_path, import_plugin, resolve_model, split_origin
+from ...harness.services.definition import Service
+from ...harness.services.plans.faults import fault_kinds
+from ...harness.services.plans.planner import WORKLOAD, Planner
+from ...harness.threads.clients.client import with_initial_value
+from ...harness.transactions import is_about_isolation
+from ...histories.errors import UsageError, no_such
+from ...histories.event import MISSING
+from ...histories.values import freeze
+from ...specs.model import Model, model_name
+from ...specs.objects import KeyValue
+from ...specs.workloads import workload_for
+from ..claim import Claim, Trials
+from .checker import ServiceChecker
+from .finding import service_names
+
+
+@cache
+def service_module(origin: str) -> ModuleType:
+    """Return a module with the `SYSTEM` and the `CLAIMS` of a service, or raise `UsageError`."""
+    source, suffix = split_origin(origin)
+    defining, attribute = import_plugin(source), suffix.removeprefix(":")
+    service = getattr(defining, attribute, None)
+    if not isinstance(service, Service):
+        raise no_such("service", attribute, service_names(defining), of=display_path(source))
+    stem = Path(source).stem if source.endswith(".py") else source.rpartition(".")[2]
+    module = ModuleType(origin)
+    try:
+        vars(module).update(_build(service, _kebab(f"{stem}-{attribute}"), origin))
+    except UsageError as error:
+        raise UsageError(f"{display_path(origin)}: {error}") from error
+    return module
+
+
+def _build(service: Service, name: str, origin: str) -> dict[str, object]:
+    model = _model_of(service)
+    question = Question(model=model, consistency=service.consistency)
+    if is_about_isolation(question) and "txn" not in model.actions:
+        raise UsageError('an isolation level needs transactions; pass model="list-append" or model="rw-register"')
+    is_plain_store = type(model) is KeyValue and service.workload is None
+    workload = workload_for(model, service.actions or (("get", "put") if is_plain_store else None))
+    if workload.initial_read is not None:
+        raise UsageError(f"the model {model_name(model)} needs its initial value; pass `initial`")
+    profile = ",".join(service.faults) or "calm"
+    fault_kinds(service, profile)
+    level = service.consistency or ("strict-serializable" if is_about_isolation(question) else "linearizable")
+    checker = ServiceChecker(question, workload)
+    claim = Claim(
+        id=f"{name}.{_kebab(level)}",
+        statement=f"The service behaves as the model {model_name(model)} ({level}).",
+        by=Trials(checker, system=name, workload=WORKLOAD, faults=profile),
+        antecedent=checker.count_at_risk,
+        variants=("reference",),
+    )
+    planner = Planner(service, name=name, reference=origin, model=model, actions=workload.actions)
+    return {"SYSTEM": planner.system, "CLAIMS": (claim,)}
+
+
+def _model_of(service: Service) -> Model[Any]:
+    initial = MISSING if service.initial is None else freeze(service.initial)
+    return with_initial_value(resolve_model(service.model), initial)
+
+
+def _kebab(text: str) -> str:
+    return re.sub(r"[\W_]+", "-", text.lower()).strip("-")

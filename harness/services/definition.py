@@ -1,0 +1,155 @@
+"""The user's description of a service. Names of models and faults are checked later, since that needs slow imports."""
+
+from __future__ import annotations
+
+import inspect
+import json
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass, field
+from typing import TYPE_CHECKING, Any, Final, Literal
+
+from ...histories.errors import UsageError
+from .machine import Machine, ServiceCall
+
+if TYPE_CHECKING:
+    from ...specs.model import Model
+    from ..system import Workload
+
+DEFAULT_FAULTS: Final = ("partition", "crash", "pause", "delay", "loss")
+
+NODES_MAX: Final = 254
+"""The number of addresses in the nodes' subnet."""
+
+
+@dataclass(frozen=True, eq=False)
+class Service:
+    """A Python service to test in the simulator. Assign it to a name at the top level of a module.
+
+    Each function may be sync or async. A list of names may also be one string with commas.
+
+    Attributes:
+        start: Starts a node, also after a crash. It may block, or return and leave threads or tasks running.
+        perform: Takes the result of `connect` and a call, performs the operation, and returns its result.
+        connect: Creates a client's connection or pool. Without it, `perform` receives the client's `Machine`.
+        model: A model, or the name of a built-in one.
+        consistency: A consistency model or isolation level. Default: linearizable, or strictly serializable.
+        actions: The actions that `perform` supports. Default: get and put for `kv`, and otherwise all of the model.
+        initial: The initial value, if it is not the model's default.
+        workload: Generates the operations and final reads, in place of the model's workload.
+        nodes: The number of nodes, which are named n1, n2, ...
+        targets: The nodes that clients contact. Default: all.
+        faults: The kinds or profiles of faults to inject.
+        never_crash: The nodes that no fault crashes.
+        crashed_max: How many of the other nodes may be down at once.
+        definite: The exceptions of `perform` which mean that the operation had no effect.
+        cancel: Whether an async client is cancelled after a timeout and lives on. Otherwise it is replaced.
+        time_scale: The longest timeout that faults should outlast, in seconds. Default: measured.
+        settings: JSON values for `Machine.settings`.
+        hash_seed: The PYTHONHASHSEED of all machines.
+        runs: The default number of runs.
+
+    Raises:
+        UsageError: An argument is invalid.
+    """
+
+    start: Callable[[Machine], object]
+    perform: Callable[[Any, ServiceCall], object]
+    connect: Callable[[Machine], object] | None = None
+    _: KW_ONLY
+    model: Model[Any] | str = "kv"
+    consistency: str | None = None
+    actions: Collection[str] = ()
+    initial: Any = None
+    workload: Workload | None = None
+    nodes: int = 3
+    targets: Collection[str] = ()
+    faults: Collection[str] = DEFAULT_FAULTS
+    never_crash: Collection[str] = ()
+    crashed_max: Literal["minority", "all"] = "all"
+    definite: Collection[type[BaseException]] | type[BaseException] = ()
+    cancel: bool = True
+    time_scale: float | None = None
+    settings: Mapping[str, Any] = field(default_factory=dict)
+    hash_seed: int = 0
+    runs: int = 100
+
+    def __post_init__(self) -> None:
+        for name in ("actions", "targets", "faults", "never_crash"):
+            given = getattr(self, name)
+            names = given.replace(",", " ").split() if isinstance(given, str) else given
+            self._require(name, "a list of names", _is_list_of(names, lambda each: isinstance(each, str)))
+            object.__setattr__(self, name, tuple(sorted(set(names))))
+        if isinstance(self.definite, type):
+            object.__setattr__(self, "definite", (self.definite,))
+        self._require("start", "a function of (machine)", _takes(self.start, 1))
+        self._require("perform", "a function of (client, call)", _takes(self.perform, 2))
+        self._require("connect", "a function of (machine)", self.connect is None or _takes(self.connect, 1))
+        is_model = isinstance(self.model, str) or _has(self.model, "actions", "initial", "step")
+        self._require("model", "a name, or an instance with `actions`, `initial` and `step`", is_model)
+        self._require("consistency", "a name from `upheld list consistency`", isinstance(self.consistency, str | None))
+        is_workload = self.workload is None or _has(self.workload, "operations")
+        self._require("workload", "an instance with `operations(stage, rng)`", is_workload)
+        self._require("actions", "omitted if there is a `workload`", self.workload is None or not self.actions)
+        for name, low, high in (("nodes", 1, NODES_MAX), ("hash_seed", 0, 2**32 - 1), ("runs", 1, 10**9)):
+            number = getattr(self, name)
+            self._require(name, f"an integer from {low} to {high:,}", type(number) is int and low <= number <= high)
+        nodes = {f"n{number + 1}" for number in range(self.nodes)}
+        for name in ("targets", "never_crash"):
+            self._require(name, f"names from n1 to n{self.nodes}", nodes.issuperset(getattr(self, name)))
+        self._require("crashed_max", '"minority" or "all"', str(self.crashed_max) in {"minority", "all"})
+        self._require("definite", "a list of exception classes", _is_list_of(self.definite, _is_exception_class))
+        self._require("cancel", "True or False", isinstance(self.cancel, bool))
+        scale = self.time_scale
+        is_scale = scale is None or (isinstance(scale, int | float) and 0.1 <= scale <= 86_400)
+        self._require("time_scale", "a number of seconds from 0.1 to 86,400", is_scale)
+        self._require("settings", "a dictionary of JSON values", _is_json_object(self.settings))
+        self._require("initial", "a JSON value", _is_json_object({"": self.initial}))
+
+    def _require(self, name: str, expected: str, is_valid: object) -> None:
+        if not is_valid:
+            value = getattr(self, name)
+            text = f"{value.__name__}{inspect.signature(value)}" if inspect.isfunction(value) else repr(value)
+            raise UsageError(f"Service: `{name}` must be {expected}, got {text:.80}")
+
+
+def is_async(service: Service) -> bool:
+    """Return whether the service's clients need an event loop."""
+    functions = (service.perform, service.connect)
+    return any(inspect.iscoroutinefunction(each) for given in functions for each in (given, type(given).__call__))
+
+
+def targets_among(service: Service, nodes: Sequence[str]) -> tuple[str, ...]:
+    """Return those of a run's nodes that clients contact."""
+    if missing := sorted(set(service.targets).difference(nodes)):
+        raise UsageError(f"the service's `targets` include {missing[0]}, which does not exist; use more nodes")
+    return tuple(service.targets or nodes)
+
+
+def _is_list_of(values: object, is_valid: Callable[[object], bool]) -> bool:
+    return isinstance(values, Collection) and all(map(is_valid, values))
+
+
+def _is_exception_class(value: object) -> bool:
+    return isinstance(value, type) and issubclass(value, BaseException)
+
+
+def _has(value: object, *names: str) -> bool:
+    return not isinstance(value, type) and all(hasattr(value, name) for name in names)
+
+
+def _takes(function: Any, arguments: int) -> bool:
+    try:
+        inspect.signature(function, follow_wrapped=False).bind(*range(arguments))
+    except TypeError:
+        return False
+    except ValueError:  # some built-in functions have no signature
+        return True
+    return not (inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function))
+
+
+def _is_json_object(value: Any) -> bool:
+    try:
+        json.dumps({**value}, allow_nan=False)
+    except (TypeError, ValueError):
+        return False
+    return all(isinstance(key, str) for key in value)

@@ -1,0 +1,98 @@
+"""The faults that apply to services, and their generation."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from ....histories.errors import UsageError, no_such
+from ....impl.node import SECOND
+from ...faults import FAULTS, PROFILES
+from ...faults.drawing import draw_faults
+from ...faults.generator import Bounds, FaultGenerator
+from ...plan import LEADER, Fault, Occurrence, Plan
+from ...randomness import SeededRng, stream
+from ..definition import Service
+
+POWER_LOSS: Final = "power-loss"
+CRASHES: Final = ("crash", "crash-loop")
+SUPPORTED: Final = tuple(kind for group in ("lossy", "partitions", "nodes", "clocks") for kind in PROFILES[group])
+
+
+def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
+    """Return the simulator's fault kinds for a comma-separated list of kinds and profiles.
+
+    Raises:
+        UsageError: A name is unknown, or does not apply to the service.
+    """
+    kinds: set[str] = set()
+    for name in profile.split(","):
+        if name == "membership" or (name in PROFILES["membership"] and name not in SUPPORTED):
+            raise UsageError(f"cannot inject {name}: the nodes of a service are fixed; use crash or partition")
+        if name == "disks" or (name in FAULTS and name not in SUPPORTED):
+            raise UsageError(f"cannot inject {name}: the only disk fault of a service is {POWER_LOSS}; use that")
+        if name not in {*PROFILES, *SUPPORTED, POWER_LOSS}:
+            raise no_such("fault", name, (*SUPPORTED, POWER_LOSS))
+        kinds.update(PROFILES.get(name, ["crash" if name == POWER_LOSS else name]))
+    if not kinds.isdisjoint(CRASHES) and not _down_max(service, service.nodes - len(service.never_crash)):
+        kinds.difference_update(CRASHES)
+        if not kinds or has_power_loss(profile):
+            raise UsageError(f"cannot inject {profile}: `never_crash` and `crashed_max` let no node crash")
+    return tuple(kind for kind in SUPPORTED if kind in kinds)
+
+
+def has_power_loss(profile: str) -> bool:
+    return POWER_LOSS in profile.split(",")
+
+
+def _down_max(service: Service, crashable: int) -> int:
+    return crashable if service.crashed_max == "all" else max(0, crashable - 1) // 2
+
+
+class _Generator(FaultGenerator):
+    """A service records no notes, so only its traffic and timers can trigger faults."""
+
+    def series(self, node: str) -> list[Occurrence]:
+        event, k = self.rng.weighted({"send": 3, "message": 2, "timer": 1}), self.rng.logarithmic(2, 200)
+        return [Occurrence(node, event, k * (number + 1)) for number in range(self.rng.logarithmic(1, 4))]
+
+
+def draw_service_faults(
+    service: Service, plan: Plan, kinds: Sequence[str], *, clients: int, begin_ns: int, scale_ns: int
+) -> Iterator[Fault]:
+    """Yield faults from `begin_ns` to the heal. They are drawn for timeouts of one second, and then stretched."""
+    rng = SeededRng(stream(plan.seed, "service", "faults"))
+    crashable = [node for node in plan.node_ids if node not in service.never_crash]
+    generator = _Generator(
+        rng,
+        kinds,
+        Bounds(down_max=_down_max(service, len(crashable))),
+        names=plan.node_ids,
+        clients=tuple(f"c{number}" for number in range(clients)),
+        heal_ns=(plan.phases.heal_ns - begin_ns) * SECOND // scale_ns,
+        timeout_ns=SECOND // 2,
+    )
+    generator.typical_duration_ms = rng.logarithmic(100, 3_000)
+    for fault in draw_faults(generator):
+        is_amount_scaled = fault.fault.startswith(("clock", "crash")) or rng.happens(1, 2)
+        yield replace(
+            _aim(fault, crashable if fault.fault in CRASHES else plan.node_ids, rng),
+            at_ns=fault.at_ns and begin_ns + fault.at_ns * scale_ns // SECOND,
+            undo_after_ns=fault.undo_after_ns and fault.undo_after_ns * scale_ns // SECOND,
+            amount_ns=fault.amount_ns * scale_ns // SECOND if is_amount_scaled else fault.amount_ns,
+        )
+
+
+def _aim(fault: Fault, allowed: Sequence[str], rng: SeededRng) -> Fault:
+    """Put an allowed node in the place of any other, and of the leader, which is not known."""
+    substitute, on = rng.choice(allowed), fault.on
+    if on and fault.fault in CRASHES and on.node not in allowed:
+        on = replace(on, node=allowed[int(on.node[1:]) % len(allowed)] if on.node != "*" else substitute)
+    return replace(
+        fault,
+        on=on,
+        nodes=tuple(dict.fromkeys(node if node in allowed else substitute for node in fault.nodes)),
+        sides=tuple(tuple(substitute if node == LEADER else node for node in side) for side in fault.sides),
+    )

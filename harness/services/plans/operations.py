@@ -1,0 +1,117 @@
+"""Turns the workload of a model into planned operations."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from itertools import count
+from typing import Any, Final
+
+from msgspec.structs import replace
+
+from ....histories.event import Kind
+from ....histories.values import Map, freeze
+from ....impl.node import MS
+from ....specs.model import Call, Model, is_by_process
+from ....specs.workloads import Attempt, Client, Workload, workload_for
+from ....specs.workloads.cells import CellWorkload
+from ....specs.workloads.containers import BlockingQueueWorkload, ContainerWorkload
+from ....specs.workloads.locks import LockWorkload
+from ...plan import LAST, PlannedOperation
+from ...randomness import SeededRng
+from ...system import Stage
+from ...workloads import spread
+
+FINAL_ATTEMPTS: Final = 3
+"""How often each final read is made at least. An attempt may fail on a connection that a fault broke."""
+
+STEPS_AFTER_HEAL: Final = 2
+
+FINAL_READS_MAX: Final = 500
+"""A limit for workloads that read until they see a certain result."""
+
+
+class _Collector(Client):
+    """A client that collects calls, and makes up their outcomes with `answer`."""
+
+    def __init__(self, number: int, clients: int, rng: SeededRng, answer: Callable[[Call], Attempt]) -> None:
+        super().__init__(number, clients, rng.below)
+        self._answer = answer
+
+    def perform(self, call: Call) -> Attempt:
+        self.attempts.append(self._answer(call))
+        return self.attempts[-1]
+
+
+def draw_operations(
+    model: Model[Any], actions: frozenset[str], stage: Stage, rng: SeededRng, moments: Sequence[int]
+) -> list[PlannedOperation]:
+    """Return the operations and final reads of a run. `stage.intensity` counts steps, each of one or a few calls.
+
+    Half of the steps are close to one of the `moments` or to a time that all clients share, so that operations overlap
+    each other and the faults however long the run is.
+    """
+    workload = workload_for(model, actions)
+    if isinstance(workload, BlockingQueueWorkload):  # its steps depend on results
+        workload = ContainerWorkload(model, actions)
+
+    def answer(call: Call) -> Attempt:
+        return Attempt(call, Kind.INFO, Map(LAST)) if isinstance(workload, CellWorkload) else Attempt(call, Kind.INFO)
+
+    clients = [_Collector(number, stage.clients, rng, answer) for number in range(stage.clients)]
+    nodes = [stage.nodes if rng.happens(2, 3) else (rng.choice(stage.nodes),) for _ in clients]
+    shared = [*rng.shuffled(moments)[: stage.intensity], *spread(rng, 2, stage.begin_ns, stage.heal_ns)]
+    starts = sorted((at_ns, each.number) for each in clients for at_ns in _draw_times(stage, shared, rng))
+    hold_ns = (stage.heal_ns - stage.begin_ns) // stage.intensity
+    planned: list[PlannedOperation] = []
+    for at_ns, number in starts:
+        if isinstance(workload, LockWorkload):
+            planned += _lock_step(workload, number, at_ns, rng.below(1 + hold_ns), rng.choice(nodes[number]))
+            continue
+        first = len(clients[number].attempts)
+        workload.step(clients[number])
+        planned += [
+            _plan(number, at_ns, each.call, rng.choice(nodes[number])) for each in clients[number].attempts[first:]
+        ]
+    attempts = [attempt for client in clients for attempt in client.attempts]
+    return [*(each for each in planned if each.at_ns <= stage.quiet_ns), *_final_reads(workload, attempts, stage, rng)]
+
+
+def _draw_times(stage: Stage, shared: Sequence[int], rng: SeededRng) -> Iterator[int]:
+    for at_ns in spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns):
+        near_ns = rng.choice(shared) + rng.choice((-1, 1)) * rng.logarithmic(1, 100) * MS
+        yield min(stage.heal_ns, max(stage.begin_ns, near_ns)) if rng.happens(1, 2) else at_ns
+    yield from spread(rng, STEPS_AFTER_HEAL, stage.heal_ns, (stage.heal_ns + stage.quiet_ns) // 2)
+
+
+def _plan(client: int, at_ns: int, call: Call, node: str) -> PlannedOperation:
+    return PlannedOperation(client, at_ns, call.action, freeze(call.key), freeze(call.argument), node)
+
+
+def _lock_step(workload: Workload, client: int, at_ns: int, hold_ns: int, node: str) -> list[PlannedOperation]:
+    """Return an acquire and its release. A lock without an owner may be released only by the client that got it."""
+    owner = Map({"client": client}) if is_by_process(workload.model) else None
+    acquire = PlannedOperation(client, at_ns, "acquire", None, owner, node)
+    release = replace(acquire, action="release", at_ns=at_ns + hold_ns, undoes="" if owner else "acquire")
+    return [each for each in (acquire, release) if each.action in workload.actions]
+
+
+def _final_reads(
+    workload: Workload, attempts: Sequence[Attempt], stage: Stage, rng: SeededRng
+) -> Iterator[PlannedOperation]:
+    """Yield each final read for every node. A container is drained as if all additions and no removals took effect."""
+    nodes = stage.nodes * -(-FINAL_ATTEMPTS // len(stage.nodes))
+    if isinstance(workload, LockWorkload):
+        yield from (each for node in nodes for each in _lock_step(workload, 0, stage.final_ns, 0, node))
+        return
+    numbers = count()
+    reader = _Collector(
+        0,
+        1,
+        rng,
+        lambda call: Attempt(call, Kind.OK, -1) if next(numbers) < FINAL_READS_MAX else Attempt(call, Kind.FAIL),
+    )
+    workload.read_back(reader, attempts)
+    reads = [each.call for each in reader.attempts] or [each.call for each in attempts[-1:]]
+    reads = [read for read in reads if read.argument is None] or reads  # a read of everything is enough
+    clients = {read: number % stage.clients for number, read in enumerate(reads)}
+    yield from (_plan(clients[read], stage.final_ns, read, node) for read in reads for node in nodes)

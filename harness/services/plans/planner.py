@@ -1,0 +1,171 @@
+"""Builds the simulator's system for a service, and generates its plans."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
+from operator import attrgetter
+from typing import Any, Final
+
+from msgspec.structs import replace
+
+from ....histories.errors import UsageError, no_such
+from ....impl.node import MS, SECOND, Rng
+from ....specs.model import Model, acknowledgements, model_name
+from ...plan import Interpreter, Phases, Plan, PlannedOperation, write_plan
+from ...randomness import QUANTILES, SeededRng, delays, stream
+from ...simulator.run import run_plan
+from ...system import Budget, Stage, System, Variant
+from ..definition import Service, is_async, targets_among
+from ..host import ServiceHost
+from ..versions import versions_of
+from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss
+from .operations import draw_operations
+from .probing import Probe, ServiceTiming
+
+WORKLOAD: Final = "service"
+
+RESTART_DELAYS_NS: Final = tuple(100 * MS << doublings for doublings in range(5))
+SAMPLE_SEEDS: Final = 8
+SAMPLES_PER_ACTION: Final = 2
+
+
+class Planner:
+    """The workload of a service. It implements `timing.PlanningWorkload`, since operations depend on the faults.
+
+    Attributes:
+        system: The system that runs the service at `reference`.
+    """
+
+    def __init__(
+        self, service: Service, *, name: str, reference: str, model: Model[Any], actions: frozenset[str]
+    ) -> None:
+        self._service, self._model, self._actions = service, model, actions
+        self._measured: dict[bytes, ServiceTiming] = {}
+        self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
+        self._host = host = ServiceHost(reference=reference, warm_up=self._warm_up, cancel=service.cancel, model=model)
+        variant = Variant(
+            nodes=host.node,
+            client=host.client,
+            host=host,
+            workloads={WORKLOAD: self},
+            settings=service.settings,
+            runs=service.runs,
+            drops_late=True,
+            keeps_clients=True,
+            restart_delays_ns=RESTART_DELAYS_NS,
+            fault_kinds=partial(fault_kinds, service),
+        )
+        budget = Budget(faults=frozenset(SUPPORTED), crashed_max=service.crashed_max)
+        self.system = System(name=name, variants={"reference": variant}, budget=budget, sizes=(service.nodes,))
+
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:  # noqa: ARG002  # `adjust` adds them
+        return ()
+
+    def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
+        """Return the plan with phases, faults and operations that fit the timing of the service."""
+        service, rng = self._service, SeededRng(stream(plan.seed, "service"))
+        begin_ns, latency_ns, scale_ns = self._timing(plan)
+        delay_ns = delays(plan.links["*"].delay)[QUANTILES // 2]
+        timeout_min_ns = 4 * latency_ns + 20 * delay_ns
+        timeout_ns = max(timeout_min_ns, scale_ns * rng.logarithmic(30, 200) // 100)
+        heal_ns = begin_ns + scale_ns * rng.between(20, 40) // 10
+        quiet_ns = heal_ns + max(2 * scale_ns, SECOND)
+        phases = Phases(heal_ns, quiet_ns, quiet_ns + timeout_ns + MS)
+        plan, clients = replace(plan, phases=phases), rng.between(2, 4)
+        faults = tuple(draw_service_faults(service, plan, kinds, clients=clients, begin_ns=begin_ns, scale_ns=scale_ns))
+        moments = [each.at_ns + after_ns for each in faults if each.at_ns for after_ns in (0, each.undo_after_ns or 0)]
+        operations = self._draw_operations(plan, rng, clients=clients, begin_ns=begin_ns, moments=moments)
+        if service.cancel and is_async(service) and rng.happens(1, 2):
+            operations = list(_with_cancellations(operations, rng, heal_ns, latency_ns + 4 * delay_ns))
+        final_reads = sum(each.at_ns >= phases.final_ns for each in operations)
+        final_timeout_ns = 4 * max(timeout_min_ns, scale_ns)
+        last_ns = max(each.at_ns for each in operations)
+        return replace(
+            plan,
+            operations=tuple(
+                replace(each, timeout_ns=final_timeout_ns) if each.at_ns >= phases.final_ns else each
+                for each in operations
+            ),
+            faults=faults,
+            client_timeout_ns=timeout_ns,
+            phases=replace(phases, end_ns=last_ns + (final_reads + 1) * final_timeout_ns),
+            settings={**plan.settings, "power_loss": True} if has_power_loss(plan.profile) else plan.settings,
+            python=Interpreter(service.hash_seed, versions_of(frozenset(self._host.packages))),
+        )
+
+    def _draw_operations(
+        self, plan: Plan, rng: SeededRng, *, clients: int, begin_ns: int = 0, moments: Sequence[int] = ()
+    ) -> list[PlannedOperation]:
+        stage = Stage(
+            nodes=targets_among(self._service, plan.node_ids),
+            clients=clients,
+            begin_ns=begin_ns,
+            heal_ns=plan.phases.heal_ns,
+            quiet_ns=plan.phases.quiet_ns,
+            final_ns=plan.phases.final_ns,
+            settings=plan.settings,
+            intensity=rng.logarithmic(20, 60) // clients,
+        )
+        if self._service.workload is None:
+            operations = draw_operations(self._model, self._actions, stage, rng, moments)
+        else:
+            operations = list(self._service.workload.operations(stage, rng))
+        if unknown := {each.action for each in operations}.difference(self._model.actions):
+            raise no_such("action", min(unknown), sorted(self._model.actions), of=model_name(self._model))
+        if all(each.at_ns < stage.final_ns for each in operations):
+            raise UsageError("the workload has no final reads; add operations at `stage.final_ns`")
+        operations.sort(key=attrgetter("at_ns"))
+        return [replace(each, node=each.node or rng.choice(stage.nodes)) for each in operations]
+
+    def _timing(self, plan: Plan) -> ServiceTiming:
+        empty = self._empty_plan(plan.nodes, plan.settings, self._service.hash_seed)
+        if (key := write_plan(empty)) not in self._measured:
+            crashable = [node for node in plan.node_ids if node not in self._service.never_crash]
+            self._measured[key] = self._probe(empty).measure(crashable)
+        return self._measured[key]
+
+    def _warm_up(self, hash_seed: int) -> None:
+        self._probe(self._empty_plan(self._service.nodes, self._service.settings, hash_seed)).start_up()
+
+    def _empty_plan(self, nodes: int, settings: Mapping[str, Any], hash_seed: int) -> Plan:
+        phases, python = Phases(3 * SECOND, 5 * SECOND, 6 * SECOND), Interpreter(hash_seed)
+        return Plan(system=self.system.name, nodes=nodes, settings=dict(settings), phases=phases, python=python)
+
+    def _probe(self, plan: Plan) -> Probe:
+        """Return a probe whose samples have writes before reads, because a read may fail or block without data."""
+        counts, updates = Counter[str](), acknowledgements(self._model)
+        samples: dict[tuple[int, bool, str], PlannedOperation] = {}
+        for seed in range(SAMPLE_SEEDS):
+            for each in self._draw_operations(plan, SeededRng(stream(seed, "samples")), clients=1):
+                counts[each.action] += 1
+                if counts[each.action] <= SAMPLES_PER_ACTION:
+                    samples[counts[each.action], each.action not in updates, each.action] = each
+        ordered = [samples[key] for key in sorted(samples)]
+        if self._service.workload is None:
+            ordered = [replace(each, key=ordered[0].key) if each.key and ordered[0].key else each for each in ordered]
+        return Probe(
+            run=partial(run_plan, system=self.system),
+            plan=plan,
+            samples=ordered,
+            targets=targets_among(self._service, plan.node_ids),
+            scale_ns=round((self._service.time_scale or 0) * SECOND),
+        )
+
+
+def _with_cancellations(
+    operations: Sequence[PlannedOperation], rng: SeededRng, heal_ns: int, latency_ns: int
+) -> Iterator[PlannedOperation]:
+    """Give some operations a timeout within their expected latency, and let the client's next one follow at once."""
+    cancelled_ns: dict[int, int] = {}
+    for each in operations:
+        if each.at_ns >= heal_ns:
+            yield each
+        elif each.client in cancelled_ns:
+            yield replace(each, at_ns=cancelled_ns.pop(each.client))
+        elif rng.happens(1, 6):
+            cancelled_ns[each.client] = each.at_ns
+            yield replace(each, timeout_ns=latency_ns * rng.logarithmic(5, 100) // 100)
+        else:
+            yield each

@@ -1,0 +1,133 @@
+"""Short fixed runs that check that a service works without faults, and measure its timing.
+
+The timers that a program sets say little: many poll a clock, or set long timeouts that never expire. So the time scale
+comes from what clients see after the start, and after the restart of a node.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass
+from statistics import median_high
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
+from ....histories.errors import UsageError
+from ....histories.event import Kind, Operation
+from ....impl.node import MS, SECOND
+from ...plan import Fault, Phases, Plan, PlannedOperation
+from ...simulator.node_errors import first_programming_error
+from ...simulator.run import Run
+
+STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
+RECOVERY_WAITS_NS: Final = (SECOND, 8 * SECOND, 32 * SECOND)
+POLLS: Final = 8
+TIMEOUT_NS: Final = 2 * SECOND
+DOWNTIME_NS: Final = 100 * MS
+
+
+class ServiceTiming(NamedTuple):
+    """The time until a service first answers, the latency of its slowest action, and its time scale."""
+
+    startup_ns: int
+    latency_ns: int
+    scale_ns: int
+
+
+@dataclass(frozen=True, kw_only=True)
+class Probe:
+    """Measures one configuration of a service.
+
+    Attributes:
+        run: Runs a plan.
+        plan: A plan without operations or faults.
+        samples: A few operations of each action.
+        targets: The nodes that clients contact.
+        scale_ns: The time scale that the user gave, or 0.
+    """
+
+    run: Callable[[Plan], Run]
+    plan: Plan
+    samples: Sequence[PlannedOperation]
+    targets: Sequence[str]
+    scale_ns: int
+
+    def start_up(self) -> Run:
+        """Try the samples on each node, later and later, until each action succeeds. Return the last run."""
+        longer = [2 * self.scale_ns] if 2 * self.scale_ns > STARTUP_WAITS_NS[-1] else []
+        for wait_ns in (*STARTUP_WAITS_NS, *longer):
+            operations = [
+                replace(each, client=0, at_ns=wait_ns, node=node) for node in self.targets for each in self.samples
+            ]
+            run = self._run(operations, max(TIMEOUT_NS, wait_ns // 4))
+            if first_programming_error(run.errors) or not (self._failing_actions(run) or _down_nodes(run)):
+                break
+        return run
+
+    def measure(self, crashable: Sequence[str]) -> ServiceTiming:
+        """Return the timing of the service, or raise `UsageError` if it does not work without faults."""
+        run = self.start_up()
+        if error := first_programming_error(run.errors):
+            raise UsageError(error.explain("in a run without faults"))
+        if self._failing_actions(run) or _down_nodes(run):
+            raise UsageError(self._explain(run))
+        succeeded = _succeeded(run)
+        by_action = [[each for each in succeeded if each.action == sample.action] for sample in self.samples]
+        startup_ns = max(group[0].completed_ns or 0 for group in by_action)
+        latency_ns = max(
+            median_high((op.completed_ns or 0) - (op.invoked_ns or 0) for op in group) for group in by_action
+        )
+        timing = ServiceTiming(startup_ns, latency_ns, self.scale_ns or max(SECOND, startup_ns, 4 * latency_ns))
+        serving = dict.fromkeys(str(each.node) for each in by_action[0])
+        restarted = () if self.scale_ns else dict.fromkeys((*crashable[:1], *crashable[-1:]))
+        scale_ns = max([timing.scale_ns, *(self._recovery_ns(node, serving, timing) for node in restarted)])
+        return timing._replace(scale_ns=scale_ns)
+
+    def _recovery_ns(self, restarted: str, serving: Collection[str], timing: ServiceTiming) -> int:
+        """Return the time from a restart until the nodes that served clients do so again, or 0 if they never do."""
+        crash = Fault(fault="crash", nodes=(restarted,), at_ns=timing.startup_ns, undo_after_ns=DOWNTIME_NS)
+        up_ns = timing.startup_ns + DOWNTIME_NS
+        for wait_ns in RECOVERY_WAITS_NS:
+            polls = [
+                replace(self.samples[0], client=client, node=node, at_ns=up_ns + wait_ns * (number + 1) // POLLS)
+                for client, node in enumerate(serving)
+                for number in range(POLLS)
+            ]
+            run = self._run(polls, TIMEOUT_NS + timing.latency_ns, crash)
+            first_ns = {each.node: each.completed_ns or 0 for each in reversed(_succeeded(run))}
+            if len(first_ns) == len(serving):
+                return max(first_ns.values()) - up_ns
+        return 0
+
+    def _run(self, operations: Sequence[PlannedOperation], timeout_ns: int, *faults: Fault) -> Run:
+        last_ns = max(each.at_ns for each in operations)
+        phases = Phases(last_ns, last_ns, last_ns, last_ns + (len(operations) + 1) * timeout_ns)
+        return self.run(
+            replace(self.plan, operations=tuple(operations), faults=faults, phases=phases, client_timeout_ns=timeout_ns)
+        )
+
+    def _failing_actions(self, run: Run) -> list[str]:
+        return sorted({each.action for each in self.samples} - {each.action for each in _succeeded(run)})
+
+    def _explain(self, run: Run) -> str:
+        actions = self._failing_actions(run)
+        errors = Counter(str(each.error) for each in run.evidence.history.operations if each.action in actions)
+        problem = f"{' and '.join(actions)} never succeeded" if actions else f"{_down_nodes(run)[0]} keeps crashing"
+        lines = [
+            f"{problem} without faults, even {run.plan.phases.final_ns / SECOND:g} s after the start",
+            *(f"The most common error: {text}" for text, _ in errors.most_common(1)),
+            *(f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in run.errors[:3]),
+            "Check `start`, `perform` and `actions`. If the service needs longer to start, set `time_scale`",
+        ]
+        return "\n".join("".join(each if each.isprintable() else ascii(each)[1:-1] for each in line) for line in lines)
+
+
+def _succeeded(run: Run) -> list[Operation]:
+    return [each for each in run.evidence.history.operations if each.outcome is Kind.OK]
+
+
+def _down_nodes(run: Run) -> list[str]:
+    latest = {note.node: note.kind for note in run.evidence.trace.of_kind("crash", "restart")}
+    return [node for node in run.plan.node_ids if latest.get(node) == "crash"]

@@ -1,0 +1,9 @@
+"""Tests for unmodified Python services in the deterministic simulator. See docs/services.md.
+
+Every simulated machine imports this module, so it must not import the simulator.
+"""
+
+from .harness.services.definition import DEFAULT_FAULTS, Service
+from .harness.services.machine import Machine, ServiceCall
+
+__all__ = ["DEFAULT_FAULTS", "Machine", "Service", "ServiceCall"]
