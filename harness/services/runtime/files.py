@@ -115,11 +115,21 @@ def _write(write: Callable[..., int], descriptor: int, *arguments: Any, **keywor
 
 
 def _pwritev(write: Callable[..., int], descriptor: int, buffers: Any, offset: int, flags: int = 0) -> int:
+    JOURNAL.note_position(descriptor, offset)
     sync_flags = flags & (getattr(os, "RWF_SYNC", 0) | getattr(os, "RWF_DSYNC", 0))
     written = _write(write, descriptor, buffers, offset, flags ^ sync_flags)
     if sync_flags:
         fsync(descriptor)
     return written
+
+
+def _copy_range(copy: Callable[..., int], src: int, dst: int, *arguments: Any, **keywords: Any) -> int:
+    JOURNAL.note_position(dst, 0)
+    return _write(partial(copy, src), dst, *arguments, **keywords)
+
+
+def _seek_stream(self: io.FileIO, *arguments: int, seek: Any = io.FileIO.seek) -> int:
+    return JOURNAL.note_position(self.fileno(), seek(self, *arguments))
 
 
 def _on_open(name: Any, mode: str | None, flags: int) -> None:
@@ -205,10 +215,13 @@ def install() -> None:
     syncs.install()
     file_status.patch_os(open=_os_open)
     patch(io, open=_open)
-    patch_builtin_type(io.FileIO, truncate=_truncate_stream)
-    read = os.read
+    patch_builtin_type(io.FileIO, truncate=_truncate_stream, seek=_seek_stream)
+    read, lseek, pwrite = os.read, os.lseek, os.pwrite
+    patch(os, lseek=lambda fd, position, whence: JOURNAL.note_position(fd, lseek(fd, position, whence)))
+    patch(os, pwrite=lambda fd, data, offset: _write(pwrite, fd, data, JOURNAL.note_position(fd, offset)))
+    patch(os, **{name: partial(_copy_range, getattr(os, name, int)) for name in ("copy_file_range", "splice")})
     patch(os, read=lambda fd, size: os.urandom(size) if _is_random(fd) else read(fd, size))
-    patch(os, **{name: partial(_write, getattr(os, name)) for name in ("write", "writev", "pwrite", "sendfile")})
+    patch(os, **{name: partial(_write, getattr(os, name)) for name in ("write", "writev", "sendfile")})
     patch(os, pwritev=partial(_pwritev, os.pwritev))
     patch(fcntl, flock=_flock)
     for module, name in ((os, "getcwd"), (os.path, "expanduser"), (tempfile, "_gettempdir")):

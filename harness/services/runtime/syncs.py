@@ -1,6 +1,6 @@
 """Syncs, which take virtual time and tell `folders.Folder` what becomes durable.
 
-A sync sends only the new end of a file that was changed in append mode alone. It sends other files whole.
+A sync sends only the new end of a file that can only have been appended to. It sends other files whole.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from fcntl import F_GETFL, fcntl
 from io import FileIO
-from os import fstat, listdir
+from os import fstat, listdir, lseek
 from os import open as real_open
 from typing import Any, Final
 
@@ -34,7 +34,7 @@ class Journal:
     Attributes:
         is_active: Whether a crash is a power loss. Otherwise, a sync only takes time.
         has_new_names: Whether any name may have changed.
-        lengths: The synced length of each inode that can only have been appended to since.
+        lengths: For each inode, the length of a prefix that cannot have changed since its last sync.
         mapped: The inodes that have been mapped into memory.
     """
 
@@ -65,19 +65,27 @@ class Journal:
                 paths = {inode: path for path, (mode, inode, _) in tree.items() if stat.S_ISREG(mode)}
                 tails = [self._tail(inode, path) for inode, path in paths.items() if is_global or inode in inodes]
             else:
-                tails = [self._tail(inode, path_of(descriptor), appends=_appends(descriptor)) for inode in inodes]
+                tails = [self._tail(inode, path_of(descriptor)) for inode in inodes]
         number = self._begun = self._begun + 1
         LINK.emit("sync", tree, tails)
         wait(lambda: self._completed >= number)
 
-    def _tail(self, inode: int, path: str, *, appends: bool = False) -> tuple[int, int, bytes]:
+    def _tail(self, inode: int, path: str) -> tuple[int, int, bytes]:
         offset = self.lengths.get(inode, 0)
         with FileIO(real_open(path, os.O_RDONLY)) as file:
             file.seek(offset)
             data = file.readall()
-        if inode in self.lengths or (appends and inode not in self.mapped and not _can_overwrite(inode)):
+        if inode in self.mapped or _can_overwrite(inode):
+            self.lengths.pop(inode, None)
+        else:
             self.lengths[inode] = offset + len(data)
         return inode, offset, data
+
+    def note_position(self, descriptor: int, offset: int) -> int:
+        """Record that a descriptor may write at `offset`, and return the offset."""
+        if self.lengths and (inode := fstat(descriptor).st_ino) in self.lengths and not _appends(descriptor):
+            self.lengths[inode] = max(0, min(self.lengths[inode], offset))
+        return offset
 
     def complete(self) -> None:
         self._completed += 1
@@ -103,7 +111,12 @@ def _appends(descriptor: int) -> bool:
 def _can_overwrite(inode: int) -> bool:
     for descriptor in map(int, listdir("/dev/fd")):
         with suppress(OSError):
-            if fstat(descriptor).st_ino == inode and not _appends(descriptor):
+            status = fstat(descriptor)
+            if (
+                status.st_ino == inode
+                and not _appends(descriptor)
+                and lseek(descriptor, 0, os.SEEK_CUR) < status.st_size
+            ):
                 return True
     return False
 

@@ -59,6 +59,7 @@ def test_a_crash_leaves_the_same_files_as_a_real_kill(behavior, tmp_path):
         pytest.param([["save", "file"]], {"a": ""}, id="no fsync of the file"),
         pytest.param([["save", "directory"]], {"a": "old", "b": "new"}, id="no fsync of the directory"),
         pytest.param([["save", None]], {"a": "new"}, id="atomic replacement"),
+        pytest.param([["in_place"]], {"a": "123.4"}, id="in place"),
         pytest.param([["mapped"]], {"a": "1.."}, id="mmap"),
         pytest.param([["synchronous"]], {"a": "1", "b": "2"}, id="O_SYNC"),
     ],
@@ -67,7 +68,7 @@ def test_a_power_loss_keeps_only_what_was_synced(steps, files):
     assert survivors(*steps) == files
 
 
-@pytest.mark.parametrize("seed", [*range(5), *(pytest.param(each, marks=pytest.mark.long) for each in range(5, 60))])
+@pytest.mark.parametrize("seed", [*range(2), *(pytest.param(each, marks=pytest.mark.long) for each in range(2, 60))])
 def test_power_losses_agree_with_a_model(seed):
     rng, names, durable, rounds, expected = random.Random(seed), {}, {}, [], [{}]
     for _ in range(5):

@@ -96,6 +96,20 @@ def mapped():
         memory[1:2] = b"2"
 
 
+def in_place():
+    with Path("a").open("w+b") as file:
+        for change in (
+            lambda: file.write(b"...."),
+            lambda: (file.seek(0), file.write(b"1")),
+            lambda: (file.write(b"2"), file.seek(4)),
+            lambda: os.pwrite(file.fileno(), b"3", 2),
+            lambda: file.write(b"4"),
+        ):
+            change()
+            file.flush()
+            os.fsync(file)
+
+
 def synchronous():
     os.write(os.open("a", os.O_CREAT | os.O_WRONLY | os.O_DSYNC), b"1")
     with os.fdopen(os.open("b", os.O_CREAT | os.O_WRONLY | os.O_SYNC), "w") as file:
