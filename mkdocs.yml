@@ -60,6 +60,7 @@ nav:
       - pytest.md
       - counterexamples.md
       - programs.md
+      - service-failures.md
       - stress.md
       - stress-methods.md
       - hypothesis.md

@@ -14,9 +14,11 @@ LIFECYCLE: Final = ("start", "crash", "restart")
 """The note kinds recorded for every node in every run. `start` and `restart` begin an incarnation; `crash` ends it."""
 
 OUTPUT: Final = "upheld.output"
-"""The note kind for a line that a machine of a service printed."""
+FRAMING: Final = "upheld.framing"
+SERVICE_KINDS: Final = (OUTPUT, FRAMING)
+"""The note kinds for a line that a machine of a service printed, and for TCP data that it gets split or joined."""
 
-TRANSPORT: Final = ("send", "deliver", "drop", "timer", OUTPUT)
+TRANSPORT: Final = ("send", "deliver", "drop", "timer", *SERVICE_KINDS)
 """The note kinds that only a full trace has. `FACTS` lists their fields."""
 
 SIMULATOR_KINDS: Final = frozenset({*LIFECYCLE, *TRANSPORT})
@@ -34,6 +36,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "drop": ("message_id", "to", "why"),
     "timer": ("name",),
     OUTPUT: ("line",),
+    FRAMING: ("how", "sender", "connection", "first_bytes", "second_bytes", "first_end_hex"),
     # programs
     "misbehaved": ("how", "what"),
     # consensus

@@ -15,6 +15,7 @@ from errno import ECONNREFUSED, ECONNRESET, ETIMEDOUT
 from functools import lru_cache
 from typing import Any, Final, Literal, NamedTuple, Protocol
 
+from ...histories.trace import FRAMING
 from ...impl.node import MS, SECOND
 from ..randomness import stream
 from .channel import Entry
@@ -31,6 +32,7 @@ CREDIT_MIN_BYTES: Final = 2048
 """A machine is told of acknowledged bytes once there are this many. Every send buffer is larger."""
 
 SPLIT_RATES: Final = (0.0, 0.0, 0.3, 1.0)
+TRACED_END_BYTES: Final = 12
 SPLIT_DELAY_NS: Final = MS // 2
 COALESCE_DELAYS_NS: Final = (0, 0, 3 * MS)
 
@@ -229,6 +231,7 @@ class Connection:
             self._received += 1
             data = self._early.pop(self._received)
             if self._coalesce_ns and self._inbox and data:
+                self._trace_framing("joined", self._inbox[-1], len(data))
                 self._inbox[-1] += data
             else:
                 self._inbox.append(data)
@@ -242,6 +245,7 @@ class Connection:
             cut = _draw_cut(self._seed, len(data)) if self._split_rate and not self._is_split else 0
             self._is_split = cut > 0
             if cut:
+                self._trace_framing("split", data[:cut], len(data) - cut)
                 inbox.appendleft(data[cut:])
                 self._set_timer(self._read_timer, SPLIT_DELAY_NS, self._deliver)
                 self._notify("on_data", data[:cut])
@@ -249,6 +253,11 @@ class Connection:
             self._notify("on_data", data)
         if self.state == "closed" and any(inbox):
             self.reset()
+
+    def _trace_framing(self, how: str, first: bytes, second_bytes: int) -> None:
+        if (kernel := self._owner.out.kernel).full:
+            end = first[-TRACED_END_BYTES:].hex()
+            kernel.transport(self._owner.name, FRAMING, how, self._peer, self._number, len(first), second_bytes, end)
 
     # --- sending
 

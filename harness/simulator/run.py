@@ -18,7 +18,7 @@ import numpy as np
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ...histories.history import Header, HistoryBuilder
-from ...histories.trace import NO_FIELDS, OUTPUT, TRANSPORT, Note, Trace
+from ...histories.trace import NO_FIELDS, SERVICE_KINDS, TRANSPORT, Note, Trace
 from ...histories.values import Map, freeze, thaw
 from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
@@ -256,7 +256,7 @@ def _digested_notes(trace: Trace) -> list[tuple[Any, ...]]:
         if note.fields is NO_FIELDS
         else (note.time, note.node, note.kind, note.facts, note.fields)
         for note in trace
-        if note.kind not in TRANSPORT or note.fields is not NO_FIELDS or (note.is_own and note.kind == OUTPUT)
+        if note.kind not in TRANSPORT or note.fields is not NO_FIELDS or (note.is_own and note.kind in SERVICE_KINDS)
     ]
 
 

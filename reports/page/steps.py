@@ -16,7 +16,7 @@ from ...histories.columnar.columns import ABSENT, CODES, NO_TIME
 from ...histories.columnar.real_time import real_time_positions
 from ...histories.event import Kind
 from ...histories.history import History
-from ...histories.trace import OUTPUT, Note, Trace
+from ...histories.trace import Note, Trace
 
 LANES_MAX = 30
 """Maximum number of processes that get a lane each. Beyond it, lanes are reused."""
@@ -36,7 +36,7 @@ class PageSteps:
     """
 
     def __init__(self, history: History, trace: Trace) -> None:
-        notes = [note for note in trace if note.kind not in {"timer", OUTPUT} or note.is_own]
+        notes = [note for note in trace if note.kind != "timer" or note.is_own]
         rows = _rows_in_order(history)
         before = _notes_before(history, notes, set(trace.nodes)) if notes else []
         self.of_row = np.empty(len(rows), dtype=np.int64)

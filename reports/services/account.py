@@ -13,9 +13,10 @@ from ...harness.plan import Plan
 from ...harness.services.debugging import format_time
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.trace import OUTPUT, Trace
+from ...histories.trace import FRAMING, OUTPUT, Trace
 from ...histories.values import to_json
 from ..faults import ShownFault
+from .payloads import escape_bytes
 from .traffic import read_transfers
 
 LATE_NS: Final = 50_000_000
@@ -26,7 +27,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     """One line of an account. docs/service-failures.md describes the fields."""
 
     time_ns: int
-    kind: Literal["operation", "fault", "lifecycle", "output", "connection", "data", "arrival"]
+    kind: Literal["operation", "fault", "lifecycle", "output", "connection", "data", "arrival", "framing"]
     text: str
     machine: str = ""
     to: str = ""
@@ -145,3 +146,10 @@ def _traffic(trace: Trace) -> Ranked:
         yield each.sent, entry
         if entry.kind == "data" and each.arrived and (time_ns := trace[each.arrived].time) > entry.time_ns + LATE_NS:
             yield each.arrived, replace(entry, kind="arrival", time_ns=time_ns, text=f"arrives late: {each.text}")
+    for position, note in enumerate(trace):
+        match note.facts if note.kind == FRAMING else ():
+            case (how, str(sender), int(connection), first, second, str(end)):
+                text = f"{how} on arrival: {first} + {second} bytes"
+                text += f", after {escape_bytes(bytes.fromhex(end))}" * (how == "split")
+                entry = Entry(time_ns=note.time, kind="framing", text=text, machine=sender, to=note.node)
+                yield position, replace(entry, connection=numbers.get(connection))

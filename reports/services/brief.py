@@ -18,6 +18,8 @@ SETUP: Final = ("connect to", "connection opened", "close")
 
 def _shape(entry: Entry) -> tuple[str, ...]:
     """Return what is equal in the repetitions of a message. For binary data, that is its size."""
+    if entry.kind == "framing":
+        return entry.kind, entry.machine, entry.to
     binary = re.search(r"[\d,]+ bytes?:", entry.text)
     return entry.kind, binary[0] if binary else re.sub(r"\d+", "0", entry.text)
 
@@ -42,7 +44,7 @@ def select_entries(account: Sequence[Entry]) -> list[Entry]:
         elif entry.kind == "connection" and entry.text.startswith(SETUP) and not entry.losses:
             continue
         elif is_involved:
-            rank = 2
+            rank = 3 if entry.kind == "framing" else 2
         elif entry.kind == "operation" or repeats[_shape(entry)] <= REPEATS_MAX:
             rank = 2 if entry.losses else 3
         elif (key := (entry.machine, entry.to, entry.losses[:1])) not in seen and entry.losses:

@@ -31,6 +31,11 @@ class _Span(NamedTuple):
     title: str = ""
 
 
+def escape_bytes(data: bytes) -> str:
+    text = plain(data.replace(b"\\", b"\\\\").decode(errors="backslashreplace"))
+    return f"'{text}'"
+
+
 def describe_bytes(data: bytes) -> str:
     """Return text in quotes with escapes, or the size, first bytes and strings of binary data."""
     size = counted(len(data), "byte")
@@ -38,8 +43,7 @@ def describe_bytes(data: bytes) -> str:
         strings = b" ".join(re.findall(rb"[ -~]{4,}", data))[:STRINGS_MAX].decode()
         dump = data[:DUMP_BYTES_MAX].hex(" ") + " …" * (len(data) > DUMP_BYTES_MAX)
         return f"{size}: {dump}" + (f" |{strings}|" if strings else "")
-    text = plain(data[:TEXT_MAX].replace(b"\\", b"\\\\").decode(errors="backslashreplace"))
-    return f"'{text}'" + (f"… of {size}" if len(data) > TEXT_MAX else "")
+    return escape_bytes(data[:TEXT_MAX]) + (f"… of {size}" if len(data) > TEXT_MAX else "")
 
 
 def describe_stream(segments: Sequence[bytes]) -> Iterator[str]:

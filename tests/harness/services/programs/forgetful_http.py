@@ -1,4 +1,5 @@
 """An HTTP store that forgets its data in a crash."""
+# ruff: noqa: T201
 
 import json
 from http.client import HTTPConnection

@@ -1,4 +1,5 @@
 """Each action prints something."""
+# ruff: noqa: T201
 
 import asyncio
 import logging
