@@ -59,6 +59,7 @@ nav:
       - node.md
       - pytest.md
       - counterexamples.md
+      - services.md
       - programs.md
       - service-failures.md
       - stress.md

@@ -1,0 +1,116 @@
+"""`Service`: its arguments, plans and verdicts, from the command line and from pytest."""
+
+import json
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from upheld import Service, UsageError, generate_plan
+from upheld.claims.registry import load, open_registry
+from upheld.testing.services import CheckService
+
+FILE = Path(__file__).resolve().parent / "programs" / "small_stores.py"
+SECOND = 10**9
+
+
+def plans(name, profile, count):
+    system = load(f"{FILE}:{name}").system
+    return [generate_plan(system, workload="service", profile=profile, seed=seed) for seed in range(count)]
+
+
+@pytest.fixture
+def check(tmp_path):
+    return CheckService(sys.modules[__name__], tmp_path, 0, None)
+
+
+def test_the_import_is_light():
+    code = "import sys, upheld.services; from upheld import Service; assert not {'numpy', 'msgspec'} & {*sys.modules}"
+    subprocess.run([sys.executable, "-c", code], check=True)
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("start", None),
+        ("perform", lambda _: None),
+        ("model", dict),
+        ("nodes", 0),
+        ("never_crash", ["n4"]),
+        ("faults", None),
+        ("definite", ["KeyError"]),
+        ("time_scale", "5s"),
+        ("settings", {"a": b""}),
+        ("hash_seed", -1),
+    ],
+)
+def test_an_invalid_argument_is_named(name, value):
+    with pytest.raises(UsageError, match=f"`{name}` must be"):
+        Service(**{"start": lambda _: None, "perform": lambda *_: None, name: value})
+
+
+@pytest.mark.parametrize(
+    ("suffix", "options", "message"),
+    [
+        ("", (), "defines several services"),
+        (":LOKC", (), "LOCK"),
+        (":LOCK", ("--faults", "wipe"), "cannot inject wipe"),
+        (":TYPO", (), "AttributeError at small_stores.py:"),
+        pytest.param(":BROKEN", (), "n1 raised AttributeError", marks=pytest.mark.long),
+    ],
+)
+def test_a_mistake_stops_the_command(upheld, suffix, options, message):
+    result = upheld("run", f"{FILE}{suffix}", "--engine", "inline", *options)
+    assert result.status == 2
+    assert message in result.err
+
+
+def test_a_file_selects_all_its_services():
+    assert len(open_registry([str(FILE)]).select([str(FILE)])) == 8
+
+
+def test_crashes_spare_protected_nodes_and_a_majority():
+    for plan in plans("PROTECTED", "power-loss", 30):
+        assert plan.settings["power_loss"]
+        assert {each.node for each in plan.operations} == {"n1"}
+        assert {each.nodes or (each.on.node,) for each in plan.faults} <= {("n2",), ("n3",), ("n4",)}
+
+
+def test_plans_scale_to_the_recovery_time():
+    phases = plans("SLOW", "crash", 1)[0].phases
+    assert 10 * SECOND <= phases.quiet_ns - phases.heal_ns <= 16 * SECOND
+
+
+def test_a_service_that_stays_dead_is_undecided(check):
+    with pytest.raises(pytest.fail.Exception, match=r"(?s)undecided.*final read succeeded on no node"):
+        check(f"{FILE}:DEAD", runs=1)
+
+
+@pytest.mark.long
+def test_the_first_screen_shows_errors_and_untried_faults(upheld):
+    result = upheld("run", f"{FILE}:SUPERVISED", "--engine", "inline")
+    assert result.status == 0
+    for text in ("exception: ConnectionRefusedError", "ended with ValueError at small_stores.py", "power-loss, clocks"):
+        assert text in result.out
+
+
+@pytest.mark.long
+def test_clients_release_only_the_locks_that_they_hold(check):
+    check(f"{FILE}:LOCK", runs=5)
+
+
+@pytest.mark.long
+def test_a_failure_is_shrunk_and_replays_after_a_move(upheld, tmp_path):
+    (tmp_path / "old").mkdir()
+    shutil.copy(FILE, tmp_path / "old")
+    assert upheld("run", "old/small_stores.py:FORGETFUL", "--store", "old/runs", "--engine", "inline").status == 1
+    folder = ((tmp_path / "old").rename(tmp_path / "new") / "runs" / "latest").resolve()
+    plan = json.loads((folder / "plan.json").read_text())
+    assert len(plan["operations"]) <= 3
+    assert json.loads((folder / "world.json").read_text())["world"] == "services"
+    assert upheld("replay", folder).status == 1
+    plan["python"]["versions"]["python"] = "3.0.0"
+    (folder / "plan.json").write_text(json.dumps(plan))
+    assert "saved with python 3.0.0" in upheld("replay", folder).err
