@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import Annotated
 
@@ -42,13 +42,12 @@ def replay(
     A plan can name code to import or run, which is listed on standard error. Replay only plans that you trust.
     """
     from ..harness.campaigns.store import Store
-    from ..harness.plan import read_plan
     from ..harness.world import ReplayOptions, find_plan, load_world
 
     if not plan.exists() and plan.suffix != ".json":
         plan = Store(store).find(str(plan))
     saved = find_plan(plan)
-    is_service = saved.world == "simulator" and read_plan(saved.path).python is not None
+    is_service = saved.world == "services"
     if (debug or debug_at is not None) and not is_service:
         option = "--debug" if debug else "--debug-at"
         raise UsageError(f"{option}: {plan} is not a run of a Python service; replay it without this option")
@@ -56,7 +55,8 @@ def replay(
         if saved.world != "threads":
             raise UsageError(f"--as-test: {plan} is not a run of `upheld stress`; `upheld runs` lists the saved runs")
         return _print_test(output, saved.path, modules or [])
-    options = ReplayOptions(store=store, modules=modules or (), warn=output.print_error)
+    warn = cache(output.print_error)  # --debug replays twice
+    options = ReplayOptions(store=store, modules=modules or (), warn=warn)
     run = partial(load_world(saved.world, options.modules).replay, saved.path, options)
     if is_service:
         return _replay_service(output, saved.path, run, debug=debug, debug_at=debug_at)
@@ -90,7 +90,7 @@ def _replay_service(
             f"{stop.machine} does not run at or after {format_time(stop.since_ns)}; "
             "pass --debug-at one of the times that `upheld show` lists"
         )
-    return PRINTERS["simulator"](output, path, result)
+    return PRINTERS["services"](output, path, result)
 
 
 def _print_test(output: Output, path: Path, modules: list[str]) -> Status:

@@ -44,10 +44,11 @@ class DebugSession:
         finally:
             SESSION.reset(token)
 
-    def event_for(self, machine: str, now_ns: int) -> Entry:
-        """Return the event that accompanies every other event of a machine."""
+    def event_for(self, machine: str, now_ns: int, events: tuple[Entry, ...] = ()) -> Entry:
+        """Return the event that accompanies the other `events` of a machine."""
         stop = self.stop if self.stop and self.stop.machine == machine else None
         is_due, is_overdue = (now_ns >= stop.since_ns, now_ns >= stop.until_ns) if stop else (False, False)
+        is_overdue &= all(each[0] != "accept" for each in events)  # the request may follow at the same time
         return "debug", f"{machine} at {format_time(now_ns)}", is_due, is_overdue, self.is_post_mortem
 
     def on_stopped(self) -> None:

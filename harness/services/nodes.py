@@ -116,7 +116,7 @@ class ServiceNode:
         """Let the process handle the events and run until it waits. Do not call this from an effect."""
         if self.process is not None:
             if self._debug:
-                events = (*events, self._debug.event_for(self.name, self.out.kernel.now))
+                events = (*events, self._debug.event_for(self.name, self.out.kernel.now, events))
             clock = self.context.clock
             now_ns = clock.monotonic_ns()
             try:

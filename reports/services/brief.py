@@ -18,8 +18,6 @@ SETUP: Final = ("connect to", "connection opened", "close")
 
 def _shape(entry: Entry) -> tuple[str, ...]:
     """Return what is equal in the repetitions of a message. For binary data, that is its size."""
-    if entry.kind == "framing":
-        return entry.kind, entry.machine, entry.to
     binary = re.search(r"[\d,]+ bytes?:", entry.text)
     return entry.kind, binary[0] if binary else re.sub(r"\d+", "0", entry.text)
 
@@ -31,12 +29,15 @@ def select_entries(account: Sequence[Entry]) -> list[Entry]:
     repeats = Counter(map(_shape, entries))
     anchors = marked[-ENTRIES_MAX:] or [len(entries)]
     is_calling: dict[str, bool] = {}
+    is_routine: dict[str, bool] = {}
     seen: set[object] = set()
     ranked = []
     for index, entry in enumerate(entries):
         if entry.kind == "operation":
             is_calling[entry.machine] = entry.is_marked and entry.text.startswith("calls ")
         is_involved = is_calling.get(entry.machine) or is_calling.get(entry.to)
+        if entry.kind != "framing":  # a split is as routine as the data before it
+            is_routine[entry.place] = repeats[_shape(entry)] > REPEATS_MAX
         if entry.is_marked:
             rank = 0
         elif entry.kind in {"fault", "lifecycle"}:
@@ -45,7 +46,7 @@ def select_entries(account: Sequence[Entry]) -> list[Entry]:
             continue
         elif is_involved:
             rank = 3 if entry.kind == "framing" else 2
-        elif entry.kind == "operation" or repeats[_shape(entry)] <= REPEATS_MAX:
+        elif entry.kind == "operation" or not is_routine.get(entry.place):
             rank = 2 if entry.losses else 3
         elif (key := (entry.machine, entry.to, entry.losses[:1])) not in seen and entry.losses:
             seen.add(key)

@@ -40,7 +40,7 @@ def describe_bytes(data: bytes) -> str:
     """Return text in quotes with escapes, or the size, first bytes and strings of binary data."""
     size = counted(len(data), "byte")
     if len(NOT_TEXT.findall(data.decode(errors="replace"))) * 10 > len(data):
-        strings = b" ".join(re.findall(rb"[ -~]{4,}", data))[:STRINGS_MAX].decode()
+        strings = b" ".join(re.findall(rb"[A-Za-z_]{4}[\w./-]*", data))[:STRINGS_MAX].decode()
         dump = data[:DUMP_BYTES_MAX].hex(" ") + " …" * (len(data) > DUMP_BYTES_MAX)
         return f"{size}: {dump}" + (f" |{strings}|" if strings else "")
     return escape_bytes(data[:TEXT_MAX]) + (f"… of {size}" if len(data) > TEXT_MAX else "")

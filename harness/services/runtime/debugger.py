@@ -22,7 +22,7 @@ NO_FRAME: Final[Any] = SimpleNamespace()
 
 
 def _is_runtime(frame: FrameType) -> bool:
-    return str(frame.f_globals.get("__name__")).startswith(f"{UPHELD}.")
+    return str(frame.f_globals.get("__name__")).partition(".")[0] in {UPHELD, "__main__"}
 
 
 def _is_users(frame: FrameType) -> bool:
