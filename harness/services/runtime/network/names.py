@@ -148,5 +148,7 @@ def install() -> None:
         if_nameindex=lambda: [(1, "lo"), (2, "eth0")],
     )
     patch(os, uname=lambda: os.uname_result((uname()[0], own_name(), *uname()[2:])))
+    # Libraries call these on import. They would read the host name, and so make every machine repeat the import.
+    patch(platform, system=lambda: uname().sysname, release=lambda: uname().release, machine=lambda: uname().machine)
     LINK.at_boot.append(hosts.cache_clear)
     LINK.at_boot.append(lambda: vars(platform).update(_uname_cache=None))
