@@ -34,6 +34,7 @@ DOCUMENTED: Final = (
     "upheld.histories.recorder",
     "upheld.impl.node",
     "upheld.model_based",
+    "upheld.services",
     "upheld.sql",
     "upheld.specs.protocols",
 )
