@@ -17,6 +17,7 @@ PIDS: Final = 5_000_000
 
 _source: Final = random.Random(0)  # noqa: S311  # it has to be predictable
 _real_seed: Final = random.Random.seed
+_draw_seed: Final = _source.getrandbits  # bound before `note_draws`, since each machine seeds a generator again
 _inherited: Final[list[random.Random]] = []
 """The generators that the fork server seeded from the operating system. Each machine seeds them again."""
 
@@ -29,7 +30,7 @@ def _urandom(size: int, flags: int = 0) -> bytes:  # noqa: ARG001  # of `os.getr
 def _seed(self: random.Random, a: Any = None, version: int = 2) -> None:
     if a is None and not LINK.name:
         _inherited.append(self)
-    _real_seed(self, _source.getrandbits(128) if a is None else a, version)
+    _real_seed(self, _draw_seed(128) if a is None else a, version)
 
 
 def _noting(draw: Callable[..., Any]) -> Callable[..., Any]:
