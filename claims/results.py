@@ -181,7 +181,11 @@ def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
         completed=campaign.completed,
         unproven=dict(sorted(campaign.unproven.items())),
         faults=dict(sorted({**dict.fromkeys(group.kinds, 0), **campaign.fired}.items())),
-        spared=tuple(kind for kind in kinds_of(group.profile) if kind not in group.kinds),
+        spared=tuple(
+            kind
+            for kind in (group.system.variant(group.variant).fault_kinds or kinds_of)(group.profile)
+            if kind not in group.kinds
+        ),
         findings=dict(sorted(campaign.findings.items())),
     )
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import Final
 
 import msgspec
 
@@ -23,14 +22,12 @@ from ..shrinking.failure import (
     reads_all,
     recovery_ns,
 )
-from ..shrinking.shrink import CHEAP_STRATEGIES, ShrinkResult, shrink
+from ..shrinking.services import SERVICE_REPLAYS_MAX, SERVICE_STRATEGIES
+from ..shrinking.shrink import ShrinkResult, shrink
 from ..simulator.run import Run
 from .checking import apply_checker
 from .run_group import Property, RunGroup
 from .store import Store
-
-SERVICE_REPLAYS_MAX: Final = 500
-"""The limit for shrinking a run of a service, in which each replay starts several processes."""
 
 
 class ShrunkFailure(msgspec.Struct, frozen=True, kw_only=True):
@@ -177,7 +174,7 @@ class Reproduction:
             return ShrinkResult(plan, failure.run, 1)
         prepared = self.prepare_shrinking(failure, plan)
         if plan.python:
-            return shrink(*prepared, until=until, strategies=CHEAP_STRATEGIES, replays_max=SERVICE_REPLAYS_MAX)
+            return shrink(*prepared, until=until, strategies=SERVICE_STRATEGIES, replays_max=SERVICE_REPLAYS_MAX)
         return shrink(*prepared, until=until)
 
     def prepare_shrinking(self, failure: Failure, original: Plan) -> tuple[Failure, Reproduction]:
