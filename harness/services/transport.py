@@ -54,6 +54,7 @@ def _draw_cut(seed: int, size: int) -> int:
 class Owner(Protocol):
     """The node or client that a transport belongs to."""
 
+    name: str
     out: Any
 
     def deliver(self, *events: Entry) -> None: ...
