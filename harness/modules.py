@@ -52,12 +52,11 @@ def import_origin(origin: str) -> ModuleType:
     Raises:
         UsageError: The file does not exist.
     """
-    module: ModuleType
     if names_service(origin):
-        module = importlib.import_module(SERVICE_LOADER, __package__).service_module(origin)
-        return module
+        service: ModuleType = importlib.import_module(SERVICE_LOADER, __package__).service_module(origin)
+        return service
     if names_suite(origin):
-        module = importlib.import_module(SUITE_LOADER, __package__).suite_module(origin)
+        module: ModuleType = importlib.import_module(SUITE_LOADER, __package__).suite_module(origin)
         return module
     if not origin.endswith(".py"):
         return importlib.import_module(origin)
