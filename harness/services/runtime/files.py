@@ -205,6 +205,11 @@ def _depending(function: Callable[..., Any], *arguments: Any, **keywords: Any) -
     return function(*arguments, **keywords)
 
 
+def _getcwd(getcwd: Callable[[], str]) -> str:
+    """Give a library in the fork server a path that will lead to each machine's own folder."""
+    return getcwd() if LINK.name else "/proc/self/cwd"
+
+
 def _boot() -> None:
     tempfile.tempdir = LINK.folder + TEMPORARY
     os.environ.update(HOME=LINK.folder + HOME, TMPDIR=tempfile.tempdir, PWD=LINK.folder)
@@ -224,7 +229,8 @@ def install() -> None:
     patch(os, **{name: partial(_write, getattr(os, name)) for name in ("write", "writev", "sendfile")})
     patch(os, pwritev=partial(_pwritev, os.pwritev))
     patch(fcntl, flock=_flock)
-    for module, name in ((os, "getcwd"), (os.path, "expanduser"), (tempfile, "_gettempdir")):
+    patch(os, getcwd=partial(_getcwd if sys.platform == "linux" else _depending, os.getcwd))
+    for module, name in ((os.path, "expanduser"), (tempfile, "_gettempdir")):
         patch(module, **{name: partial(_depending, getattr(module, name))})
     for kind in ("CACHE", "CONFIG", "DATA", "STATE"):
         os.environ.pop(f"XDG_{kind}_HOME", None)

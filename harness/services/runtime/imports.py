@@ -17,6 +17,8 @@ from typing import Any, Final
 from .link import LINK
 
 UPHELD: Final = __name__.partition(".")[0]
+ALWAYS_SHARED: Final = frozenset({"rich"})
+"""It draws only the IDs of terminal links. It is installed with upheld, and many libraries import it if it is there."""
 
 _importing: Final[list[str]] = []
 _unshared: Final[set[str]] = set()
@@ -45,7 +47,7 @@ def note_machine_dependence() -> None:
 
 
 def _unshare(package: str) -> None:
-    if package not in _unshared and not is_standard(package):
+    if package not in _unshared and package not in ALWAYS_SHARED and not is_standard(package):
         _unshared.add(package)
         for importer in _importers[package]:
             _unshare(importer)

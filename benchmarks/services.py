@@ -1,0 +1,104 @@
+"""The speed of simulated services: three aiohttp nodes, each of which serves 10 requests a second to its own client.
+
+It needs aiohttp. The baseline makes the same requests over real loopback sockets in one process, without any waiting.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import socket
+import statistics
+import time
+from typing import Any
+
+from aiohttp import ClientSession, web
+
+import upheld
+from upheld.services import Machine, Service, ServiceCall
+
+NODES = 3
+REQUESTS_PER_S = 10
+SECOND = 10**9
+
+
+def application() -> web.Application:
+    values: dict[str, Any] = {}
+
+    async def get(request: web.Request) -> web.Response:
+        return web.json_response(values.get(request.match_info["key"]))
+
+    async def put(request: web.Request) -> web.Response:
+        values[request.match_info["key"]] = await request.json()
+        return web.json_response(None)
+
+    app = web.Application()
+    app.add_routes([web.get("/{key}", get), web.put("/{key}", put)])
+    return app
+
+
+async def connect(_: Machine) -> ClientSession:
+    return ClientSession()
+
+
+async def perform(session: ClientSession, call: ServiceCall) -> Any:
+    async with session.request(call.action, f"http://{call.node}/{call.key}", json=call.argument) as response:
+        return await response.json()
+
+
+SERVICE = Service(lambda _: web.run_app(application(), port=80), perform, connect, nodes=NODES)
+
+
+def request(number: int, node: str) -> ServiceCall:
+    return ServiceCall("get", "k", None, node) if number % 2 else ServiceCall("put", "k", number, node)
+
+
+def simulate(seconds: int, seed: int) -> float:
+    """Return the real time of a run, which includes starting and ending its six processes."""
+    from upheld.claims.registry import open_registry  # noqa: PLC0415  # every machine imports this file
+    from upheld.harness.plan import Phases, PlannedOperation  # noqa: PLC0415
+
+    system, total = open_registry([__file__]).system(__file__), seconds * NODES * REQUESTS_PER_S
+    operations = tuple(
+        PlannedOperation(at % NODES, (at + 1) * seconds * SECOND // total, *request(at, f"n{at % NODES + 1}"))
+        for at in range(total)
+    )
+    phases = Phases(*[seconds * SECOND] * 3, (seconds + 1) * SECOND)
+    plan = upheld.Plan(system=system.name, seed=seed, nodes=NODES, operations=operations, phases=phases)
+    start_s = time.perf_counter()
+    run = upheld.run_plan(plan, system)
+    elapsed_s = time.perf_counter() - start_s
+    assert sum(each.outcome == "ok" for each in run.evidence.history.operations) == total
+    return elapsed_s
+
+
+async def baseline(seconds: int) -> float:
+    runner, listener = web.AppRunner(application()), socket.create_server(("127.0.0.1", 0))
+    await runner.setup()
+    await web.SockSite(runner, listener).start()
+    address, start_s = "{}:{}".format(*listener.getsockname()), time.perf_counter()
+    async with ClientSession() as session:
+        for number in range(seconds * NODES * REQUESTS_PER_S):
+            await perform(session, request(number, address))
+    elapsed_s = time.perf_counter() - start_s
+    await runner.cleanup()
+    return elapsed_s
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seconds", type=int, nargs="+", default=[6, 60], help="virtual time of a run")
+    parser.add_argument("--seeds", type=int, default=10)
+    options = parser.parse_args()
+    print(f"start-up, once per command: {simulate(1, 0):.1f} s")
+    for seconds in options.seconds:
+        pairs = [(simulate(seconds, seed), asyncio.run(baseline(seconds))) for seed in range(options.seeds)]
+        simulated, real = ([seconds / each for each in times] for times in zip(*pairs, strict=True))
+        print(
+            f"{seconds:4} virtual s: {statistics.median(simulated):.0f} times real time "
+            f"({min(simulated):.0f} to {max(simulated):.0f}); aiohttp alone: {statistics.median(real):.0f} times"
+        )
+
+
+if __name__ == "__main__":
+    main()
