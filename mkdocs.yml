@@ -60,8 +60,10 @@ nav:
       - pytest.md
       - counterexamples.md
       - services.md
-      - programs.md
+      - service-tutorial.md
+      - service-environment.md
       - service-failures.md
+      - programs.md
       - stress.md
       - stress-methods.md
       - hypothesis.md

@@ -130,6 +130,7 @@ class Variant:
             field of an immutable type.
         ordered_links: Whether every link delivers messages in order and at most once, as TCP does, whatever the plan
             says. The faults duplication and reordering are not injected. Messages can still be lost.
+        draws_by_time: Whether the random delay and loss of a message depend on when it is sent, and not on its number.
         keeps_clients: Whether a client lives on after an indeterminate operation, under a new process number. Its
             method `on_timeout(out)` is called when an operation times out.
         restart_delays_ns: The times after which a node restarts from its first, second, ... exception, as under a
@@ -154,6 +155,7 @@ class Variant:
     checks_message_values: bool = False
     ordered_links: bool = False
     keeps_clients: bool = False
+    draws_by_time: bool = False
     restart_delays_ns: tuple[int, ...] = ()
     fault_kinds: Callable[[str], tuple[str, ...]] | None = None
 

@@ -31,8 +31,9 @@ from .findings import (
 )
 from .partitions import CAPTION, NOTE, partition_rows
 from .run_coverage import first_screen_lines
+from .saved_account import render_saved_brief
 from .services.account import build_account
-from .services.terminal import render_brief, render_saved_brief
+from .services.terminal import render_brief
 from .stored import stored_searches
 from .text import (
     SIGNS,

@@ -17,7 +17,7 @@ from ..harness.campaigns.store import StoredRun
 from ..harness.modules import display_path
 from .rows import Rows
 from .run_coverage import count_runs, detail_lines
-from .services.terminal import render_saved_brief
+from .saved_account import render_saved_brief
 from .stored import kills_label, kills_notes, stored_search_lines
 from .summaries import replay_command
 from .text import command_line, counted, format_counts, indented, plain, tally, variant_label, verdict_word, whole_ms

@@ -27,6 +27,9 @@ from .subhistory import NEVER, Integers, Subhistory
 
 BY_BOUNDS: Final = "bounds on a sum"
 
+SHORT_PENDING_MAX: Final = 16
+"""With more pending operations than this, the search of even a short history may not end: it tries all their subsets."""
+
 EXACT_FLOAT_MAX: Final = 2**53
 """Floating-point sums of integers are exact below this value."""
 
@@ -103,12 +106,13 @@ class OutOfBounds(NamedTuple):
 
 
 def find_violation(case: Prepared) -> OutOfBounds | None:
-    """Return the first read that is outside its bounds, if any. Only long histories of sums are examined."""
+    """Return the first read that is outside its bounds, if any. Histories that are easy to search are left out."""
     size = sum(map(len, case.subhistories))
     long = [
         subhistory
         for subhistory in case.subhistories
         if len(subhistory) > SHORT_OPERATIONS_MAX
+        or np.count_nonzero(subhistory.ended == NEVER) > SHORT_PENDING_MAX
         or size > SHORT_OPERATIONS_MAX + EXPLAIN_OPERATIONS_MAX * len(case.subhistories)
     ]
     if not long or (sums := case.signatures.as_sums()) is None:

@@ -6,7 +6,7 @@ import re
 from functools import cache
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import Any, Final
 
 from ...checkers.assessment import Question
 from ...harness.modules import display_path, import_plugin, resolve_model, split_origin
@@ -24,6 +24,9 @@ from ...specs.workloads import workload_for
 from ..claim import Claim, Trials
 from .checker import ServiceChecker
 from .finding import service_names
+
+STEPS_MAX: Final = 200_000
+"""The step limit for checking one run. It is low, because another run is cheaper than a long search."""
 
 
 @cache
@@ -45,7 +48,7 @@ def service_module(origin: str) -> ModuleType:
 
 def _build(service: Service, name: str, origin: str) -> dict[str, object]:
     model = _model_of(service)
-    question = Question(model=model, consistency=service.consistency)
+    question = Question(model=model, consistency=service.consistency, steps_max=STEPS_MAX)
     if is_about_isolation(question) and "txn" not in model.actions:
         raise UsageError('an isolation level needs transactions; pass model="list-append" or model="rw-register"')
     is_plain_store = type(model) is KeyValue and service.workload is None

@@ -1,7 +1,6 @@
-"""The shrinking strategies for services.
+"""The shrinking strategies for services, whose replays are slow and sensitive to timing.
 
-Over TCP, removing one operation shifts the random loss and delay of all later segments, so a failure that depends on
-them hardly shrinks. To a program they are only a late reply, which a pause also causes, and without randomness.
+They first fix the times of all operations and faults, so that removing one does not move the others.
 """
 
 from __future__ import annotations
@@ -10,9 +9,9 @@ from typing import Final
 
 from msgspec.structs import astuple, replace
 
-from ..plan import Fault, Phases
+from ..plan import Fault, Phases, PlannedOperation
 from .failure import Failure, Proposals
-from .faults import remove_faults
+from .faults import convert_to_timed_faults
 from .links import RELIABLE_LINK, simplify_environment
 from .shrink import CHEAP_STRATEGIES, Strategy
 from .smaller import truncate_run, use_observed_start_times
@@ -36,7 +35,33 @@ def replace_random_faults(failure: Failure) -> Proposals:
                 return
 
 
+def keep_one_key(failure: Failure) -> Proposals:
+    """Keep only the operations on the key that was used last before the failure."""
+    plan, completed = failure.plan, failure.run.evidence.history.operations
+    for key in dict.fromkeys(each.key for each in completed if each.completed_ns == failure.at_ns):
+        yield replace(plan, operations=tuple(each for each in plan.operations if each.key == key))
+
+
+def remove_periods(failure: Failure) -> Proposals:
+    """Remove the operations and faults of half of the run, then of a quarter, and so on, trying each part once."""
+    plan = failure.plan
+    parts: list[Fault | PlannedOperation] = [*plan.faults, *plan.operations]
+    parts.sort(key=lambda each: each.at_ns or 0)
+    size = len(parts)
+    while size > 1:
+        size, start = (min(size, len(parts)) + 1) // 2, 0
+        while start < len(parts):
+            rest = parts[:start] + parts[start + size :]
+            faults = tuple(each for each in rest if isinstance(each, Fault))
+            operations = tuple(each for each in rest if isinstance(each, PlannedOperation))
+            if (yield replace(plan, faults=faults, operations=operations)):
+                parts = rest
+            else:
+                start += size
+
+
 SERVICE_STRATEGIES: Final = (
-    Strategy((use_observed_start_times, truncate_run, remove_faults, replace_random_faults, simplify_environment), ()),
-    *CHEAP_STRATEGIES,
+    Strategy((use_observed_start_times, convert_to_timed_faults, truncate_run, keep_one_key), ()),
+    Strategy((replace_random_faults, remove_periods, truncate_run, simplify_environment), ()),
+    CHEAP_STRATEGIES[-1],
 )

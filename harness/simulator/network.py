@@ -8,7 +8,6 @@ rules run last, so once one is reached, no record is needed.
 
 A message that `plan.deliveries` fixes bypasses its link: no rule applies, it uses no queue capacity, and it is not
 ordered with other messages, even on a FIFO link.
-
 The digests of saved runs depend on the line number of the `raise` in `Network.route`.
 """
 
@@ -20,8 +19,9 @@ from operator import attrgetter
 
 from ...impl.node import Message
 from ..plan import Delivery, Link
-from ..randomness import delays, stream
+from ..randomness import delays
 from .kernel import Kernel
+from .link_draws import link_draws
 from .messages import body_of
 from .routes import DELAY_BITS, Endpoint, InFlight, Route, Rule, Stage
 from .traffic import rules_of
@@ -71,7 +71,7 @@ class Network:
         route = Route(
             sender,
             receiver,
-            draw=stream(self._plan.seed, "link", ends).getrandbits,
+            draw=link_draws(self.kernel, ends),
             delays=delays(link.delay),
             deliveries={
                 int(message.removeprefix(f"{ends}#")): delivery

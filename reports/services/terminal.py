@@ -4,16 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Final
 
 from rich.cells import cell_len
 from rich.console import Console, ConsoleOptions, RenderableType
 from rich.text import Text
 
-from ...harness.plan import read_plan
-from ...histories.errors import UpheldError
-from ..inputs import load_run
 from ..text import TEXT_MIN, plain, truncate
 from .account import Entry
 from .brief import select_entries
@@ -55,11 +51,3 @@ def render_brief(account: Sequence[Entry]) -> list[RenderableType]:
     entries = select_entries(account)
     heading = f"events ({len(entries)} of {len(account):,}; `upheld show` lists all; * marks the counterexample):"
     return [Text(heading), AccountText(entries, is_brief=True)] if entries else []
-
-
-def render_saved_brief(plan: str | None) -> list[RenderableType]:
-    """Render the brief account of the run with this plan file, or nothing unless it is a saved run of a service."""
-    try:
-        return render_brief(load_run(Path(plan).parent).account) if plan and read_plan(Path(plan)).python else []
-    except UpheldError:  # the result may name the plan of another world, or one without a trace
-        return []

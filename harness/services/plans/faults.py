@@ -18,7 +18,14 @@ from ..definition import Service
 
 POWER_LOSS: Final = "power-loss"
 CRASHES: Final = ("crash", "crash-loop")
-SUPPORTED: Final = tuple(kind for group in ("lossy", "partitions", "nodes", "clocks") for kind in PROFILES[group])
+SUPPORTED: Final = (
+    *PROFILES["lossy"],
+    *PROFILES["partitions"],
+    *PROFILES["nodes"],
+    "torn",
+    "disk-slow",
+    *PROFILES["clocks"],
+)
 
 
 def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
@@ -32,10 +39,13 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
         if name == "membership" or (name in PROFILES["membership"] and name not in SUPPORTED):
             raise UsageError(f"cannot inject {name}: the nodes of a service are fixed; use crash or partition")
         if name == "disks" or (name in FAULTS and name not in SUPPORTED):
-            raise UsageError(f"cannot inject {name}: the only disk fault of a service is {POWER_LOSS}; use that")
+            raise UsageError(f"cannot inject {name}: the disk faults of a service are {POWER_LOSS}, torn and disk-slow")
         if name not in {*PROFILES, *SUPPORTED, POWER_LOSS}:
             raise no_such("fault", name, (*SUPPORTED, POWER_LOSS))
-        kinds.update(PROFILES.get(name, ["crash" if name == POWER_LOSS else name]))
+        if name in PROFILES:
+            kinds.update(set(PROFILES[name]).difference(PROFILES["disks"][1:]))  # a service may have no files
+        else:
+            kinds.update([name, "crash"] if has_power_loss(name) else [name])
     if not kinds.isdisjoint(CRASHES) and not _down_max(service, service.nodes - len(service.never_crash)):
         kinds.difference_update(CRASHES)
         if not kinds or has_power_loss(profile):
@@ -44,7 +54,7 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
 
 
 def has_power_loss(profile: str) -> bool:
-    return POWER_LOSS in profile.split(",")
+    return not {POWER_LOSS, "torn"}.isdisjoint(profile.split(","))
 
 
 def _down_max(service: Service, crashable: int) -> int:

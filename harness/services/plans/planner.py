@@ -54,6 +54,7 @@ class Planner:
             runs=service.runs,
             drops_late=True,
             keeps_clients=True,
+            draws_by_time=True,
             restart_delays_ns=RESTART_DELAYS_NS,
             fault_kinds=partial(fault_kinds, service),
         )

@@ -1,17 +1,27 @@
 """Hashes objects by a serial number instead of their address, so that a set of tasks has the same order in every run.
 
-A class takes `__hash__` from `object` when it is defined, so this applies to all classes that are defined later.
+A class takes `__hash__` from `object` when it is defined, so this applies to all classes that are defined later. A few
+others are changed in place, because asyncio keeps coroutines in sets, and programs keep callbacks there.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+import ctypes
+import gc
+import threading
+from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
 from itertools import count
-from typing import Any, Final
+from queue import Queue
+from types import AsyncGeneratorType, CoroutineType, FunctionType, GeneratorType, MethodType
+from typing import Final
 from weakref import ref
 
 from .patching import patch, patch_builtin_type
+
+PY_TP_HASH: Final = 59
+"""The number of the hash slot in the C API."""
 
 _numbers = count(1)
 _known: Final[dict[int, tuple[int, object]]] = {}
@@ -39,15 +49,30 @@ def unnumbered() -> Iterator[None]:
             _known.pop(address, None)
 
 
+def _hash_method(self: MethodType) -> int:
+    return hash((_hash(self.__self__), self.__func__))
+
+
+def _use_hash_attribute(*kinds: type) -> None:
+    """Make classes that already exist, also those written in C, look up `__hash__` as a new class does."""
+    get_slot = ctypes.PYFUNCTYPE(ctypes.c_void_p, ctypes.py_object, ctypes.c_int)(("PyType_GetSlot", ctypes.pythonapi))
+    new = type("New", (), {})
+    lookup = get_slot(new, PY_TP_HASH)
+    words = ctypes.c_void_p * (type.__basicsize__ // ctypes.sizeof(ctypes.c_void_p))
+    position = list(words.from_address(id(new))).index(lookup)
+    for kind in kinds:
+        words.from_address(id(kind))[position] = lookup
+
+
 def install() -> None:
     """Change the hash. Locks and clocks must have been replaced, because this imports asyncio."""
     patch_builtin_type(object, __hash__=_hash)
-    import asyncio  # noqa: PLC0415  # its classes must be defined after the line above
-    import threading  # noqa: PLC0415
-    from queue import Queue  # noqa: PLC0415
+    patch_builtin_type(MethodType, __hash__=_hash_method)
+    import asyncio  # noqa: PLC0415  # its classes must be defined after the lines above
 
+    # Existing functions may be keys already.
+    _known.update({id(each): (hash(each), each) for each in gc.get_objects() if type(each) is FunctionType})
+    _use_hash_attribute(FunctionType, MethodType, partial, CoroutineType, GeneratorType, AsyncGeneratorType)
+    _use_hash_attribute(asyncio.Future, asyncio.Task)
     for kind in (threading.Thread, threading.Event, threading.Condition, threading.Lock, Queue):
         patch(kind, __hash__=_hash)
-    subclass: Callable[..., Any] = lambda *bases: type(bases[0].__name__, bases, {"__module__": "asyncio"})  # noqa: E731
-    future = subclass(asyncio.Future)
-    patch(asyncio, Future=future, Task=subclass(asyncio.Task, future))

@@ -43,7 +43,7 @@ def test_an_exception_in_a_thread_is_recorded():
 
 
 def test_a_run_repeats_in_another_process_with_the_hash_seed_of_its_plan():
-    actions = "strings", "objects", "randomness", "threads", "tasks"
+    actions = "strings", "objects", "callables", "sockets", "randomness", "threads", "tasks"
     first = run(*actions)
     close_servers()
     assert all(isinstance(each, tuple) for each in results(first)), results(first)

@@ -7,6 +7,7 @@ import pickle
 import queue
 import random
 import secrets
+import socket
 import threading
 import time
 import uuid
@@ -68,6 +69,26 @@ def tasks():
         return [each.result() for each in (await asyncio.wait(started))[0]]
 
     return asyncio.run(main())
+
+
+def callables():
+    class Listener:
+        def __init__(self, number):
+            self.number = number
+
+        def call(self):
+            return self.number
+
+    async def main():
+        return [await each for each in asyncio.as_completed([asyncio.sleep(0, number) for number in range(40)])]
+
+    listeners = {*(Listener(number).call for number in range(40)), *((lambda n=n: n) for n in range(40))}
+    return [each() for each in listeners], asyncio.run(main())
+
+
+def sockets():
+    numbers = {socket.socket(): number for number in range(40)}
+    return [numbers[each] for each in set(numbers)]
 
 
 def threads():
