@@ -23,7 +23,7 @@ NOT_RUN = {
     "git": "needs a repository to clone",
 }
 """Programs that no command of a page is run with, and why."""
-LONG_PAGES = {"hypothesis.md", "refinement-tutorial.md", "servers.md", "services.md"}
+LONG_PAGES = {"hypothesis.md", "refinement-tutorial.md", "servers.md", "service-tutorial.md", "services.md"}
 ALONE = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "upheld.testing.pytest_plugin"}
 """Our plugin and no other: it need not be installed, and some take seconds to import."""
 
@@ -104,6 +104,8 @@ def no_detours() -> None:
     [pytest.param(page, id=page.name, marks=[pytest.mark.long] * (page.name in LONG_PAGES)) for page in PAGES],
 )
 def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any]) -> None:
+    if "pip install aiohttp" in page.read_text():
+        pytest.importorskip("aiohttp")
     assert upheld("examples").status == 0
     for step in steps(page.read_text()):
         if not step.command:

@@ -13,7 +13,7 @@ from ....histories.values import Map, freeze
 from ....impl.node import MS
 from ....specs.model import Call, Model, is_by_process
 from ....specs.workloads import Attempt, Client, Workload, workload_for
-from ....specs.workloads.cells import CellWorkload
+from ....specs.workloads.cells import SHARED_KEYS, CellWorkload
 from ....specs.workloads.containers import BlockingQueueWorkload, ContainerWorkload
 from ....specs.workloads.locks import LockWorkload
 from ...plan import LAST, PlannedOperation
@@ -54,7 +54,10 @@ def draw_operations(
     if isinstance(workload, BlockingQueueWorkload):  # its steps depend on results
         workload = ContainerWorkload(model, actions)
 
+    has_one_key = type(workload) is CellWorkload and rng.happens(1, 2)  # races need contention, and losses many keys
+
     def answer(call: Call) -> Attempt:
+        call = replace(call, key=SHARED_KEYS[0]) if has_one_key and call.key else call
         return Attempt(call, Kind.INFO, Map(LAST)) if isinstance(workload, CellWorkload) else Attempt(call, Kind.INFO)
 
     clients = [_Collector(number, stage.clients, rng, answer) for number in range(stage.clients)]
