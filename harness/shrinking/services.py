@@ -19,6 +19,8 @@ from .smaller import truncate_run, use_observed_start_times
 SERVICE_REPLAYS_MAX: Final = 300
 """Lower than the default, because each replay starts several processes."""
 
+SEEDS_MAX: Final = 16
+
 RANDOM_FAULTS: Final = frozenset({"loss", "delay", "reordering", "heavy-tail"})
 
 
@@ -36,10 +38,17 @@ def replace_random_faults(failure: Failure) -> Proposals:
 
 
 def keep_one_key(failure: Failure) -> Proposals:
-    """Keep only the operations on the key that was used last before the failure."""
+    """Keep only the operations on the key that was used last before the failure.
+
+    That changes which connections are open, and so the timing. Other seeds are tried too, since the runs are short.
+    """
     plan, completed = failure.plan, failure.run.evidence.history.operations
     for key in dict.fromkeys(each.key for each in completed if each.completed_ns == failure.at_ns):
-        yield replace(plan, operations=tuple(each for each in plan.operations if each.key == key))
+        kept = tuple(each for each in plan.operations if each.key == key)
+        phases = replace(plan.phases, end_ns=plan.phases.end_ns + plan.client_timeout_ns)
+        for seed in (plan.seed, *range(SEEDS_MAX)) if 2 * len(kept) < len(plan.operations) else ():
+            if (yield replace(plan, operations=kept, seed=seed, phases=phases)):
+                return
 
 
 def remove_periods(failure: Failure) -> Proposals:
@@ -61,7 +70,17 @@ def remove_periods(failure: Failure) -> Proposals:
 
 
 SERVICE_STRATEGIES: Final = (
-    Strategy((use_observed_start_times, convert_to_timed_faults, truncate_run, keep_one_key), ()),
-    Strategy((replace_random_faults, remove_periods, truncate_run, simplify_environment), ()),
+    Strategy(
+        (
+            use_observed_start_times,
+            convert_to_timed_faults,
+            keep_one_key,
+            truncate_run,
+            replace_random_faults,
+            remove_periods,
+            simplify_environment,
+        ),
+        (),
+    ),
     CHEAP_STRATEGIES[-1],
 )

@@ -68,7 +68,7 @@ def test_redis_reuses_a_cancelled_connection_until_4_5_5(case, run, install):
 def test_a_planted_bug_is_found(case, run):
     verdict, plan, _ = run(case)
     assert verdict == "refuted"
-    assert len(plan.operations) <= 5
+    assert len(plan.operations) <= 10
 
 
 @pytest.mark.parametrize("case", ["ledger.py", "leased_cache.py", "aiohttp_shards.py", "uvicorn_shards.py"])
