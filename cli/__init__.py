@@ -138,7 +138,7 @@ def _suggest_suite(message: str) -> None:
     """After a usage error, point to `upheld conform` if the command line combines a built-in system with a file."""
     command_name, *words = sys.argv[1:] or [""]
     files = [word.rpartition("=")[2] for word in words[1:] if word.partition(":")[0].endswith(".py")]
-    is_own_system = bool(words) and words[0].endswith(".py")
+    is_own_system = bool(words) and words[0].partition(":")[0].endswith(".py")
     if command_name in {"run", "verify"} and files and not is_own_system and "upheld conform" not in message:
         hint = f"to test your own implementation, run `upheld conform SUITE {files[0]}`; see `upheld list suites`"
         print_error(hint, prefix="note")

@@ -61,7 +61,7 @@ NAMED_MAX: Final = 12
 """Maximum number of further refuted or undecided claims that are named."""
 
 SHOW_HINT: Final = "next: `upheld show latest` draws the run"
-UNSAVED_HINT: Final = "no run was saved (--no-shrink saves none)"
+UNSAVED_HINT: Final = "no run was saved (--no-shrink or an early interrupt saves none)"
 DETAILS_HINT: Final = "; --details lists every claim"
 
 

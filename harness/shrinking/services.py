@@ -69,6 +69,14 @@ def remove_periods(failure: Failure) -> Proposals:
                 start += size
 
 
+def leave_time_to_finish(failure: Failure) -> Proposals:
+    """Let the last operation complete even if a fix makes it slower, so that the replay is then decided."""
+    plan = failure.plan
+    yield replace(
+        plan, phases=replace(plan.phases, end_ns=max(plan.phases.end_ns, failure.at_ns + plan.client_timeout_ns))
+    )
+
+
 SERVICE_STRATEGIES: Final = (
     Strategy(
         (
@@ -83,4 +91,5 @@ SERVICE_STRATEGIES: Final = (
         (),
     ),
     CHEAP_STRATEGIES[-1],
+    Strategy((leave_time_to_finish,), ()),
 )

@@ -63,7 +63,14 @@ def test_redis_reuses_a_cancelled_connection_until_4_5_5(case, run, install):
 
 
 @pytest.mark.parametrize(
-    "case", ["ledger.py:EARLY_ACK", "ledger.py:BLIND_RETRY", "ledger.py:WHOLE_MESSAGE", "leased_cache.py:WALL_CLOCK"]
+    "case",
+    [
+        "ledger.py:EARLY_ACK",
+        "ledger.py:BLIND_RETRY",
+        "ledger.py:WHOLE_MESSAGE",
+        "leased_cache.py:WALL_CLOCK",
+        "shared_database.py:NO_TRANSACTION",
+    ],
 )
 def test_a_planted_bug_is_found(case, run):
     verdict, plan, _ = run(case)
@@ -71,6 +78,8 @@ def test_a_planted_bug_is_found(case, run):
     assert len(plan.operations) <= 10
 
 
-@pytest.mark.parametrize("case", ["ledger.py", "leased_cache.py", "aiohttp_shards.py", "uvicorn_shards.py"])
+@pytest.mark.parametrize(
+    "case", ["ledger.py", "leased_cache.py", "shared_database.py", "aiohttp_shards.py", "uvicorn_shards.py"]
+)
 def test_a_correct_service_is_upheld(case, run):
     assert run(case, "--runs", "30")[0] == "upheld"

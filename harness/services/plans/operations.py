@@ -81,7 +81,7 @@ def draw_operations(
 
 def _draw_times(stage: Stage, shared: Sequence[int], rng: SeededRng) -> Iterator[int]:
     for at_ns in spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns):
-        near_ns = rng.choice(shared) + rng.choice((-1, 1)) * rng.logarithmic(1, 100) * MS
+        near_ns = rng.choice(shared) + rng.choice((-1, 0, 1)) * rng.logarithmic(1, 100) * MS
         yield min(stage.heal_ns, max(stage.begin_ns, near_ns)) if rng.happens(1, 2) else at_ns
     yield from spread(rng, STEPS_AFTER_HEAL, stage.heal_ns, (stage.heal_ns + stage.quiet_ns) // 2)
 

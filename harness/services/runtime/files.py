@@ -25,7 +25,7 @@ from .imports import note_machine_dependence
 from .link import LINK
 from .patching import patch, patch_builtin_type
 from .paths import STREAMS, check_change, check_read, is_own, path_of, resolve
-from .scheduler import wait
+from .scheduler import step, wait
 from .syncs import JOURNAL, fsync
 
 RANDOM_DEVICES: Final = frozenset({"/dev/random", "/dev/urandom"})
@@ -80,6 +80,8 @@ def _open(  # the signature of `open`
     closefd: bool = True,  # noqa: FBT001, FBT002  # as above
     opener: Any = None,
 ) -> Any:
+    if isinstance(file, str | os.PathLike) and is_own(os.path.join(LINK.folder, os.fsdecode(file))):
+        step()
     stream = _real_io_open(
         file, mode, buffering, encoding, errors, newline, closefd, opener or partial(_os_open, mode=0o666)
     )

@@ -32,6 +32,13 @@ SPIN_DELAY_S: Final = 0.01
 """A thread that was busy so many times in a row is spinning. It then sleeps for this long after every few steps."""
 
 PREEMPTION_RATES: Final = (0.0, 0.05, 0.3)
+STALLS: Final = ((0.0, 0.0), (0.02, 0.03), (0.25, 0.004))
+"""The share of steps at which a node's threads stall, and the longest stall in seconds. Without them, a handler would
+end before the next request arrives."""
+
+PERIOD_NS: Final = 64_000_000
+"""The choices restart from the seed in each period, so that shrinking one part of a run does not change the others."""
+
 WAITS_PER_COLLECTION: Final = 500
 """Garbage is collected after this many waits. The automatic collector depends on caches, so it would not repeat."""
 
@@ -70,16 +77,19 @@ class Scheduler:
         self._threads = [self.current]
         self._real_idents = {get_ident()}
         self._rng, self._preemption_rate = Random(0), 0.0
+        self._stall_rate, self._stall_max_s, self._period = 0.0, 0.0, 0
         self._now_ns = self._steps = self._waits = 0
         self._is_switching, self._is_frozen = True, False
 
     def boot(self) -> None:
         self._rng.seed(LINK.seed + 1)
         self._preemption_rate = PREEMPTION_RATES[self._below(len(PREEMPTION_RATES))]
+        self._stall_rate, self._stall_max_s = STALLS[self._below(len(STALLS)) if LINK.name in LINK.nodes else 0]
         self._now_ns, self._steps, self._waits, self._is_switching = LINK.now_ns, 0, 0, False
 
     def spawn(self, body: Callable[[], object]) -> Thread:
         """Add a thread. `body` must not raise."""
+        self._reseed()
         self._threads.append(thread := Thread(next(self._idents), body))
         return thread
 
@@ -122,7 +132,9 @@ class Scheduler:
         if self._steps > (SPIN_STEPS if is_spinning else BUSY_STEPS):
             self.current.busy_rounds += 1
             self._suspend(bool, SPIN_DELAY_S if is_spinning else 0)
-        elif self._rng.random() < self._preemption_rate:
+        elif (draw := self._rng.random()) < self._stall_rate and len(self._threads) > 1:
+            self._suspend(bool, self._stall_max_s * self._rng.random())
+        elif draw < self._preemption_rate:
             self._suspend(_always, None)
 
     def wait(self, is_ready: Callable[[], object], timeout_s: float | None = None) -> bool:
@@ -165,8 +177,15 @@ class Scheduler:
             wake_ns = min([each.deadline_ns for each in threads])
             LINK.exchange(None if wake_ns == inf else int(wake_ns))
             self._now_ns, self._steps = max(self._now_ns, LINK.now_ns), 0
+            if len(threads) > 1:
+                self._reseed()
         self._is_switching = False
         return ready[0] if len(ready) == 1 else ready[self._below(len(ready))]
+
+    def _reseed(self) -> None:
+        if (period := LINK.now_ns // PERIOD_NS) != self._period:
+            self._period = period
+            self._rng.seed(LINK.seed + 1 + period)
 
     def _below(self, limit: int) -> int:
         return int(self._rng.random() * limit)

@@ -13,8 +13,9 @@ from urllib.parse import parse_qs, unquote, urlsplit
 from .audit import on_event
 from .imports import note_machine_dependence
 from .link import LINK
+from .patching import patch_builtin_type
 from .paths import check_change, check_read, resolve
-from .scheduler import wait
+from .scheduler import step, wait
 
 UNIX_EPOCH_JULIAN_MS: Final = 210_866_760_000_000
 
@@ -63,6 +64,23 @@ def _replace_callbacks() -> object:
     return vfs
 
 
+@cache
+def _add_steps() -> None:
+    """Let other threads run before each statement."""
+
+    def stepping(method: Any) -> Any:
+        def call(*arguments: Any) -> Any:
+            step()
+            return method(*arguments)
+
+        return call
+
+    module = sys.modules.get("_sqlite3")
+    for kind in (module.Connection, module.Cursor) if module else ():
+        names = [name for name in ("execute", "executemany", "commit") if hasattr(kind, name)]
+        patch_builtin_type(kind, **{name: stepping(getattr(kind, name)) for name in names})
+
+
 def _on_connect(database: Any) -> None:
     name, mode = os.fsdecode(database), ""
     if name.startswith("file:"):
@@ -73,6 +91,7 @@ def _on_connect(database: Any) -> None:
     note_machine_dependence()
     if LINK.name:
         _replace_callbacks()
+        _add_steps()
 
 
 def install() -> None:

@@ -11,6 +11,7 @@ import threading
 from collections.abc import Callable
 from typing import Any, Final
 
+from .audit import on_event
 from .errors import report
 from .imports import note_machine_dependence
 from .link import LINK
@@ -115,17 +116,25 @@ def _is_set(self: Any) -> bool:
     return bool(self._flag)
 
 
+def _hide_pthread_function(_: object, name: object) -> None:
+    """Hide the optional functions for names and CPU time. They would take a simulated thread ID for a pointer."""
+    if name in {"pthread_setname_np", "pthread_getname_np", "pthread_getcpuclockid"}:
+        raise AttributeError(f"{name} is not available on a simulated machine")
+
+
 def install() -> None:
     main = _threading.main_thread()
     main._ident = main._native_id = _get_ident()
     _threading._active = {main._ident: main}
     _threading._after_fork.__code__ = (lambda: None).__code__  # registered with `os`; it would look up real threads
-    patch(_thread, allocate_lock=Lock, LockType=Lock, RLock=_threading._PyRLock, start_new_thread=_start_new_thread)
+    recursive = type("RLock", (_threading._PyRLock,), {"__module__": "_thread"})  # Trio checks the module
+    patch(_thread, allocate_lock=Lock, LockType=Lock, RLock=recursive, start_new_thread=_start_new_thread)
     patch(_thread, get_ident=_get_ident, get_native_id=_get_ident)
     patch(threading.Thread, start=_start, join=_join, is_alive=_is_alive)
     patch(threading.Event, is_set=_is_set)
     patch(queue, SimpleQueue=vars(queue)["_PySimpleQueue"])
     patch(os, cpu_count=lambda: PROCESSORS, sched_getaffinity=lambda _: set(range(PROCESSORS)), sched_yield=step)
+    on_event("ctypes.dlsym", _hide_pthread_function)
     patch(gc, enable=lambda: None)
     gc.disable()
     LINK.at_boot.append(SCHEDULER.boot)

@@ -91,4 +91,5 @@ def test_loopback_is_private_and_unknown_machines_are_unreachable():
 
 
 def test_broadcast_and_multicast():
-    assert results(run("discover <broadcast>", "discover 239.1.1.1", nodes=2)) == [("n1", "n2"), ("n2",)]
+    queries = [PlannedOperation(0, SECOND, f"discover {group}") for group in ("<broadcast>", "239.1.1.1")]
+    assert results(run(*queries, nodes=2)) == [("n1", "n2"), ("n2",)]
