@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from ....histories.errors import UsageError, no_such
 from ....impl.node import MS, SECOND, Rng
 from ....specs.model import Model, acknowledgements, model_name
-from ...plan import Interpreter, Phases, Plan, PlannedOperation, write_plan
+from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation, write_plan
 from ...randomness import QUANTILES, SeededRng, delays, stream
 from ...simulator.run import run_plan
 from ...system import Budget, Stage, System, Variant
@@ -27,6 +27,7 @@ from .probing import Probe, ServiceTiming
 WORKLOAD: Final = "service"
 
 RESTART_DELAYS_NS: Final = tuple(100 * MS << doublings for doublings in range(5))
+BURSTS: Final = 8
 SAMPLE_SEEDS: Final = 8
 SAMPLES_PER_ACTION: Final = 2
 
@@ -78,6 +79,9 @@ class Planner:
         faults = tuple(draw_service_faults(service, plan, kinds, clients=clients, begin_ns=begin_ns, scale_ns=scale_ns))
         moments = [each.at_ns + after_ns for each in faults if each.at_ns for after_ns in (0, each.undo_after_ns or 0)]
         operations = self._draw_operations(plan, rng, clients=clients, begin_ns=begin_ns, moments=moments)
+        if service.workload is None and SeededRng(stream(plan.seed, "bursts")).happens(1, 3):
+            operations = _in_bursts(operations, begin_ns, heal_ns)
+            plan = replace(plan, links={"*": Link(Delay("constant", delay_ns, delay_ns))})
         if service.cancel and is_async(service) and rng.happens(1, 2):
             operations = list(_with_cancellations(operations, rng, heal_ns, latency_ns + 4 * delay_ns))
         final_reads = sum(each.at_ns >= phases.final_ns for each in operations)
@@ -153,6 +157,15 @@ class Planner:
             targets=targets_among(self._service, plan.node_ids),
             scale_ns=round((self._service.time_scale or 0) * SECOND),
         )
+
+
+def _in_bursts(operations: Sequence[PlannedOperation], begin_ns: int, heal_ns: int) -> list[PlannedOperation]:
+    """Let all clients start their operations at a few shared times. With equal delays, the requests arrive together."""
+    period_ns = (heal_ns - begin_ns) // BURSTS
+    return [
+        replace(each, at_ns=each.at_ns - (each.at_ns - begin_ns) % period_ns) if each.at_ns < heal_ns else each
+        for each in operations
+    ]
 
 
 def _with_cancellations(

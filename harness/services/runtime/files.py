@@ -25,7 +25,7 @@ from .imports import note_machine_dependence
 from .link import LINK
 from .patching import patch, patch_builtin_type
 from .paths import STREAMS, check_change, check_read, is_own, path_of, resolve
-from .scheduler import step, wait
+from .scheduler import SCHEDULER, wait
 from .syncs import JOURNAL, fsync
 
 RANDOM_DEVICES: Final = frozenset({"/dev/random", "/dev/urandom"})
@@ -81,7 +81,7 @@ def _open(  # the signature of `open`
     opener: Any = None,
 ) -> Any:
     if isinstance(file, str | os.PathLike) and is_own(os.path.join(LINK.folder, os.fsdecode(file))):
-        step()
+        SCHEDULER.access_storage()
     stream = _real_io_open(
         file, mode, buffering, encoding, errors, newline, closefd, opener or partial(_os_open, mode=0o666)
     )

@@ -36,6 +36,8 @@ STALLS: Final = ((0.0, 0.0), (0.02, 0.03), (0.25, 0.004))
 """The share of steps at which a node's threads stall, and the longest stall in seconds. Without them, a handler would
 end before the next request arrives."""
 
+STORAGE_STALL_MAX_S: Final = 0.01
+
 PERIOD_NS: Final = 64_000_000
 """The choices restart from the seed in each period, so that shrinking one part of a run does not change the others."""
 
@@ -124,6 +126,12 @@ class Scheduler:
         if self._steps > SPIN_STEPS or len(self._threads) > 1:
             self._maybe_yield()
         return self._now_ns
+
+    def access_storage(self) -> None:
+        """Take a step for a file or database. A node that stalls at all does so here, where handlers share data."""
+        self.step()
+        if self._stall_rate and len(self._threads) > 1 and not (self._is_switching or _imp.lock_held()):
+            self._suspend(bool, STORAGE_STALL_MAX_S * self._rng.random() ** 2)
 
     def _maybe_yield(self) -> None:
         if _imp.lock_held():  # it is a real lock

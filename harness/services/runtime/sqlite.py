@@ -15,7 +15,7 @@ from .imports import note_machine_dependence
 from .link import LINK
 from .patching import patch_builtin_type
 from .paths import check_change, check_read, resolve
-from .scheduler import step, wait
+from .scheduler import SCHEDULER, wait
 
 UNIX_EPOCH_JULIAN_MS: Final = 210_866_760_000_000
 
@@ -70,7 +70,7 @@ def _add_steps() -> None:
 
     def stepping(method: Any) -> Any:
         def call(*arguments: Any) -> Any:
-            step()
+            SCHEDULER.access_storage()
             return method(*arguments)
 
         return call
