@@ -207,6 +207,13 @@ def _depending(function: Callable[..., Any], *arguments: Any, **keywords: Any) -
     return function(*arguments, **keywords)
 
 
+def _seek_buffer(stream: Any, *arguments: Any, seek: Any = io.BufferedRandom.seek) -> Any:
+    """Let other threads use a file that is updated in place. This is outside the real lock of its buffer."""
+    position = seek(stream, *arguments)
+    SCHEDULER.access_storage()
+    return position
+
+
 def _getcwd(getcwd: Callable[[], str]) -> str:
     """Give a library in the fork server a path that will lead to each machine's own folder."""
     return getcwd() if LINK.name else "/proc/self/cwd"
@@ -223,6 +230,7 @@ def install() -> None:
     file_status.patch_os(open=_os_open)
     patch(io, open=_open)
     patch_builtin_type(io.FileIO, truncate=_truncate_stream, seek=_seek_stream)
+    patch_builtin_type(io.BufferedRandom, seek=_seek_buffer)
     read, lseek, pwrite = os.read, os.lseek, os.pwrite
     patch(os, lseek=lambda fd, position, whence: JOURNAL.note_position(fd, lseek(fd, position, whence)))
     patch(os, pwrite=lambda fd, data, offset: _write(pwrite, fd, data, JOURNAL.note_position(fd, offset)))
