@@ -5,10 +5,9 @@ from __future__ import annotations
 import os
 import random
 import sys
-from collections.abc import Callable
 from typing import Any, Final
 
-from .imports import note_machine_dependence
+from .imports import machine_dependent, note_machine_dependence
 from .link import LINK
 from .patching import patch
 
@@ -33,17 +32,13 @@ def _seed(self: random.Random, a: Any = None, version: int = 2) -> None:
     _real_seed(self, _draw_seed(128) if a is None else a, version)
 
 
-def _noting(draw: Callable[..., Any]) -> Callable[..., Any]:
-    def noting(*arguments: Any, **keywords: Any) -> Any:
-        note_machine_dependence()
-        return draw(*arguments, **keywords)
-
-    return noting
-
-
 def note_draws() -> None:
     """From now on, treat a draw from `random` during an import as dependence on the machine."""
-    patch(random.Random, random=_noting(random.Random.random), getrandbits=_noting(random.Random.getrandbits))
+    patch(
+        random.Random,
+        random=machine_dependent(random.Random.random),
+        getrandbits=machine_dependent(random.Random.getrandbits),
+    )
     vars(random).update(random=vars(random)["_inst"].random, getrandbits=vars(random)["_inst"].getrandbits)
 
 
@@ -61,5 +56,5 @@ def install() -> None:
     vars(sys)["modules"]["_uuid"] = None  # it reads the real clock and network card
     import uuid  # noqa: PLC0415  # after the line above
 
-    patch(uuid, getnode=_noting(lambda: 1 << 41 | int.from_bytes(LINK.name.encode())))
+    patch(uuid, getnode=machine_dependent(lambda: 1 << 41 | int.from_bytes(LINK.name.encode())))
     LINK.at_boot.append(_boot)

@@ -21,7 +21,7 @@ from ..tree import HOME, TEMPORARY
 from . import file_status, syncs
 from .audit import on_event
 from .errors import refuse
-from .imports import note_machine_dependence
+from .imports import machine_dependent
 from .link import LINK
 from .patching import patch, patch_builtin_type
 from .paths import STREAMS, check_change, check_read, is_own, path_of, resolve
@@ -202,11 +202,6 @@ def _flock(descriptor: Any, operation: int) -> None:
     return flock(descriptor, operation)
 
 
-def _depending(function: Callable[..., Any], *arguments: Any, **keywords: Any) -> Any:
-    note_machine_dependence()
-    return function(*arguments, **keywords)
-
-
 def _seek_buffer(stream: Any, *arguments: Any, seek: Any = io.BufferedRandom.seek) -> Any:
     """Let other threads use a file that is updated in place. This is outside the real lock of its buffer."""
     position = seek(stream, *arguments)
@@ -239,9 +234,9 @@ def install() -> None:
     patch(os, **{name: partial(_write, getattr(os, name)) for name in ("write", "writev", "sendfile")})
     patch(os, pwritev=partial(_pwritev, os.pwritev))
     patch(fcntl, flock=_flock)
-    patch(os, getcwd=partial(_getcwd if sys.platform == "linux" else _depending, os.getcwd))
+    patch(os, getcwd=partial(_getcwd, os.getcwd) if sys.platform == "linux" else machine_dependent(os.getcwd))
     for module, name in ((os.path, "expanduser"), (tempfile, "_gettempdir")):
-        patch(module, **{name: partial(_depending, getattr(module, name))})
+        patch(module, **{name: machine_dependent(getattr(module, name))})
     for kind in ("CACHE", "CONFIG", "DATA", "STATE"):
         os.environ.pop(f"XDG_{kind}_HOME", None)
     on_event("open", _on_open)

@@ -10,6 +10,7 @@ import builtins
 import os
 import sys
 from collections import defaultdict
+from collections.abc import Callable
 from functools import cache
 from pathlib import Path
 from typing import Any, Final
@@ -44,6 +45,16 @@ def note_machine_dependence() -> None:
     """Record that the import in progress, if any, has used something that differs between machines."""
     if _importing:
         _unshare(_importing[-1])
+
+
+def machine_dependent(function: Callable[..., Any]) -> Callable[..., Any]:
+    """Return a wrapper that calls `note_machine_dependence` before `function`."""
+
+    def wrapper(*arguments: Any, **keywords: Any) -> Any:
+        note_machine_dependence()
+        return function(*arguments, **keywords)
+
+    return wrapper
 
 
 def _unshare(package: str) -> None:
