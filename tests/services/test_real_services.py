@@ -75,7 +75,7 @@ def test_redis_reuses_a_cancelled_connection_until_4_5_5(case, run, install):
 def test_a_planted_bug_is_found(case, run):
     verdict, plan, _ = run(case)
     assert verdict == "refuted"
-    assert len(plan.operations) <= 10
+    assert len(plan.operations) <= 5
 
 
 @pytest.mark.parametrize(
