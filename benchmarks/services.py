@@ -20,6 +20,8 @@ from upheld.services import Machine, Service, ServiceCall
 NODES = 3
 REQUESTS_PER_S = 10
 SECOND = 10**9
+START_NS = SECOND // 2
+"""The time of the first request, by which every node listens. It does not count as simulated time."""
 
 
 def application() -> web.Application:
@@ -60,10 +62,10 @@ def simulate(seconds: int, seed: int) -> float:
 
     system, total = open_registry([__file__]).system(__file__), seconds * NODES * REQUESTS_PER_S
     operations = tuple(
-        PlannedOperation(at % NODES, (at + 1) * seconds * SECOND // total, *request(at, f"n{at % NODES + 1}"))
+        PlannedOperation(at % NODES, START_NS + at * seconds * SECOND // total, *request(at, f"n{at % NODES + 1}"))
         for at in range(total)
     )
-    phases = Phases(*[seconds * SECOND] * 3, (seconds + 1) * SECOND)
+    phases = Phases(*[START_NS + seconds * SECOND] * 3, START_NS + (seconds + 1) * SECOND)
     plan = upheld.Plan(system=system.name, seed=seed, nodes=NODES, operations=operations, phases=phases)
     start_s = time.perf_counter()
     run = upheld.run_plan(plan, system)

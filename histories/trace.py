@@ -15,8 +15,11 @@ LIFECYCLE: Final = ("start", "crash", "restart")
 
 OUTPUT: Final = "upheld.output"
 FRAMING: Final = "upheld.framing"
-SERVICE_KINDS: Final = (OUTPUT, FRAMING)
-"""The note kinds for a line that a machine of a service printed, and for TCP data that it gets split or joined."""
+UNSYNCED: Final = "upheld.unsynced"
+RESET: Final = "upheld.reset"
+SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, RESET)
+"""The note kinds of a service: a printed line, TCP data that arrives split or joined, what a power loss undid, and a
+connection that the network reset."""
 
 TRANSPORT: Final = ("send", "deliver", "drop", "timer", *SERVICE_KINDS)
 """The note kinds that only a full trace has. `FACTS` lists their fields."""
@@ -37,6 +40,8 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "timer": ("name",),
     OUTPUT: ("line",),
     FRAMING: ("how", "sender", "connection", "first_bytes", "second_bytes", "first_end_hex"),
+    UNSYNCED: ("loss",),
+    RESET: ("peer", "connection"),
     # programs
     "misbehaved": ("how", "what"),
     # consensus

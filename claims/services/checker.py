@@ -1,4 +1,4 @@
-"""The verdict on one run of a service: its history must be consistent, and its final reads must succeed."""
+"""The verdict on one run of a service: its history must be consistent, and its nodes must recover."""
 
 from __future__ import annotations
 
@@ -10,7 +10,8 @@ from typing import Final
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
-from ...checkers.verdict import Undecided, Upheld, Verdict, finding_fields, is_vacuous
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
+from ...harness.services.folders import KEPT_WHOLE
 from ...harness.threads.clients.update_results import set_aside_optional_results
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
@@ -20,8 +21,12 @@ from ...histories.values import identity
 from ...specs.workloads import Workload
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
+from .recovery import find_crash_loop, phase_start_ns, why_silent
+
+FAILED_WRITES_MIN: Final = 3
 
 RECOVERY_ADVICE: Final = "If the service needs longer to recover, raise its `time_scale`"
+POWER_LOSS_ADVICE: Final = "Test this service with `crash` in place of `power-loss` and `torn`"
 
 
 @dataclass(frozen=True)
@@ -33,13 +38,25 @@ class ServiceChecker:
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         if not evidence.history.operations:
+            if anomaly := find_crash_loop(evidence):
+                return Refuted(anomaly)
             return Undecided("the run has no operations", is_vacuous=True)
         history, entries = set_aside_optional_results(evidence.history, self.workload.model, {})
         final = _split_at(evidence.history, "final")[1]
-        entries += [*_error_entries(evidence.history), *_caveats(evidence, final)]
+        entries += [
+            *_error_entries(evidence.history),
+            *_caveats(evidence, final),
+            *self._failed_writes(evidence.history),
+        ]
         verdict = add_entries(assess(history, self.question).verdict, entries)
-        if (isinstance(verdict, Upheld) or is_vacuous(verdict)) and (problem := self._why_unread(history, final)):
-            return Undecided(problem, **finding_fields(verdict))
+        if not isinstance(verdict, Refuted) and (anomaly := find_crash_loop(evidence)):
+            return Refuted(anomaly, **finding_fields(verdict))
+        if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
+            return verdict
+        if problem := self._why_unread(history, final) or why_silent(final):
+            return Undecided(f"after all faults had ended, {problem}. {RECOVERY_ADVICE}", **finding_fields(verdict))
+        if any(note.facts[0] == KEPT_WHOLE for note in evidence.trace.of_kind("approximated")):
+            return Undecided(f"{KEPT_WHOLE}, whose syncs are invisible. {POWER_LOSS_ADVICE}", **finding_fields(verdict))
         return verdict
 
     def count_at_risk(self, evidence: Evidence) -> int:
@@ -49,6 +66,13 @@ class ServiceChecker:
         has_failed = any(each.outcome is not Kind.OK for each in _split_at(evidence.history, "final")[1])
         count = sum(each.outcome is Kind.OK and each.action in writes for each in early)
         return count or int(has_failed)  # a service that stays down must not count as vacuous
+
+    def _failed_writes(self, history: History) -> Iterator[CoverageEntry]:
+        """Yield a caveat if the service may have become read-only. Writes end too early in the recovery to decide."""
+        late = [each for each in _split_at(history, "heal")[1] if each.action in self.workload.write_actions]
+        if len(late) >= FAILED_WRITES_MIN and all(each.outcome is not Kind.OK for each in late):
+            name = "no write succeeded after the faults had ended"
+            yield CoverageEntry(kind="caveat", name=name, treatment="interpreted", count=1)
 
     def _why_unread(self, history: History, final: Sequence[Operation]) -> str:
         """Return why the final reads could have missed a lost write, or "". A shrunk plan may have none."""
@@ -63,9 +87,7 @@ class ServiceChecker:
         if not unread:
             return ""
         error = Counter(str(each.error or "timeout") for each in unread).most_common(1)[0][0]
-        return (
-            f"after all faults had ended, a final {unread[0].action} succeeded on no node ({error}). {RECOVERY_ADVICE}"
-        )
+        return f"a final {unread[0].action} succeeded on no node ({error})"
 
     def _is_drained(self, history: History) -> bool:
         succeeded = [each for each in history.operations if each.outcome is Kind.OK]
@@ -79,7 +101,7 @@ def _call_of(operation: Operation) -> object:
 
 def _split_at(history: History, phase: str) -> tuple[list[Operation], list[Operation]]:
     """Return the operations that were invoked before a phase began, and the others."""
-    began_ns = next((each.time for each in history if each.process == "phases" and each.action == phase), None)
+    began_ns = phase_start_ns(history, phase)
     parts: tuple[list[Operation], list[Operation]] = [], []
     for each in history.operations:
         parts[began_ns is not None and (each.invoked_ns or 0) >= began_ns].append(each)

@@ -9,7 +9,7 @@ from typing import Final
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.faults import PROFILES
 from ...harness.services.definition import DEFAULT_FAULTS
-from ...harness.services.plans.faults import POWER_LOSS, has_power_loss
+from ...harness.services.plans.faults import POWER_LOSS, RESET, has_power_loss, has_resets
 from ...histories.coverage import CoverageEntry
 
 NETWORK_ERROR: Final = re.compile(r"\w*(timeout|connect|oserror|brokenpipe|cancel|urlerror|readerror)", re.IGNORECASE)
@@ -28,7 +28,8 @@ def by_relevance(entries: Iterable[CoverageEntry]) -> list[CoverageEntry]:
 
 def untried_faults(group: RunGroup) -> Iterator[CoverageEntry]:
     """Yield an entry for the main kinds of fault that the runs leave out, if there are any."""
-    untried = [kind for kind in DEFAULT_FAULTS if kind not in group.kinds]
+    untried = [kind for kind in DEFAULT_FAULTS if kind not in group.kinds and kind != RESET]
+    untried += [] if has_resets(group.profile) else [RESET]
     untried += [] if has_power_loss(group.profile) else [POWER_LOSS]
     untried += ["clocks"] if set(group.kinds).isdisjoint(PROFILES["clocks"]) else []
     if untried:

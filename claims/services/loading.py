@@ -61,7 +61,7 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
     checker = ServiceChecker(question, workload)
     claim = Claim(
         id=f"{name}.{_kebab(level)}",
-        statement=f"The service behaves as the model {model_name(model)} ({level}).",
+        statement=f"The service behaves as the model {model_name(model)} ({level}), and its nodes restart.",
         by=Trials(checker, system=name, workload=WORKLOAD, faults=profile),
         antecedent=checker.count_at_risk,
         variants=("reference",),

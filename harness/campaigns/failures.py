@@ -85,6 +85,15 @@ def save_handler_error(group: RunGroup, store: Store, seed: int) -> Path:
     return store.save(name, group.run(plan, trace="full"), [])
 
 
+def save_undecided(group: RunGroup, claim: str, store: Store, seed: int) -> Path:
+    """Save the run of a seed for which the claim is undecided, and return its folder."""
+    plan = group.plan(seed)
+    name = f"{plan.variant}-{claim}-undecided-{plan.seed}"
+    plan = store.with_source(msgspec.structs.replace(plan, claims=(claim,)), name, group.origin)
+    run, prop = group.run(plan, trace="full"), next(each for each in group.properties if each.claim == claim)
+    return store.save(name, run, [{"claim": claim, **describe(group.check(prop, run))}])
+
+
 def _reproduction(group: RunGroup, claim: str, kind: str) -> Reproduction:
     prop = next(each for each in group.properties if each.claim == claim)
     return Reproduction(group=group, prop=prop, kind=kind)

@@ -15,12 +15,12 @@ from typing import Any, Final, Self, TypeAlias
 import msgspec
 
 from ...histories.errors import UpheldError, UsageError
-from ..modules import display_path, split_origin
+from ..modules import display_path, names_service, split_origin
 from . import hash_seeds
 from .campaign import Campaign, HandlerFailed
 from .determinism import check_digests
 from .executors import Job, NoWorkers, SeedResult
-from .failures import ShrunkFailure, reproduce_failure, save_handler_error, shrink_failure
+from .failures import ShrunkFailure, reproduce_failure, save_handler_error, save_undecided, shrink_failure
 from .options import CampaignProgress, Options
 from .results_file import ResultsFile
 from .run_group import RunGroup, RunResult
@@ -164,6 +164,8 @@ class Runner:
         for failure in _failures(campaigns)[:1]:
             self._save_original(*failure)
             self._shrink(*failure)
+        if not _failures(campaigns) and self.options.store is not None:
+            self._save_undecided(campaigns, self.options.store)
         self.finish()
 
     def run_to_end(self, campaigns: Sequence[Campaign], journal: ResultsFile | None = None) -> None:
@@ -282,6 +284,20 @@ class Runner:
         self._activities[key] = f"saving a failure of {_subject(group)}"
         self.submit(key, work, seed, announce, is_needed=False, outlasts_limit=True)
         self.finish()
+
+    def _save_undecided(self, campaigns: Sequence[Campaign], store: Store) -> None:
+        """Save the first undecided run of a service. It usually shows a hang, which the user needs to look at."""
+
+        def announce(folder: Path) -> None:
+            command = shlex.join(["upheld", "show", display_path(folder)])
+            self._report(msgspec.structs.replace(self._progress, news=f"saved an undecided run; to read it: {command}"))
+
+        for campaign in campaigns:
+            for claim, tally in campaign.tallies.items():
+                if tally.undecided.runs and names_service(campaign.group.origin) and not campaign.group.saved_plans:
+                    work = partial(save_undecided, replace(campaign.group, store=None), claim, store)
+                    self.submit("saving an undecided run", work, tally.undecided.seed, announce, is_needed=False)
+                    return
 
     def _save_handler_error(self, error: HandlerFailed, store: Store) -> None:
         """Drop all other work, save the run that raised `error`, and add its replay command to the message."""

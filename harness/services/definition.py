@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from ...specs.model import Model
     from ..system import Workload
 
-DEFAULT_FAULTS: Final = ("partition", "crash", "pause", "delay", "loss")
+DEFAULT_FAULTS: Final = ("partition", "crash", "pause", "delay", "loss", "reset")
 
 NODES_MAX: Final = 254
 """The number of addresses in the nodes' subnet."""

@@ -6,8 +6,8 @@ The model is a file system with one ordered journal for metadata, such as ext4 w
 - Names (creation, rename, link, deletion) are as they were when the last completed sync of anything began.
 - A torn power loss also keeps a prefix of each file's changed range, and either all or none of the changes to names.
 
-Syncs in C code are invisible. A file that Python did not create, or that has the format of an embedded database, is
-therefore kept whole. All names are then kept too, since such a sync may just have happened.
+Syncs in C code other than the sqlite3 module are invisible. A file that such code created, or that has the format of an
+embedded database, is therefore kept whole. All names are then kept too, since such a sync may just have happened.
 """
 
 from __future__ import annotations
@@ -17,10 +17,12 @@ import re
 import shutil
 import stat
 from collections import deque
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, TypeAlias
 
+from ...histories.trace import UNSYNCED
 from ..randomness import SeededRng
 from .tree import HOME, TEMPORARY, Tree, scan
 
@@ -34,7 +36,7 @@ DATABASE_HEADER: Final = re.compile(
 """The first bytes of SQLite, its write-ahead log, GDBM, Berkeley DB and LMDB."""
 
 HEADER_BYTES: Final = 20
-KEPT_WHOLE: Final = "a power loss kept all file names, and all data in files that C code writes (such as sqlite3)"
+KEPT_WHOLE: Final = "a power loss kept all file names, and all data in files that C code writes"
 
 
 def memory_folder() -> str | None:
@@ -46,9 +48,10 @@ def memory_folder() -> str | None:
 
 @dataclass(eq=False)
 class _File:
-    """The durable contents of a file that Python created."""
+    """The durable contents of a file that Python created, and whether the sqlite3 module has opened it."""
 
     data: bytearray = field(default_factory=bytearray)
+    is_sqlite: bool = False
 
 
 _Names: TypeAlias = dict[str, tuple[int, _File | None, str]]
@@ -82,6 +85,10 @@ class Folder:
         else:
             self._files.pop(inode, None)
 
+    def track_database(self, inode: int) -> None:
+        if file := self._files.get(inode):
+            file.is_sqlite = True
+
     def begin_sync(self, tree: Tree | None, tails: list[tuple[int, int, bytes]]) -> None:
         """Queue the names if they have changed, and the contents of each inode from an offset to its end."""
         writes = [(self._files[inode], offset, data) for inode, offset, data in tails if inode in self._files]
@@ -103,7 +110,7 @@ class Folder:
         self._syncs.clear()
         tree = scan(str(self._root))
         for path, (_, inode, _) in tree.items():
-            if inode in self._files and _is_database(path):
+            if (tracked := self._files.get(inode)) and not tracked.is_sqlite and _is_database(path):
                 del self._files[inode]
         names = self._resolve(tree)
         if _has_unknown_file(names) or _has_unknown_file(self._names):
@@ -117,12 +124,28 @@ class Folder:
             self._names = names if self._rng.below(2) else self._names
             for file, data in changed.items():
                 self._tear(file, data)
+        if out.kernel.full:
+            for loss in self._losses(names, changed):
+                out.kernel.transport(out.address, UNSYNCED, loss)
         for file in changed:
             _rewrite(paths[file], file.data)
         if names != self._names:
             old = self._root.rename(f"{self._root}.old")
             self._restore_names({file: old / path.relative_to(self._root) for file, path in paths.items()})
             shutil.rmtree(old)
+
+    def _losses(self, names: _Names, changed: dict[_File, bytes]) -> Iterator[str]:
+        """Describe how each durable file differs from the file that had its name at the power loss."""
+        for path in sorted({*names, *self._names}):
+            name, before, after = os.path.relpath(path, self.path), names.get(path), self._names.get(path)
+            if before is None:
+                yield f"{name} exists again: its removal was not synced"
+            elif after is None:
+                yield f"{name} is gone: its creation was not synced"
+            elif before[1] is not after[1]:
+                yield f"{name} is an older file again: its replacement was not synced"
+            elif (file := after[1]) and changed.get(file, file.data) != file.data:
+                yield f"{name} lost unsynced writes: its size was {len(changed[file]):,}, and is {len(file.data):,}"
 
     def _tear(self, file: _File, data: bytes) -> None:
         shared = min(len(data), len(file.data))

@@ -69,7 +69,7 @@ class ServiceHost:
             try:
                 yield
                 for machine in run.machines.values():
-                    machine.kill()
+                    machine.end_process()
             finally:
                 del _STATE.run
                 for machine in run.machines.values():

@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
+from msgspec.structs import replace
+
 from ...histories.errors import UsageError
 from ...histories.values import thaw
 from ...impl.node import Context, Invocation, Message
@@ -55,13 +57,13 @@ class ServiceNode:
         self.out: Any = None
         self.folder: Folder
         self.process: MachineProcess | None = None
-        self.is_debugged = False
+        self.is_debugged = self._is_restarted = False
         self._debug: DebugSession | None = None
         self._wake_ns: int | None = None
-        self._transport = Transport(self)
+        self.transport = Transport(self)
         self._output: OutputRecorder | None = None
         self.effects: dict[str, Callable[..., object]] = {
-            **self._transport.effects,
+            **self.transport.effects,
             "refused": self._refuse,
             "approximated": lambda text: self.out.note("approximated", text),
             "crashed": self._crash,
@@ -73,11 +75,11 @@ class ServiceNode:
     def on_start(self, out: Any, /) -> None:
         run, context, self.out, self._wake_ns = self._current_run(), self.context, out, None
         if previous := run.machines.get(self.name):
-            self.folder = previous.folder
+            self.folder, self._is_restarted = previous.folder, self.name in context.peers
         else:
             self.folder = Folder(run.root / self.name, SeededRng(stream(run.plan.seed, "torn", self.name)))
         run.machines[self.name] = self
-        self.effects.update(file=self.folder.track, sync=self._sync)
+        self.effects.update(file=self.folder.track, database=self.folder.track_database, sync=self._sync)
         now_ns = context.clock.monotonic_ns()
         boot = {
             "reference": run.reference,
@@ -103,14 +105,14 @@ class ServiceNode:
     def on_message(self, sender: str, message: Message, out: Any, /) -> None:
         assert isinstance(message, Segment)
         self.out = out  # a client may not have started yet
-        self._transport.on_segment(sender, message)
+        self.transport.on_segment(sender, message)
 
     def on_timer(self, name: str, _: Any, /) -> None:
         if name == WAKE:
             self._wake_ns = None
             self.deliver()
         else:
-            self._transport.on_timer(name)
+            self.transport.on_timer(name)
 
     def deliver(self, *events: channel.Entry) -> None:
         """Let the process handle the events and run until it waits. Do not call this from an effect."""
@@ -126,12 +128,22 @@ class ServiceNode:
             self._apply_reply(self.process, now_ns)
 
     def kill(self) -> int:
+        """End the process and its connections, and return its exit status."""
+        self._end_connections()
+        return self.end_process()
+
+    def end_process(self) -> int:
         """End the process, if any, and return its exit status."""
         process, self.process = self.process, None
         if process is not None and self._output:
             self._output.collect(is_last=True)
-        self._transport.drop_all()
         return 0 if process is None else process.kill()
+
+    def transport_of(self, machine: str) -> Transport:
+        return self._current_run().machines[machine].transport
+
+    def _end_connections(self) -> None:
+        self.transport.drop_all()
 
     def _apply_reply(self, process: MachineProcess, now_ns: int) -> None:
         if not self.is_debugged and (refusal := process.watch()):
@@ -143,7 +155,7 @@ class ServiceNode:
         if self._output:
             self._output.collect()
         for kind, *arguments in effects:
-            if self.process is process or kind in {"refused", "file"}:  # an effect may trigger a crash
+            if self.process is process or kind in {"refused", "file", "database"}:  # an effect may trigger a crash
                 self.effects[kind](*arguments)
         if wake_ns != self._wake_ns:
             self._wake_ns = wake_ns
@@ -173,7 +185,9 @@ class ServiceNode:
 
     def _crash(self, *fields: Any) -> NoReturn:
         self.kill()
-        raise ReportedError(NodeError(self.name, *fields))
+        error = NodeError(self.name, *fields)
+        # After a restart, the cause is usually what a crash left in the files. The checker decides whether it recovers.
+        raise ReportedError(replace(error, is_programming_error=False) if self._is_restarted else error)
 
     def _record_error(self, *fields: Any) -> None:
         self.out.kernel.record_exception(self.name, ReportedError(NodeError(self.name, *fields)), None)
@@ -207,6 +221,10 @@ class ServiceClient(ServiceNode):
             self.deliver(("cancel",))
         else:
             self.kill()
+
+    def _end_connections(self) -> None:
+        """Close them. Replacing a client is no fault, so it must not leave a server with a half-open connection."""
+        self.transport.close_all()
 
     def _complete(self, number: int, result: str) -> None:
         if number == self._number:

@@ -15,7 +15,7 @@ from errno import ECONNREFUSED, ECONNRESET, ETIMEDOUT
 from functools import lru_cache
 from typing import Any, Final, Literal, NamedTuple, Protocol
 
-from ...histories.trace import FRAMING
+from ...histories.trace import FRAMING, RESET
 from ...impl.node import MS, SECOND
 from ..randomness import stream
 from .channel import Entry
@@ -58,6 +58,8 @@ class Owner(Protocol):
     out: Any
 
     def deliver(self, *events: Entry) -> None: ...
+
+    def transport_of(self, machine: str) -> Transport: ...
 
 
 class Keepalive(NamedTuple):
@@ -115,6 +117,21 @@ class Transport:
         self.listeners.clear()
         for connection in self._connections.values():
             connection.drop()
+
+    def close_all(self) -> None:
+        """Close all sockets, as the kernel does when a process ends on a machine that stays up."""
+        self.listeners.clear()
+        for connection in self._connections.values():
+            if connection.state == "open":
+                connection.write(b"")
+                connection.close()
+            elif connection.state != "closed":
+                connection.drop()
+
+    def break_connection(self, number: int) -> None:
+        """Reset this end of a connection, if it still exists."""
+        if (connection := self._connections.get(number)) and connection.state != "reset":
+            connection.fail_soon(ECONNRESET)
 
     def _connect(self, number: int, peer: str, source: int, target: int) -> None:
         self._connections[number] = Connection(self, peer, Segment("syn", source, target, number))
@@ -286,7 +303,13 @@ class Connection:
             self._notify("on_sent", credit)
 
     def _retransmit(self) -> None:
-        first = self._unacknowledged[0]
+        first, kernel = self._unacknowledged[0], self._owner.out.kernel
+        if first.kind == "data" and kernel.settings.get("resets") and kernel.now < kernel.plan.phases.heal_ns:
+            if kernel.full:
+                kernel.transport(self._owner.name, RESET, self._peer, self._number)
+            self._owner.transport_of(self._peer).break_connection(self._number)
+            self._fail(ECONNRESET)
+            return
         self._silence_ns += self._backoff_ns
         if self._silence_ns >= (self._user_timeout_ns or (SEND_TIMEOUT_NS if first.sequence else CONNECT_TIMEOUT_NS)):
             self._fail(ETIMEDOUT)
@@ -317,6 +340,11 @@ class Connection:
         self.state = "reset"
         for name in self._timers:
             self._transport.timers.pop(name, None)
+
+    def fail_soon(self, code: int) -> None:
+        """Fail in an event of this machine, which a pause can hold back."""
+        self._keepalive = None
+        self._set_timer(self._probe_timer, 0, lambda: self._fail(code))
 
     def _fail(self, code: int) -> None:
         has_socket = self.state in {"connecting", "open"}

@@ -146,5 +146,7 @@ def _end(_: None, __: None) -> None:
 
 def locate_error(error: BaseException) -> str:
     """Return where `error` was raised, as `file.py:17`. The folder is omitted because it differs between machines."""
+    if location := getattr(error, "_upheld_location", None):
+        return str(location)
     frames = traceback.extract_tb(error.__traceback__)
     return f"{Path(frames[-1].filename).name}:{frames[-1].lineno}" if frames else "?"

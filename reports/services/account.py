@@ -9,11 +9,12 @@ from typing import Final, Literal, TypeAlias
 import msgspec
 from msgspec.structs import replace
 
+from ...harness.faults import FAULTS
 from ...harness.plan import Plan
 from ...harness.services.debugging import format_time
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.trace import FRAMING, OUTPUT, Trace
+from ...histories.trace import FRAMING, OUTPUT, RESET, UNSYNCED, Trace
 from ...histories.values import to_json
 from ..faults import ShownFault
 from .payloads import escape_bytes
@@ -123,8 +124,11 @@ def _notes(trace: Trace, injected_crash: str) -> Ranked:
         match note.kind, note.facts:
             case kind, (str(line),) if kind == OUTPUT:
                 yield position, Entry(time_ns=note.time, kind="output", machine=note.node, text=line)
+            case kind, (str(loss),) if kind == UNSYNCED:  # it precedes the note of its crash
+                rank = next(at for at in range(position, len(trace)) if trace[at].kind != UNSYNCED) + 0.5
+                yield rank, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=loss)
             case "crash", (why,):
-                text = injected_crash if why == "fault" else f"crash: {why}"
+                text = injected_crash if why == "fault" or why in FAULTS else f"crash: {why}"
                 yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text)
             case "restart", _:
                 yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text="restarts")
@@ -147,7 +151,11 @@ def _traffic(trace: Trace) -> Ranked:
         if entry.kind == "data" and each.arrived and (time_ns := trace[each.arrived].time) > entry.time_ns + LATE_NS:
             yield each.arrived, replace(entry, kind="arrival", time_ns=time_ns, text=f"arrives late: {each.text}")
     for position, note in enumerate(trace):
-        match note.facts if note.kind == FRAMING else ():
+        match note.facts if note.kind in {FRAMING, RESET} else ():
+            case (str(peer), int(connection)):
+                text = "fault: the network resets the stalled connection"
+                entry = Entry(time_ns=note.time, kind="fault", text=text, machine=note.node, to=peer)
+                yield position, replace(entry, connection=numbers.get(connection))
             case (how, str(sender), int(connection), first, second, str(end)):
                 text = f"{how} on arrival: {first} + {second} bytes"
                 text += f", after {escape_bytes(bytes.fromhex(end))}" * (how == "split")

@@ -17,6 +17,7 @@ from ...randomness import SeededRng, stream
 from ..definition import Service
 
 POWER_LOSS: Final = "power-loss"
+RESET: Final = "reset"
 CRASHES: Final = ("crash", "crash-loop")
 SUPPORTED: Final = (
     *PROFILES["lossy"],
@@ -40,10 +41,12 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
             raise UsageError(f"cannot inject {name}: the nodes of a service are fixed; use crash or partition")
         if name == "disks" or (name in FAULTS and name not in SUPPORTED):
             raise UsageError(f"cannot inject {name}: the disk faults of a service are {POWER_LOSS}, torn and disk-slow")
-        if name not in {*PROFILES, *SUPPORTED, POWER_LOSS}:
-            raise no_such("fault", name, (*SUPPORTED, POWER_LOSS))
+        if name not in {*PROFILES, *SUPPORTED, POWER_LOSS, RESET}:
+            raise no_such("fault", name, (*SUPPORTED, POWER_LOSS, RESET))
         if name in PROFILES:
             kinds.update(set(PROFILES[name]).difference(PROFILES["disks"][1:]))  # a service may have no files
+        elif name == RESET:
+            kinds.add("loss")
         else:
             kinds.update([name, "crash"] if has_power_loss(name) else [name])
     if not kinds.isdisjoint(CRASHES) and not _down_max(service, service.nodes - len(service.never_crash)):
@@ -55,6 +58,10 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
 
 def has_power_loss(profile: str) -> bool:
     return not {POWER_LOSS, "torn"}.isdisjoint(profile.split(","))
+
+
+def has_resets(profile: str) -> bool:
+    return RESET in profile.split(",")
 
 
 def _down_max(service: Service, crashable: int) -> int:

@@ -20,7 +20,7 @@ from ...system import Budget, Stage, System, Variant
 from ..definition import Service, is_async, targets_among
 from ..host import ServiceHost
 from ..versions import versions_of
-from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss
+from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
 from .operations import draw_operations
 from .probing import Probe, ServiceTiming
 
@@ -96,7 +96,7 @@ class Planner:
             faults=faults,
             client_timeout_ns=timeout_ns,
             phases=replace(phases, end_ns=last_ns + (final_reads + 1) * final_timeout_ns),
-            settings={**plan.settings, "power_loss": True} if has_power_loss(plan.profile) else plan.settings,
+            settings={**plan.settings, **_fault_settings(plan)},
             python=Interpreter(service.hash_seed, versions_of(frozenset(self._host.packages))),
         )
 
@@ -157,6 +157,12 @@ class Planner:
             targets=targets_among(self._service, plan.node_ids),
             scale_ns=round((self._service.time_scale or 0) * SECOND),
         )
+
+
+def _fault_settings(plan: Plan) -> dict[str, bool]:
+    """Return the settings that change what crashes and lost segments do. Half of the runs still retransmit."""
+    resets = has_resets(plan.profile) and SeededRng(stream(plan.seed, "resets")).happens(1, 2)
+    return {name: True for name, is_set in (("power_loss", has_power_loss(plan.profile)), ("resets", resets)) if is_set}
 
 
 def _in_bursts(operations: Sequence[PlannedOperation], begin_ns: int, heal_ns: int) -> list[PlannedOperation]:

@@ -37,7 +37,7 @@ _used: Final[set[str]] = set()
 """Has "sync" or "random" once such a file has been opened. Until then, reads and writes need no inspection."""
 
 
-def _status(path: str) -> os.stat_result | None:
+def file_status_at(path: str) -> os.stat_result | None:
     try:
         return lstat(path)
     except OSError:
@@ -49,7 +49,7 @@ def _before_open(name: Any, flags: int, dir_fd: int | None = None) -> str:
         return ""
     path = resolve(name, dir_fd)
     (check_change if flags & CHANGE_FLAGS else check_read)("open()", path)
-    if (flags & os.O_TRUNC or (flags & os.O_ACCMODE and not flags & os.O_APPEND)) and (status := _status(path)):
+    if (flags & os.O_TRUNC or (flags & os.O_ACCMODE and not flags & os.O_APPEND)) and (status := file_status_at(path)):
         JOURNAL.lengths.pop(status.st_ino, None)
     return path
 
@@ -58,7 +58,7 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
     resolved = _before_open(path, flags, dir_fd)
     if os.fsdecode(path) in STREAMS:  # they lead to the output file, which only grows
         flags = flags & ~os.O_TRUNC | os.O_APPEND
-    is_new = flags & os.O_CREAT and is_own(resolved) and not _status(resolved)
+    is_new = flags & os.O_CREAT and is_own(resolved) and not file_status_at(resolved)
     descriptor = real_open(path, flags, mode, dir_fd=dir_fd)
     if is_new:
         file_status.INODES.pop(inode := fstat(descriptor).st_ino, None)
@@ -145,10 +145,10 @@ def _on_open(name: Any, mode: str | None, flags: int) -> None:
 def _change_name(call: str, name: Any, dir_fd: int | None) -> os.stat_result | None:
     check_change(call, path := resolve(name, dir_fd, follows=False))
     JOURNAL.has_new_names = True
-    return _status(path) if is_own(path) else None
+    return file_status_at(path) if is_own(path) else None
 
 
-def _forget(status: os.stat_result | None) -> None:
+def forget_file(status: os.stat_result | None) -> None:
     """Stop tracking a file whose last name is about to be removed, because its inode number may be reused."""
     if status and S_ISREG(status.st_mode) and status.st_nlink == 1:
         JOURNAL.track(status.st_ino, is_created=False)
@@ -157,14 +157,14 @@ def _forget(status: os.stat_result | None) -> None:
 
 
 def _on_remove(call: str, name: Any, dir_fd: int) -> None:
-    if _status(resolve(name, dir_fd, follows=False)):
-        _forget(_change_name(call, name, dir_fd))
+    if file_status_at(resolve(name, dir_fd, follows=False)):
+        forget_file(_change_name(call, name, dir_fd))
 
 
 def _on_rename(source: Any, target: Any, source_fd: int, target_fd: int) -> None:
     moved, replaced = _change_name("os.rename()", source, source_fd), _change_name("os.rename()", target, target_fd)
     if moved and moved != replaced:
-        _forget(replaced)
+        forget_file(replaced)
 
 
 def _on_link(source: Any, target: Any, source_fd: int, target_fd: int) -> None:
@@ -173,13 +173,13 @@ def _on_link(source: Any, target: Any, source_fd: int, target_fd: int) -> None:
 
 
 def _on_mkdir(name: Any, _: int, dir_fd: int) -> None:
-    if not _status(resolve(name, dir_fd, follows=False)):
+    if not file_status_at(resolve(name, dir_fd, follows=False)):
         _change_name("os.mkdir()", name, dir_fd)
 
 
 def _on_truncate(name: Any, _: int) -> None:
     check_change("os.truncate()", path := resolve(name))
-    if status := fstat(name) if isinstance(name, int) else _status(path):
+    if status := fstat(name) if isinstance(name, int) else file_status_at(path):
         JOURNAL.lengths.pop(status.st_ino, None)
 
 

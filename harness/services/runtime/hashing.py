@@ -12,6 +12,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
+from importlib import import_module
 from itertools import count
 from queue import Queue
 from types import AsyncGeneratorType, CoroutineType, FunctionType, GeneratorType, MethodType
@@ -76,3 +77,4 @@ def install() -> None:
     _use_hash_attribute(asyncio.Future, asyncio.Task)
     for kind in (threading.Thread, threading.Event, threading.Condition, threading.Lock, Queue):
         patch(kind, __hash__=_hash)
+    vars(import_module("concurrent.futures._base"))["id"] = _hash  # `wait` locks its futures in the order of their IDs

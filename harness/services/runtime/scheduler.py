@@ -166,6 +166,13 @@ class Scheduler:
         self._suspend(is_ready, timeout_s)
         return bool(is_ready())
 
+    def wait_exclusively(self, is_ready: Callable[[], object]) -> None:
+        """Block all threads until an event makes `is_ready()` true. This is safe while a real lock is held."""
+        before, self._is_switching = self._is_switching, True
+        while not is_ready():
+            LINK.exchange(None)
+        self._now_ns, self._is_switching = max(self._now_ns, LINK.now_ns), before
+
     def _suspend(self, is_ready: Callable[[], object], timeout_s: float | None) -> None:
         thread = self.current
         deadline_ns = inf if timeout_s is None or timeout_s == inf else self._now_ns + ceil(timeout_s * 1e9)

@@ -23,7 +23,7 @@ from .imports import note_machine_dependence
 from .link import LINK
 from .patching import patch
 from .paths import is_own, own_root, path_of
-from .scheduler import wait
+from .scheduler import SCHEDULER, wait
 
 C_SYNCS: Final = frozenset({"fsync", "fdatasync", "msync", "sync", "syncfs"})
 
@@ -35,13 +35,13 @@ class Journal:
         is_active: Whether a crash is a power loss. Otherwise, a sync only takes time.
         has_new_names: Whether any name may have changed.
         lengths: For each inode, the length of a prefix that cannot have changed since its last sync.
-        mapped: The inodes that have been mapped into memory.
+        unseen: The inodes that can change unnoticed, through a memory map or SQLite.
     """
 
     def __init__(self) -> None:
         self.is_active = self.has_new_names = False
         self.lengths: dict[int, int] = {}
-        self.mapped: set[int] = set()
+        self.unseen: set[int] = set()
         self._begun = self._completed = 0
 
     def boot(self) -> None:
@@ -53,8 +53,24 @@ class Journal:
         if self.is_active:
             LINK.emit("file", inode, is_created)
 
-    def sync(self, inodes: Iterable[int] = (), *, is_global: bool = False, descriptor: int = -1) -> None:
-        """Sync all names, and these files or all files. `descriptor` may refer to the only one."""
+    def track_database(self, inode: int, *, is_new: bool) -> None:
+        """Record that SQLite has opened a file, whose syncs it will report."""
+        if is_new:
+            self.track(inode, is_created=True)
+        self.track_unseen_writes(inode)
+        LINK.emit("database", inode)
+
+    def track_unseen_writes(self, inode: int) -> None:
+        self.unseen.add(inode)
+        self.lengths.pop(inode, None)
+
+    def sync(
+        self, inodes: Iterable[int] = (), *, is_global: bool = False, descriptor: int = -1, is_exclusive: bool = False
+    ) -> None:
+        """Sync all names, and these files or all files. `descriptor` may refer to the only one.
+
+        If the sync `is_exclusive`, no other thread runs until it has completed.
+        """
         if LINK.name not in LINK.nodes:
             return
         tree, tails = None, []
@@ -68,14 +84,14 @@ class Journal:
                 tails = [self._tail(inode, path_of(descriptor)) for inode in inodes]
         number = self._begun = self._begun + 1
         LINK.emit("sync", tree, tails)
-        wait(lambda: self._completed >= number)
+        (SCHEDULER.wait_exclusively if is_exclusive else wait)(lambda: self._completed >= number)
 
     def _tail(self, inode: int, path: str) -> tuple[int, int, bytes]:
         offset = self.lengths.get(inode, 0)
         with FileIO(real_open(path, os.O_RDONLY)) as file:
             file.seek(offset)
             data = file.readall()
-        if inode in self.mapped or _can_overwrite(inode):
+        if inode in self.unseen or _can_overwrite(inode):
             self.lengths.pop(inode, None)
         else:
             self.lengths[inode] = offset + len(data)
@@ -149,8 +165,7 @@ class _Map(mmap.mmap):
         )
         self._inodes = [fstat(fileno).st_ino] if writes and is_own(path_of(fileno)) else []
         for inode in self._inodes:
-            JOURNAL.mapped.add(inode)
-            JOURNAL.lengths.pop(inode, None)
+            JOURNAL.track_unseen_writes(inode)
 
     def flush(self, offset: int = 0, size: int | None = None, /) -> None:
         if offset < 0 or not 0 <= (len(self) if size is None else size) <= len(self) - offset:

@@ -13,6 +13,8 @@ from upheld.claims.registry import load, open_registry
 from upheld.testing.services import CheckService
 
 FILE = Path(__file__).resolve().parent / "programs" / "small_stores.py"
+SQLITE = FILE.with_name("sqlite_store.py")
+ONE_AT_A_TIME = FILE.with_name("one_at_a_time.py")
 SECOND = 10**9
 
 
@@ -68,7 +70,7 @@ def test_a_mistake_stops_the_command(upheld, suffix, options, message):
 
 
 def test_a_file_selects_all_its_services():
-    assert len(open_registry([str(FILE)]).select([str(FILE)])) == 8
+    assert len(open_registry([str(FILE)]).select([str(FILE)])) == 12
 
 
 def test_crashes_spare_protected_nodes_and_a_majority():
@@ -86,6 +88,64 @@ def test_plans_scale_to_the_recovery_time():
 def test_a_service_that_stays_dead_is_undecided(check):
     with pytest.raises(pytest.fail.Exception, match=r"(?s)undecided.*final read succeeded on no node"):
         check(f"{FILE}:DEAD", runs=1)
+
+
+def test_a_node_that_hangs_is_undecided_and_the_run_is_saved(upheld):
+    result = upheld("run", f"{FILE}:HUNG_STANDBY", "--engine", "inline", "--seed", "1", "--runs", "1")
+    assert result.status == 3
+    assert "n2 answered no final read" in result.out
+    assert "restarts" in upheld("show", "latest", "--machine", "n2").out
+    assert upheld("replay", "latest").status == 3
+
+
+@pytest.mark.long
+def test_a_replaced_client_leaves_no_half_open_connection(check):
+    check(f"{ONE_AT_A_TIME}:CORRECT")
+
+
+@pytest.mark.long
+def test_a_retry_after_a_reset_is_found_only_with_resets(check, upheld):
+    check(f"{ONE_AT_A_TIME}:RETRYING", faults="partition,loss")
+    assert upheld("run", f"{ONE_AT_A_TIME}:RETRYING", "--engine", "inline").status == 1
+    assert "the network resets" in upheld("show", "latest").out
+
+
+@pytest.mark.long
+def test_a_service_that_stops_accepting_writes_is_pointed_out(upheld):
+    assert "no write succeeded after" in upheld("run", f"{FILE}:READ_ONLY", "--engine", "inline").out
+
+
+@pytest.mark.long
+def test_a_follower_may_decline_all_reads(check):
+    check(f"{FILE}:STANDBY", runs=4)
+
+
+def test_a_node_that_cannot_restart_is_refuted(upheld):
+    result = upheld("run", f"{FILE}:UNSYNCED", "--engine", "inline")
+    assert result.status == 1
+    for text in ("keeps crashing with JSONDecodeError", "starts lost unsynced writes: its size was 1, and is 0"):
+        assert text in " ".join(result.out.split())
+
+
+@pytest.mark.long
+def test_a_power_loss_that_cannot_affect_the_files_is_undecided(check):
+    with pytest.raises(pytest.fail.Exception, match=r"(?s)undecided.*files that C code writes"):
+        check(f"{SQLITE}:WRITTEN_IN_C", runs=2)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("name", "expect"),
+    [
+        ("EXTRA", "upheld"),
+        ("WAL_FULL", "upheld"),
+        ("DEFAULT", "refuted"),
+        ("OFF", "refuted"),
+        ("WAL_NORMAL", "refuted"),
+    ],
+)
+def test_sqlite_is_as_durable_as_its_manual_says(check, name, expect):
+    check(f"{SQLITE}:{name}", runs=30, expect=expect)
 
 
 @pytest.mark.long

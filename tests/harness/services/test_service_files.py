@@ -129,10 +129,21 @@ def test_a_sync_copies_only_the_end_of_a_log(monkeypatch):
 
 
 @pytest.mark.parametrize("name", ["db", "created-in-c"])
-def test_a_database_is_kept_whole(name):
-    _, note, files = notes(run([["database", name]]))
+def test_sqlite_keeps_what_it_synced(name):
+    files = survivors(["database", name, "extra"], ["database", "other", "off"])
+    assert files.keys() == {name}
+    assert "committed" in files[name]
+
+
+def test_sqlite_does_not_sync_the_removal_of_its_journal_by_default():
+    assert survivors(["database"]).keys() == {"db", "db-journal"}
+
+
+@pytest.mark.parametrize("step", [["write", "a", "SQLite format 3\0"], ["create_in_c", "a"]])
+def test_a_file_with_invisible_syncs_is_kept_whole(step):
+    _, note, files = notes(run([step, ["write", "a", "end", "a"]]))
     assert note == KEPT_WHOLE
-    assert "committed" in json.loads(files)[name]
+    assert json.loads(files)["a"].endswith("end")
 
 
 def test_status_and_random_devices_follow_the_seed():

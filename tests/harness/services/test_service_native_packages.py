@@ -50,3 +50,7 @@ def test_aiohttp_does_without_aiodns_and_stops_on_a_signal():
 
 def test_psutil_finds_the_process():
     assert use("psutil") == [True]
+
+
+def test_trio_runs_in_virtual_time():
+    assert use("trio") == [600]

@@ -28,6 +28,15 @@ def test_the_seed_decides_the_order_of_threads():
     assert all(sorted(order) == [0, 1, 2, 3] for order in orders)
 
 
+def test_the_threads_of_a_node_can_switch_after_a_seek():
+    runs = (run(settings={"at_start": "seek_and_write"}, until_s=5, seed=seed) for seed in range(4))
+    assert "overlapped" in {each.errors[0].message for each in runs}
+
+
+def test_waiting_for_futures_does_not_depend_on_their_addresses():
+    assert results(run("futures_in_lock_order")) == [tuple(range(20))]
+
+
 def test_machines_and_runs_share_no_module_state():
     operations = [PlannedOperation(client, at, "count_calls") for at, client in enumerate((0, 0, 1))]
     assert results(run(*operations)) == results(run(*operations)) == [(1, 1), (2, 2), (1, 1)]

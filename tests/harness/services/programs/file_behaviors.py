@@ -1,6 +1,7 @@
 """Uses files. Run as a script, it performs one behavior on the real system, and is then killed."""
 
 import atexit
+import ctypes
 import fcntl
 import json
 import mmap
@@ -116,10 +117,15 @@ def synchronous():
         file.write("2")
 
 
-def database(name="db"):
+def create_in_c(name):
+    ctypes.CDLL(None).creat(name.encode(), 0o600)
+
+
+def database(name="db", synchronous="full"):
     if name == "db":
         Path(name).touch()
     with sqlite3.connect(name) as connection:
+        connection.execute(f"pragma synchronous = {synchronous}")
         connection.execute("create table committed(a)")
 
 

@@ -4,6 +4,7 @@ import asyncio
 import os
 import signal
 import threading
+import time
 from types import SimpleNamespace
 
 
@@ -71,6 +72,18 @@ def use_psutil(_):
 
     process = psutil.Process()
     return process.pid == os.getpid() and process.is_running() and process.memory_info().rss > 0
+
+
+def use_trio(_):
+    import trio
+
+    async def main():
+        start = trio.current_time()
+        await trio.sleep(300)
+        await trio.to_thread.run_sync(time.sleep, 300)
+        return round(trio.current_time() - start)
+
+    return trio.run(main)
 
 
 SERVICE = SimpleNamespace(

@@ -1,6 +1,7 @@
 """A server for a register or a lock, and services that differ from it in one way each."""
 
 import json
+import os
 import socket
 import time
 from dataclasses import replace
@@ -45,3 +46,42 @@ SLOW = replace(FORGETFUL, settings={"restart_s": 5}, time_scale=None)
 DEAD = replace(FORGETFUL, settings={"restart_s": 10**6})
 TYPO = replace(FORGETFUL, perform=lambda _, call: call.vlaue)
 BROKEN = replace(FORGETFUL, start=lambda machine: machine.port)
+
+
+def start_from_file(machine):
+    """Count the starts in a file that is never synced, so that a power loss leaves it empty."""
+    starts = Path("starts")
+    starts.write_text(json.dumps(json.loads(starts.read_text()) + 1 if starts.exists() else 1))
+    os.fsync(os.open(".", os.O_RDONLY))
+    start(machine)
+
+
+def write_only_early(machine, call):
+    if call.action == "write" and time.monotonic() > 1001.5:
+        raise PermissionError
+    return perform(machine, call)
+
+
+def start_with_standby(machine):
+    """Let n2 decline all requests, and hang after a restart if the settings say so."""
+    if machine.name == "n1":
+        start(machine)
+    if Path("started").exists() and machine.settings.get("hangs"):
+        return
+    Path("started").touch()
+    with socket.socket(type=socket.SOCK_DGRAM) as server:
+        server.bind(("", 53))
+        while True:
+            server.sendto(b"not the leader", server.recvfrom(1000)[1])
+
+
+def perform_or_raise(machine, call):
+    if (result := perform(machine, call)) == b"not the leader":
+        raise LookupError(result)
+    return result
+
+
+STANDBY = replace(FORGETFUL, start=start_with_standby, perform=perform_or_raise, nodes=2, never_crash="n1")
+HUNG_STANDBY = replace(STANDBY, settings={"hangs": True})
+UNSYNCED = replace(FORGETFUL, start=start_from_file, faults="power-loss")
+READ_ONLY = replace(FORGETFUL, perform=write_only_early, faults=(), runs=5)

@@ -11,7 +11,8 @@ import socket
 import threading
 import time
 import uuid
-from concurrent.futures import ThreadPoolExecutor, wait
+from concurrent.futures import Future, ThreadPoolExecutor, _base, wait
+from pathlib import Path
 from time import monotonic
 from types import SimpleNamespace
 
@@ -62,6 +63,12 @@ def objects():
     return [each.number for each in set(map(Item, range(20)))], [each.result() for each in done]
 
 
+def futures_in_lock_order():
+    futures = [Future() for _ in range(20)]
+    numbers = {each: number for number, each in enumerate(futures[::2] + futures[1::2])}
+    return [numbers[each] for each in _base._AcquireFutures(futures).futures]
+
+
 def tasks():
     async def main():
         started = [asyncio.create_task(asyncio.to_thread(int, number)) for number in range(20)]
@@ -109,6 +116,23 @@ def threads():
     return order
 
 
+def seek_and_write():
+    """Let two threads write at their own offset of one open file, without a lock."""
+
+    def write(offset):
+        file.seek(offset)
+        file.write(b"%d" % offset)
+
+    with Path("a").open("w+b") as file, ThreadPoolExecutor() as pool:
+        for _ in range(20):
+            file.truncate(0)
+            list(pool.map(write, [0, 1]))
+            file.seek(0)
+            if file.read() != b"01":
+                return "overlapped"
+    return "in order"
+
+
 def spin():
     event, before = threading.Event(), monotonic()
     threading.Timer(2, event.set).start()
@@ -131,6 +155,10 @@ def not_json():
     return b"3"
 
 
-SERVICE = SimpleNamespace(
-    start=lambda _: count_calls(), connect=None, perform=lambda _, call: globals()[call.action](), definite=()
-)
+def start(machine):
+    count_calls()
+    if action := machine.settings.get("at_start"):
+        raise SystemExit(globals()[action]())
+
+
+SERVICE = SimpleNamespace(start=start, connect=None, perform=lambda _, call: globals()[call.action](), definite=())
