@@ -6,11 +6,15 @@ Each run has three nodes from the test suite, with ten operations per second eac
 runs from the first response to the last event before the time limit. The first figure is wall-clock time, the best of
 all rounds. The second is the CPU time of the simulator and all nodes, minus that of a run without operations; it is
 less affected by other load and excludes idle time.
+
+The last lines are for a whole command: a broadcast among 25 Go nodes, built from their package, after a first run has filled
+Go's build cache.
 """
 
 from __future__ import annotations
 
 import argparse
+import json
 import os
 import shutil
 import subprocess
@@ -24,6 +28,7 @@ from upheld.checkers.verdict import verdict_name
 from upheld.harness.maelstrom.plans import Setup
 from upheld.harness.maelstrom.runs import run_program
 from upheld.harness.plan import Program
+from upheld.harness.programs.time_control import time_mode_name
 from upheld.histories.event import Kind
 from upheld.histories.history import HistoryBuilder
 from upheld.impl.node import SECOND
@@ -61,6 +66,32 @@ def measure(workload: str, program: Program, seconds: int) -> tuple[float, float
     )
 
 
+def measure_large_broadcast(store: str, topology: str, rounds: int) -> str:
+    """Return a line with the CPU time of `upheld maelstrom` and everything that it starts, for 25 Go nodes."""
+    options = f"-w broadcast --node-count 25 --latency 100 --rate 100 --time-limit 20 --topology {topology} --json"
+    options += " --seed 4"  # with this seed, even the tree has more than 50,000 messages
+    command = [
+        sys.executable,
+        "-m",
+        "upheld",
+        "maelstrom",
+        "--bin",
+        NODES / "gossip",
+        "--store",
+        store,
+        *options.split(),
+    ]
+    used = []
+    for _ in range(1 + rounds):
+        before = sum(os.times()[2:4])
+        result = json.loads(subprocess.run(command, check=True, capture_output=True).stdout)
+        used.append(sum(os.times()[2:4]) - before)
+    return (
+        f"25 Go nodes in a {topology}, 20 s: {result['server_messages']:,} messages between nodes in {min(used[1:]):.1f} to "
+        f"{max(used[1:]):.1f} CPU s  {result['verdict']}"
+    )
+
+
 def main() -> None:
     """Print a line for each node whose language is installed."""
     parser = argparse.ArgumentParser(description=__doc__)
@@ -74,21 +105,24 @@ def main() -> None:
                 check=True,
                 env=os.environ | {"CGO_ENABLED": "0"},
             )
-        print(f"{'node':<16}{'workload':<12}{'time':<9}{'by clock':>9}{'by CPU':>9}")
+        print(f"{'node':<16}{'workload':<12}{'time':<12}{'by clock':>9}{'by CPU':>9}")
         for name, workload, time, command in (
             ("Python, threads", "echo", "preload", (sys.executable, "node.py", "echo")),
             ("Python, threads", "lin-kv", "preload", (sys.executable, "node.py", "lin-kv")),
             ("JavaScript", "broadcast", "preload", ("node", "broadcast.js")),
             ("Go, static", "g-counter", "kernel", (f"{folder}/counter",)),
+            ("Go, package", "broadcast", "says", ("./gossip",)),
         ):
-            if not shutil.which(command[0]):
+            if not (go if name.startswith("Go") else shutil.which(command[0])):
                 print(f"{name:<16}is not installed")
                 continue
             rounds = [
                 measure(workload, Program(command, time, str(NODES)), options.seconds) for _ in range(options.rounds)
             ]
             clock, processor, verdict = max(rounds)
-            print(f"{name:<16}{workload:<12}{time:<9}{clock:>8.0f}x{processor:>8.0f}x  {verdict}")
+            print(f"{name:<16}{workload:<12}{time_mode_name(time):<12}{clock:>8.0f}x{processor:>8.0f}x  {verdict}")
+        for topology in ("tree4", "grid") if go else ():
+            print(measure_large_broadcast(folder, topology, options.rounds))
 
 
 if __name__ == "__main__":

@@ -6,7 +6,9 @@ import math
 import os
 import re
 import shlex
+import sys
 from dataclasses import dataclass
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, get_args
 
@@ -25,7 +27,9 @@ if TYPE_CHECKING:
 class MaelstromOptions:
     """The options that define the program, workload and faults."""
 
-    bin: Annotated[str, Option("--bin", metavar="COMMAND", help="Node program: a file or a quoted command.")]
+    bin: Annotated[
+        str, Option("--bin", metavar="COMMAND", help="Node program: a file, a quoted command or a Go package.")
+    ]
     workload: Annotated[
         str,
         Option(
@@ -35,7 +39,10 @@ class MaelstromOptions:
             help="Workload: echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv, txn-list-append, txn-rw-register or kafka.",
         ),
     ] = "lin-kv"
-    node_count: Annotated[int, Option(min=1, metavar="N", help="Number of nodes, named n0, n1, ...")] = 5
+    node_count: Annotated[
+        int | None, Option(min=1, metavar="N", help="Number of nodes, named n0, n1, ... It overrides --nodes.")
+    ] = None
+    nodes: Annotated[str, Option(metavar="NAMES", help="Names of the nodes, comma-separated.")] = "n1,n2,n3,n4,n5"
     time_limit: Annotated[float, Option(min=0.001, metavar="S", help="Duration of the workload in seconds.")] = 60
     rate: Annotated[float, Option(min=0, metavar="R", help="Total requests per second.")] = 5
     concurrency: Annotated[str, Option(metavar="N", help="Number of clients; 2n means two per node.")] = "1n"
@@ -96,6 +103,9 @@ class MaelstromOptions:
         from ..harness.plan import Program
 
         consistency = consistency_ids(self.consistency_models) if self.consistency_models else None
+        names = () if self.node_count else tuple(self.nodes.replace(",", " ").split())
+        if not (nodes := self.node_count or len(names)):
+            raise UsageError("--nodes is empty; give names such as n1,n2,n3")
         return Setup(
             workload=self.workload,
             program=Program(
@@ -104,9 +114,11 @@ class MaelstromOptions:
                 str(Path.cwd()),
                 _finite("--step-timeout", self.step_timeout),
                 self.events_max,
+                names=names,
+                revision=1,
             ),
-            nodes=self.node_count,
-            clients=self._clients(),
+            nodes=nodes,
+            clients=self._clients(nodes),
             limit_ns=nanoseconds("--time-limit", self.time_limit),
             rate=_finite("--rate", self.rate),
             nemeses=tuple(dict.fromkeys(self.nemesis.replace(",", " ").split())),
@@ -125,11 +137,11 @@ class MaelstromOptions:
         except ValueError as error:
             raise UsageError(f"--bin {self.bin}: {error}; quote it as in a shell") from error
 
-    def _clients(self) -> int:
+    def _clients(self, nodes: int) -> int:
         match = re.fullmatch(r"([1-9]\d{0,8})(n?)", self.concurrency)
         if match is None:
             raise UsageError(f"--concurrency {self.concurrency}: give a number such as 10, or 2n for two per node")
-        return int(match[1]) * (self.node_count if match[2] else 1)
+        return int(match[1]) * (nodes if match[2] else 1)
 
     def _share(self) -> float:
         if not re.fullmatch(r"total|0|0?\.\d+|1(\.0*)?", self.availability):
@@ -173,6 +185,9 @@ def maelstrom(
         ),
     ] = "auto",
     shrink_starts: Annotated[int, Option(min=0, metavar="N", help="Maximum process starts while shrinking.")] = 300,
+    log_stderr: Annotated[bool, Option("--log-stderr", help="Print what the nodes wrote to standard error.")] = False,
+    log_net_send: Annotated[bool, Option("--log-net-send", help="Print each message that was sent.")] = False,
+    log_net_recv: Annotated[bool, Option("--log-net-recv", help="Print each message that was received.")] = False,
     store: StoreOption = STORE,
 ) -> Status:
     """Test a program that speaks Maelstrom's protocol.
@@ -187,6 +202,7 @@ def maelstrom(
     from ..harness.plan import Timing
     from ..harness.programs.command import time_modes
     from ..harness.programs.time_control import time_mode_name
+    from ..reports.program_logs import error_lines, message_lines
 
     node_arguments, seed = arguments or [], output.seed or 0
     setup = options.setup(node_arguments[1:] if node_arguments[:1] == ["test"] else node_arguments)
@@ -205,7 +221,12 @@ def maelstrom(
             seeds=range(seed, seed + test_count),
             starts_max=shrink_starts,
             progress=show_progress,
+            trace="full" if log_net_send or log_net_recv else "notes",
         )
+    if log_net_send or log_net_recv or log_stderr:
+        messages = message_lines(result.checked.run.evidence.trace, sent=log_net_send, received=log_net_recv)
+        for text in chain(messages, error_lines(result.checked.logs if log_stderr else {})):
+            sys.stderr.write(f"{text}\n")
     return print_maelstrom_result(output, result)
 
 

@@ -238,6 +238,9 @@ class Program(msgspec.Struct, frozen=True, omit_defaults=True):
         home: The working directory of the command. In a plan file, it is relative to the file's directory.
         patience_s: The real-time limit for starting up or handling one input.
         events_max: The number of events after which the run is cut off.
+        names: The names of the nodes, if they are not n0, n1, ... A plan with fewer nodes uses the first ones.
+        revision: The version of the behavior that the program sees, so that a saved plan keeps its meaning. From 1 on,
+            addresses, message IDs, reply schemas and services are those of Maelstrom.
     """
 
     command: tuple[str, ...]
@@ -245,6 +248,8 @@ class Program(msgspec.Struct, frozen=True, omit_defaults=True):
     home: str = "."
     patience_s: float = 30.0
     events_max: int = 5_000_000
+    names: tuple[str, ...] = ()
+    revision: Annotated[int, msgspec.Meta(ge=0, le=1)] = 0
 
 
 class Interpreter(msgspec.Struct, frozen=True):
@@ -318,6 +323,8 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def node_ids(self) -> tuple[str, ...]:
         """The node names: n1, n2, ..., or n0, n1, ... for programs."""
+        if self.program and self.program.names:
+            return self.program.names[: self.nodes]
         first = 0 if self.program else 1
         return tuple(f"n{number}" for number in range(first, first + self.nodes))
 

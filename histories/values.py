@@ -7,16 +7,20 @@ as well, and `identity` returns a dict or set key with the same equality.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from math import isfinite
-from typing import Any, Final, TypeAlias, cast
+from typing import TYPE_CHECKING, Any, Final, ForwardRef, TypeAlias, cast
 
 import msgspec
 
 from .errors import MalformedHistory
 
-Value: TypeAlias = "None | bool | int | float | str | tuple[Value, ...] | Map"
+if TYPE_CHECKING:
+    Value: TypeAlias = "None | bool | int | float | str | tuple[Value, ...] | Map"
+else:  # a plain string would be resolved in the module that uses it, which breaks `help` and `get_type_hints`
+    Value = ForwardRef("None | bool | int | float | str | tuple[Value, ...] | Map", module=__name__)
 
+BULK_LENGTH_MIN: Final = 16
 DEPTH_MAX: Final = 100
 """The default limit on the nesting depth of a value."""
 DEPTH_CEILING: Final = 2_000
@@ -73,6 +77,8 @@ def freeze(value: Any, *, depth_max: int = DEPTH_MAX) -> Value:
             return float(value)
         case list() | tuple():
             check_depth(depth_max)
+            if is_long_integer_array(value):
+                return tuple(value)
             return tuple([freeze(item, depth_max=depth_max - 1) for item in value])
         case Mapping():
             check_depth(depth_max)
@@ -84,6 +90,11 @@ def freeze(value: Any, *, depth_max: int = DEPTH_MAX) -> Value:
     raise MalformedHistory(
         f"{value!r} is not a JSON value", hint="Use null, booleans, finite numbers, Unicode text, arrays and objects"
     )
+
+
+def is_long_integer_array(items: Sequence[Any]) -> bool:
+    """Return whether `items` are many integers, as in a read of a set. Such an array is worth converting in bulk."""
+    return len(items) > BULK_LENGTH_MIN and set(map(type, items)) == {int}
 
 
 def is_text(value: str) -> bool:

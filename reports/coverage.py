@@ -58,7 +58,9 @@ def summarize_coverage(verdict: Mapping[str, Any], hint: str = "") -> list[str]:
     coverage = _coverage(verdict)
     prominent = [each for each in coverage if each.treatment in _PROMINENT and str(each) not in verdict["reason"]]
     lines = [f"{_HEADINGS[entry.treatment]}: {entry}" for entry in prominent[:PROMINENT_ENTRIES_MAX]]
-    counts = Counter(entry.treatment for entry in coverage)
+    untried = [each for each in coverage if (each.kind, each.reason) == ("fault", "not tried")]
+    lines += [f"faults not tried: {', '.join(each.name for each in untried)}"] if untried else []
+    counts = Counter(entry.treatment for entry in coverage if entry not in untried)
     unused = [
         each.name for each in coverage if each.reason == ignored_field(each.name).reason and may_hold_data(each.name)
     ]

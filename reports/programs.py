@@ -24,6 +24,7 @@ TIME_MODE_NOTES: Final = {
     "kernel": "virtual time (kernel): idleness is read from /proc",
     "real": "real time: the run is recorded but cannot be replayed exactly",
 }
+QUANTILE_NAMES: Final = {"0": "min", "0.5": "median", "0.95": "p95", "0.99": "p99", "1": "max"}
 FAULTS_NAMED_MAX: Final = 3
 WIDTH_MAX: Final = 220
 
@@ -40,7 +41,7 @@ def describe_result(result: MaelstromResult) -> dict[str, Any]:
         "repeats": result.repeats,
         "seed": run.plan.seed,
         "runs": result.runs,
-        "messages": run.messages,
+        **checked.figures,
         "fired": run.fired,
         "plan_operations": run.plan.size[0],
         "plan_faults": run.plan.size[1],
@@ -76,6 +77,19 @@ def _notes(result: MaelstromResult) -> Iterator[str]:
         yield f"shrinking stopped after {result.starts:,} process starts; raise --shrink-starts to continue"
 
 
+def format_figures(verdict: Mapping[str, Any]) -> list[str]:
+    """Return the lines with a run's figures. A refuted run has none, because it was shrunk or stopped early."""
+    if verdict.get("anomaly"):
+        return []
+    lines = []
+    if (ratio := verdict.get("server_messages_per_operation")) is not None:
+        lines.append(f"messages between nodes per operation: {ratio:,.2f} ({verdict['server_messages']:,} in all)")
+    if latencies := verdict.get("stable_latencies_ms"):
+        quantiles = (f"{QUANTILE_NAMES[quantile]} {ms:,} ms" for quantile, ms in latencies.items())
+        lines.append(f"stable latencies: {', '.join(quantiles)}")
+    return lines
+
+
 def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> RenderableType:
     """Render the result as text. `verdict` holds the fields of the JSON output."""
     checked, run = result.checked, result.checked.run
@@ -90,11 +104,11 @@ def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> Render
             ]
         verdict = {**verdict, "anomaly": {"story": [truncate(line, WIDTH_MAX) for line in lines]}}
     sizes = ((run.plan.nodes, "node"), (len(run.evidence.history.operations), "operation"), (run.messages, "message"))
-    about = ", ".join(counted(*size) for size in sizes) + (
-        f", in one of {result.runs:,} runs" if result.runs > 1 else ""
-    )
+    is_upheld, about = verdict["verdict"] == "upheld", ", ".join(counted(*size) for size in sizes)
+    if result.runs > 1:
+        about += f", in one of {result.runs:,} runs{', none of which failed' * is_upheld}"
     if checked.verdict.checker == "isolation":
-        upheld_levels = run.plan.settings.get("consistency") if verdict["verdict"] == "upheld" else None
+        upheld_levels = run.plan.settings.get("consistency") if is_upheld else None
         about = f"{upheld_levels or checked.verdict.consistency or 'isolation'}, {about}"
     parts: list[RenderableType] = [
         render_verdict(f"{run.plan.workload} of {shlex.join(checked.program.command)}", verdict, about)
@@ -107,6 +121,8 @@ def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> Render
             else format_counts(Counter(fault.action for fault in faults))
         )
         parts.append(indented([f"faults: {fault_list}"]))
+    if figures := format_figures(verdict):
+        parts.append(indented(figures))
     if checked.anomaly and not run.plan.expect.anomaly:
         parts += [Text("replay it:" if result.repeats else "run its plan again:"), command_line(verdict["replay"])]
     return Group(*parts, unwrapped(f"history and logs: {display_path(result.folder)}", "dim"))

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from hashlib import blake2b
+from typing import Final, Literal
 
 from msgspec.structs import replace
 
@@ -14,6 +15,8 @@ from ...checkers.verdict import Refuted, Upheld, Verdict, is_vacuous
 from ...histories.errors import NondeterministicRun, UsageError
 from ..campaigns.store import Store, clear_running
 from ..plan import Plan, Timing, write_plan
+from ..programs.command import is_go_binary
+from ..programs.go.build import forget_builds
 from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..shrinking.failure import Failure, Preconditions, allowed_sizes, anomaly_time_ns, recovery_ns
 from ..shrinking.shrink import CHEAP_STRATEGIES, shrink
@@ -22,6 +25,8 @@ from .plans import Setup, read_settings
 from .runs import ProgramRun
 from .workloads import workload_named
 from .world import MaelstromResult, MaelstromWorld
+
+GO_BINARY_ADVICE: Final = "to run Go in virtual time, pass the package instead of a binary, as in --bin ./cmd/node"
 
 
 def run_campaign(
@@ -33,6 +38,7 @@ def run_campaign(
     seeds: range = range(1),
     starts_max: int,
     progress: Callable[[str], None] = lambda _: None,
+    trace: Literal["notes", "full"] = "notes",
 ) -> MaelstromResult:
     """Run the plan of each seed until one fails, using the first time mode that works. Every run is saved.
 
@@ -41,7 +47,8 @@ def run_campaign(
     Raises:
         UsageError: The setup is invalid, the program does not start, or no time mode works.
     """
-    chooser = _TimeModeChooser(list(modes), is_forced, store, progress)
+    forget_builds()
+    chooser = _TimeModeChooser(list(modes), is_forced, store, progress, trace)
     result = None
     for runs, seed in enumerate(seeds, 1):
         checked = chooser.run(setup.plan(seed))
@@ -82,16 +89,19 @@ class _TimeModeChooser:
     is_forced: bool
     store: Store
     progress: Callable[[str], None]
+    trace: Literal["notes", "full"]
     rejected_modes: list[str] = dataclasses.field(default_factory=list)
 
     def run(self, plan: Plan) -> ProgramRun:
         assert plan.program is not None
         mode = self.modes[0]
         self.progress(f"seed {plan.seed}, in {'real' if mode == 'real' else 'virtual'} time")
-        plan = replace(plan, program=replace(plan.program, time=mode))
+        program = replace(plan.program, time=mode)
+        plan = replace(plan, program=program)
         try:
             with self.store.stream(plan) as history:
-                checked = MaelstromWorld(prefers_cooperative=not self.is_forced, history=history).run(plan)
+                world = MaelstromWorld(trace=self.trace, prefers_cooperative=not self.is_forced, history=history)
+                checked = world.run(plan)
         except UsageError as error:
             clear_running(self.store)
             if not isinstance(error, UncontrolledTime):
@@ -102,6 +112,8 @@ class _TimeModeChooser:
                     f"time mode {time_mode_name(mode)!r} does not work for this program: {error}. Try another --time"
                 ) from error
             self.rejected_modes = [] if error.instead == "says" else [*self.rejected_modes, str(error)]
+            if self.modes[0] == "real" and is_go_binary(program):
+                self.rejected_modes.append(GO_BINARY_ADVICE)
             return self.run(plan)
         clear_running(self.store)
         return checked

@@ -4,24 +4,35 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Generator
-from typing import Any, TypeAlias
+from dataclasses import dataclass, field
+from typing import Any, Final, TypeAlias
 
 import msgspec
 
-from ...histories.values import freeze, same, to_json
+from ...histories.values import freeze, is_long_integer_array, same, to_json
 from ...impl.node import DEFINITE, ClientOutbox, Context, Error, Invocation, Message, NodeId
-from ..programs.protocol import Body, body_of, quoted
+from ..programs.protocol import Body, body_of, check_reply_fields, quoted
 from .services import Fields
 
 Exchange: TypeAlias = Generator[Fields, Fields, Any]
 """One operation as a generator: it yields requests, receives their replies, and returns the result."""
 
+RESULT_FIELDS: Final = {
+    "read": "value",
+    "txn": "txn",
+    "send": "offset",
+    "poll": "msgs",
+    "list_committed_offsets": "offsets",
+}
+"""The field that holds the result, for each request that has one, unless a client names its own."""
+
 
 class ErrorReply(Exception):
     """A node replied with an error."""
 
-    def __init__(self, reply: Fields) -> None:
-        self.code: int = _field(reply, "code", int)
+    def __init__(self, reply: Fields, *, needs_code: bool) -> None:
+        self.code = _field(reply, "code", int) if needs_code else reply.get("code")
+        self.is_definite = type(self.code) is int and self.code in DEFINITE
         super().__init__(f"error {self.code}: {quoted(str(reply.get('text', '')))}".removesuffix(": "))
 
 
@@ -35,10 +46,33 @@ def _field(reply: Fields, name: str, kind: Any = Any) -> Any:
         raise ValueError(f"`{name}`: {error}") from error
 
 
-class RpcClient(ABC):
-    """Sends the requests of an operation to its node, one at a time."""
+@dataclass(frozen=True)
+class ClientGroup:
+    """What the clients of one run share.
 
-    def __init__(self, context: Context) -> None:
+    Attributes:
+        is_strict: Whether they accept, ignore and reject the same replies as Maelstrom.
+        timeout_ns: The timeout of an operation.
+        written_logs: The Kafka logs with an acknowledged send.
+    """
+
+    is_strict: bool
+    timeout_ns: int
+    written_logs: set[str] = field(default_factory=set)
+
+
+class RpcClient(ABC):
+    """Sends the requests of an operation to its node, one at a time.
+
+    Attributes:
+        result_fields: As `RESULT_FIELDS`.
+    """
+
+    result_fields = RESULT_FIELDS
+
+    def __init__(self, group: ClientGroup, context: Context) -> None:
+        self.group = group
+        self._clock, self._invoked_ns, self._ignored = context.clock, 0, ""
         self._node, self._msg_id, self._request_type = context.peers[0], 0, ""
         self._exchange: Exchange | None = None
 
@@ -48,6 +82,7 @@ class RpcClient(ABC):
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox, /) -> None:
         self._node = invocation.node or self._node
+        self._invoked_ns, self._ignored = self._clock.monotonic_ns(), ""
         self._exchange = self.perform(invocation.action, invocation.key, invocation.argument)
         self._send_request(next(self._exchange), out)
 
@@ -61,6 +96,10 @@ class RpcClient(ABC):
         reply = message.fields
         if self._exchange is None or reply.get("in_reply_to") in range(self._msg_id):
             return
+        if self.group.is_strict and reply.get("in_reply_to") != self._msg_id:
+            self._ignored = f"{quoted(message.json)} was ignored, because `in_reply_to` must be {self._msg_id}"
+            out.set_timer("ignored", max(0, self._invoked_ns + self.group.timeout_ns - 1 - self._clock.monotonic_ns()))
+            return
         exchange, self._exchange = self._exchange, None
         try:
             self._send_request(self._resume(exchange, reply), out)
@@ -68,7 +107,7 @@ class RpcClient(ABC):
         except StopIteration as end:
             out.complete("ok", end.value)
         except ErrorReply as error:
-            out.complete("fail" if error.code in DEFINITE or self._request_type == "read" else "info", str(error))
+            out.complete("fail" if error.is_definite or self._request_type == "read" else "info", str(error))
         except ValueError as error:
             out.note(
                 "misbehaved",
@@ -81,13 +120,18 @@ class RpcClient(ABC):
         if _field(reply, "in_reply_to", int) != self._msg_id:
             raise ValueError(f"`in_reply_to` must be {self._msg_id}")
         if reply.get("type") == "error":
-            return exchange.throw(ErrorReply(reply))
+            return exchange.throw(ErrorReply(reply, needs_code=not self.group.is_strict))
         if reply.get("type") != f"{self._request_type}_ok":
             raise ValueError(f"`type` must be {self._request_type}_ok or error")
+        if self.group.is_strict:
+            check_reply_fields(reply, *filter(None, [self.result_fields.get(self._request_type)]))
         return exchange.send(reply)
 
-    def on_timer(self, name: str, out: ClientOutbox, /) -> None:  # noqa: B027  # required by the client protocol
-        """Do nothing: these clients set no timers."""
+    def on_timer(self, _: str, out: ClientOutbox, /) -> None:
+        """End an operation just before its timeout, in order to name the reply that was ignored."""
+        if self._exchange is not None and self._ignored:
+            self._exchange = None
+            out.complete("info", f"timeout; {self._ignored}")
 
 
 class PlainClient(RpcClient):
@@ -99,17 +143,24 @@ class PlainClient(RpcClient):
             sorted.
     """
 
-    def __init__(self, arguments: dict[str, str], results: dict[str, tuple[str, Any]], context: Context) -> None:
-        super().__init__(context)
+    def __init__(
+        self, arguments: dict[str, str], results: dict[str, tuple[str, Any]], group: ClientGroup, context: Context
+    ) -> None:
+        super().__init__(group, context)
         self.arguments, self.results = arguments, results
+        self.result_fields = {action: name for action, (name, _) in results.items()}
 
     def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
         reply = yield {"type": action} | ({self.arguments[action]: argument} if action in self.arguments else {})
         if action not in self.results:
             return None
         name, kind = self.results[action]
-        result = _field(reply, name, kind)
-        return sorted(result, key=_rank) if kind is list else result
+        result = _field(reply, name, list | None if kind is list and self.group.is_strict else kind)
+        return _sorted(result or []) if kind is list else result
+
+
+def _sorted(elements: list[Any]) -> list[Any]:
+    return sorted(elements) if is_long_integer_array(elements) else sorted(elements, key=_rank)
 
 
 def _rank(element: Any) -> tuple[str, int]:
@@ -137,8 +188,8 @@ class LinKvClient(RpcClient):
 class TxnClient(RpcClient):
     """The transaction client. A reply must repeat the steps of the request, with the values read."""
 
-    def __init__(self, context: Context, *, reads_lists: bool = False) -> None:
-        super().__init__(context)
+    def __init__(self, group: ClientGroup, context: Context, *, reads_lists: bool = False) -> None:
+        super().__init__(group, context)
         self._reads_lists = reads_lists
 
     def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
@@ -153,17 +204,20 @@ class TxnClient(RpcClient):
 class KafkaClient(RpcClient):
     """The kafka client. It polls its assigned logs from their committed offsets, and commits what it has polled."""
 
-    def __init__(self, context: Context) -> None:
-        super().__init__(context)
+    def __init__(self, group: ClientGroup, context: Context) -> None:
+        super().__init__(group, context)
         self._offsets: dict[str, int] = {}
         self._uncommitted: dict[str, int] = {}
 
     def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
-        """Perform `send`, `poll`, `assign`, or `subscribe`, which assigns logs starting at offset 0."""
+        """Perform `send`, `poll`, `assign`, or `subscribe`, which assigns the written logs starting at offset 0."""
         if action == "send":
             ((_, log, value),) = argument
             offset = _field((yield {"type": action, "key": log, "msg": value}), "offset", int)
+            self.group.written_logs.add(log)
             return [["send", log, [offset, value]]]
+        if action == "subscribe" and self.group.is_strict:  # a node may answer a poll of an unknown log with an error
+            argument = [log for log in argument if log in self.group.written_logs]
         if self._uncommitted:  # commit only after the poll is recorded, or a timeout here would look like a lost write
             offsets, self._uncommitted = self._uncommitted, {}
             yield {"type": "commit_offsets", "offsets": offsets}

@@ -1,4 +1,4 @@
-"""Infinite operation generators for each Maelstrom workload. No value is written twice."""
+"""Infinite operation generators for each Maelstrom workload. Only lin-kv writes a value twice."""
 
 from __future__ import annotations
 
@@ -6,10 +6,12 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import count
-from typing import Any
+from typing import Any, Final
 
 from ...impl.node import Invocation
 from ..randomness import SeededRng
+
+REPEATED_VALUES: Final = 5
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -66,15 +68,19 @@ def deltas(delta_min: int, pool: KeyPool) -> Iterator[Invocation]:
 
 
 def registers(pool: KeyPool) -> Iterator[Invocation]:
-    """Yield reads (half), writes and compare-and-sets. Most of the latter expect the key's likely current value."""
+    """Yield reads (half), writes and compare-and-sets. Most of the latter expect the key's likely current value.
+
+    Even keys get the values 0 to 4 again and again, as in Maelstrom. Odd keys get unique ones, which expose stale reads.
+    """
     likely: dict[int, int] = {}
     while True:
         if pool.rng.happens(1, 2):
             yield Invocation("read", pool.read())
             continue
-        key, value = pool.write()
+        key, number = pool.write()
+        value, limit = (number, number) if key % 2 else (pool.rng.below(REPEATED_VALUES), REPEATED_VALUES)
         if pool.rng.happens(1, 8):
-            yield Invocation("cas", key, (pool.rng.below(value), value))
+            yield Invocation("cas", key, (pool.rng.below(limit), value))
             continue
         is_cas = key in likely and pool.rng.happens(1, 2)
         yield Invocation("cas", key, (likely[key], value)) if is_cas else Invocation("write", key, value)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import permutations
@@ -15,8 +16,9 @@ from ...histories.errors import UsageError, no_such
 from ...impl.node import MS, SECOND, Invocation
 from ..faults.generator import sort_nodes
 from ..faults.partitions import SHAPES
-from ..plan import Delay, Fault, Link, Phases, Plan, PlannedOperation, Program
+from ..plan import LEADER, Delay, Fault, Link, Phases, Plan, PlannedOperation, Program
 from ..randomness import SeededRng, stream
+from ..shrinking.edits import rename_nodes
 from .operations import KeyLimits, KeyPool
 from .services import SERVICES
 from .topologies import TOPOLOGIES
@@ -25,6 +27,8 @@ from .workloads import workload_named
 SYSTEM: Final = "maelstrom"
 NEMESES: Final = {"partition": "partition", "kill": "crash", "pause": "pause", "wipe": "wipe"}
 """The kind of fault for each `--nemesis` name."""
+
+NODE_NAME: Final = re.compile(r"(?!c)\w[\w.-]{0,63}", re.ASCII)
 
 LOCAL_LINK: Final = Link(delay=Delay(min_ns=MS // 10, max_ns=MS), fifo=True)
 """A link with no configured latency. It has a small delay, like a pipe, so that operations can overlap."""
@@ -62,6 +66,18 @@ def read_settings(plan: Plan) -> MaelstromSettings:
     return settings
 
 
+def check_node_names(names: Sequence[str], count: int) -> None:
+    """Raise `UsageError` unless these are `count` different names that nodes can have."""
+    if len(set(names)) != count:
+        raise UsageError(f"the nodes need {count} different names, got {', '.join(names)}")
+    for name in names:
+        if not NODE_NAME.fullmatch(name) or name in {*SERVICES, LEADER}:
+            raise UsageError(
+                f"a node cannot be named {name!r:.80}; use up to 64 letters, digits, dots, dashes and underscores, "
+                "and leave the names of services, `leader` and the first letter c (for clients) alone"
+            )
+
+
 @dataclass(frozen=True, kw_only=True)
 class Setup:
     """The options of `upheld maelstrom`. If `clients` is 0, there is one per node."""
@@ -92,6 +108,7 @@ class Setup:
             raise UsageError("too many operations for one run; lower --rate or --time-limit, or raise --events-max")
         plan = Plan(system=SYSTEM, workload=self.workload, seed=seed, nodes=self.nodes, program=self.program)
         nodes, clients = plan.node_ids, self.clients or self.nodes
+        check_node_names(nodes, self.nodes)
         timeout_ns = workload.timeout_ns
         if {"kill", "wipe"} & {*self.nemeses}:
             # Otherwise clients would still be waiting for the old process while the new one runs.
@@ -107,8 +124,12 @@ class Setup:
             for client in range(self.nodes)
             for each in final_invocations
         ]
-        faults = [fault for name in self.nemeses for fault in self._faults(name, nodes, SeededRng(stream(seed, name)))]
+        names = {f"n{number}": node for number, node in enumerate(nodes)}  # faults are drawn for numbered nodes
+        drawn = [each for name in self.nemeses for each in self._faults(name, [*names], SeededRng(stream(seed, name)))]
+        faults = [rename_nodes(each, names.get) or each for each in drawn]
         settings = self.settings
+        if self.workload == "echo" and not settings.availability and {"partition"}.issuperset(self.nemeses):
+            settings = replace(settings, availability=1.0)  # Maelstrom requires a reply to every echo
         if workload.model:
             settings = replace(settings, model=workload.model, consistency=settings.consistency or STRICT)
         return replace(

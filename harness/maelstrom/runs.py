@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import dataclasses
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
-from typing import Final, Literal
+from typing import Any, Final, Literal
+from urllib.parse import quote
 
 from msgspec.structs import replace
 
@@ -14,22 +16,24 @@ from ...checkers.assessment import Question
 from ...checkers.maelstrom import find_protocol_violation, with_availability
 from ...checkers.step_limits import check_with_recheck
 from ...checkers.verdict import Refuted, Undecided, Verdict, describe
-from ...histories.event import PHASES
+from ...histories.event import PHASES, Kind
 from ...histories.files import write_history
 from ...histories.history import History, HistoryBuilder
-from ...impl.node import Context
+from ...histories.values import identity
 from ..campaigns.store import Store, write_atomically
 from ..plan import Expectation, Plan, Program
-from ..programs.host import ProgramHost
 from ..simulator.run import Run, run_plan
-from ..system import Budget, System, Variant
 from ..transactions import asking_for_levels, with_levels, with_transaction_counts
-from .plans import SYSTEM, MaelstromSettings, read_settings
-from .services import SERVICES, Fields
-from .topologies import neighbors
+from .coverage import with_gaps
+from .figures import measure_run
+from .plans import MaelstromSettings, read_settings
+from .systems import build_system
 from .workloads import workload_named
 
 LOG_TAIL_LINES: Final = 6
+
+TRACED_MESSAGES_MAX: Final = 2_000
+"""The number of messages that a run records without a full trace, and that a report draws."""
 
 
 @dataclass(frozen=True)
@@ -51,13 +55,20 @@ class ProgramRun:
         """The kind of anomaly, or "" if the run is not refuted."""
         return self.verdict.anomaly.kind if isinstance(self.verdict, Refuted) else ""
 
+    @cached_property
+    def figures(self) -> dict[str, Any]:
+        """The message counts and stable latencies, as JSON fields."""
+        return {"messages": self.run.messages, **measure_run(self.run)}
+
     @property
     def log_tail(self) -> list[str]:
-        """The last log lines of a node that exited or failed to start."""
+        """The last log lines of a node that exited or failed to start, or the first lines of a panic in Go."""
         if not isinstance(self.verdict, Refuted) or self.anomaly not in {"node-exited", "not-started"}:
             return []
         log = self.logs[self.verdict.anomaly.facts[0].node]
-        return [line.decode(errors="replace") for line in log.splitlines() if line.strip()][-LOG_TAIL_LINES:]
+        lines = [line.decode(errors="replace").expandtabs(2) for line in log.splitlines() if line.strip()]
+        panics = [number for number, line in enumerate(lines) if line.startswith(("panic: ", "fatal error: "))]
+        return lines[panics[-1] if panics else -LOG_TAIL_LINES :][:LOG_TAIL_LINES]
 
 
 def run_program(
@@ -74,32 +85,32 @@ def run_program(
         UsageError: The plan is invalid.
     """
     workload, settings = workload_named(plan.workload), read_settings(plan)
-
-    def greetings(context: Context) -> list[Fields]:
-        if plan.workload != "broadcast":
-            return []
-        return [{"type": "topology", "topology": neighbors(settings.topology, context.peers)}]
-
-    host = ProgramHost(greetings, prefers_cooperative=prefers_cooperative)
-    variant = Variant(
-        nodes=host.node, client=workload.client, workloads={}, services=SERVICES, host=host, drops_late=True
+    system, host = build_system(plan, prefers_cooperative=prefers_cooperative)
+    run = run_plan(
+        plan,
+        system,
+        trace=trace,
+        watch=lambda note: note.kind == "misbehaved",
+        history=history,
+        traced_messages=TRACED_MESSAGES_MAX,
     )
-    system = System(name=SYSTEM, variants={"reference": variant}, budget=Budget())
-    run = run_plan(plan, system, trace=trace, watch=lambda note: note.kind == "misbehaved", history=history)
     verdict: Verdict | None = find_protocol_violation(run.evidence)
     if verdict is None and run.findings:
         advice = " Raise --events-max to run longer" if run.is_cut_off else ""
         verdict = Undecided(run.findings[0] + advice, checker="protocol")
     if verdict is None and settings.model:
-        verdict = check_with_recheck(lambda: _check_transactions(run.evidence.history, settings))
+        verdict = check_with_recheck(lambda: _check_transactions(run.evidence.history, settings, plan))
     if verdict is None:
         recorded = run.evidence.history
         checked = check_with_recheck(lambda: workload.check(recorded, settings.consistency))
         verdict = with_availability(checked, recorded, settings.availability)
-    return ProgramRun(run, verdict, host.logs, host.starts)
+    return ProgramRun(run, with_gaps(verdict, run), host.logs, host.starts)
 
 
-def _check_transactions(history: History, settings: MaelstromSettings) -> Verdict:
+def _check_transactions(history: History, settings: MaelstromSettings, plan: Plan) -> Verdict:
+    starts_at_zero = settings.model == "rw-register" and plan.program and plan.program.revision and _reads_zero(history)
+    if starts_at_zero:
+        history = history.replace(header=replace(history.header, initial=0))
     assessment = assess(history, asking_for_levels(Question(model=settings.model, consistency=settings.consistency)))
     verdict = with_availability(assessment.verdict, history, settings.availability)
     if verdict.checker == "availability":
@@ -107,8 +118,24 @@ def _check_transactions(history: History, settings: MaelstromSettings) -> Verdic
     if isinstance(verdict, Refuted) and verdict.anomaly.kind == "thin-air-read":
         notes = [note for note in verdict.notes if "--initial" not in note]  # the workload defines the initial value
         verdict = dataclasses.replace(verdict, notes=(*notes, "a key that was never written must be read as null"))
+    if starts_at_zero:
+        note = "the node reads an unwritten key as 0 instead of null; Maelstrom accepts that, so 0 is the initial value"
+        verdict = dataclasses.replace(verdict, notes=(*verdict.notes, note))
     verdict = with_transaction_counts(verdict, history, "raise --rate, --concurrency or --latency")
     return with_levels(verdict, assessment.to_json()["frontier"])
+
+
+def _reads_zero(history: History) -> bool:
+    """Return whether the node returns 0, which no transaction writes, and never null. A Go map does that."""
+    results = (each.result for each in history.operations if each.outcome is Kind.OK and isinstance(each.result, tuple))
+    steps = (step for result in results for step in result if isinstance(step, tuple))
+    values = {identity(step[2]) for step in steps if step[0] == "r"}
+    return identity(0) in values and identity(None) not in values
+
+
+def log_name(node: str) -> str:
+    """Return the name of the file with a node's standard error."""
+    return f"{quote(node, safe='')}.log"
 
 
 def save_run(checked: ProgramRun, store: Store, name: str, *, world: str) -> Path:
@@ -119,13 +146,14 @@ def save_run(checked: ProgramRun, store: Store, name: str, *, world: str) -> Pat
         {plan.workload: checked.anomaly} if checked.anomaly else {},
     )
     run = dataclasses.replace(checked.run, plan=replace(store.with_relative_program(plan, name), expect=expect))
-    folder = store.save(name, run, [{"claim": plan.workload, **describe(checked.verdict)}], world=world)
+    verdict = {"claim": plan.workload, **describe(checked.verdict), **checked.figures}
+    folder = store.save(name, run, [verdict], world=world)
     if events := [event for event in run.evidence.history if event.process != PHASES]:
         write_history(
             History.of_events(events, header=run.evidence.history.header), folder / "history.edn", format="edn"
         )
-    for old in folder.glob("n*.log"):
+    for old in folder.glob("*.log"):
         old.unlink()
     for node, log in checked.logs.items():
-        write_atomically(folder / f"{node}.log", log)
+        write_atomically(folder / log_name(node), log)
     return folder

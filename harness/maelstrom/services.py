@@ -12,7 +12,6 @@ from ...histories.event import MISSING
 from ...histories.values import freeze, identity, same, to_json
 from ...impl.node import Context, Error, Message, NodeId, Outbox
 from ..programs.protocol import Body, body_of
-from ..system import NodeFactory
 
 Fields: TypeAlias = dict[str, Any]
 
@@ -26,12 +25,12 @@ def error_body(code: int, text: str) -> Fields:
 
 
 class Service(ABC):
-    """The base class of services that reply to each request immediately."""
+    """The base class of services that reply to each request immediately. `revision` is that of the plan's program."""
 
     request_types: ClassVar[tuple[str, ...]] = ("read", "write", "cas")
 
-    def __init__(self, context: Context) -> None:
-        self.rng = context.rng
+    def __init__(self, context: Context, revision: int = 1) -> None:
+        self.rng, self.revision = context.rng, revision
 
     def on_start(self, out: Outbox, /) -> None:  # noqa: B027  # required by the node protocol
         """Do nothing."""
@@ -52,19 +51,20 @@ class Service(ABC):
     def handle(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:
         """Return the reply to a supported request."""
 
-
-def _apply(request: Fields, current: Any) -> tuple[Fields, Any]:
-    """Apply a request to the `current` value (or MISSING). Return the reply, and the value to write (or MISSING)."""
-    action = request["type"]
-    if action == "write":
-        return {"type": "write_ok"}, freeze(request.get("value"))
-    if current is MISSING and not (action == "cas" and request.get("create_if_not_exists")):
-        return error_body(Error.KEY_DOES_NOT_EXIST, "key does not exist"), MISSING
-    if action == "read":
-        return {"type": "read_ok", "value": current}, MISSING
-    if current is not MISSING and not same(current, freeze(request.get("from"))):
-        return error_body(Error.PRECONDITION_FAILED, f"the key holds {to_json(current)}"), MISSING
-    return {"type": "cas_ok"}, freeze(request.get("to"))
+    def apply(self, request: Fields, current: Any) -> tuple[Fields, Any]:
+        """Apply a request to the `current` value (or MISSING). Return the reply, and the value to write (or MISSING)."""
+        action = request["type"]
+        if action == "write":
+            return {"type": "write_ok"}, freeze(request.get("value"))
+        if current is MISSING and not (action == "cas" and request.get("create_if_not_exists")):
+            return error_body(Error.KEY_DOES_NOT_EXIST, "key does not exist"), MISSING
+        if action == "read":
+            return {"type": "read_ok", "value": current}, MISSING
+        if current is not MISSING and not same(current, freeze(request.get("from"))):
+            held, expected = to_json(current), to_json(freeze(request.get("from")))
+            text = f"current value {held} is not {expected}" if self.revision else f"the key holds {held}"
+            return error_body(Error.PRECONDITION_FAILED, text), MISSING
+        return {"type": "cas_ok"}, freeze(request.get("to"))
 
 
 class SeqKv(Service):
@@ -72,20 +72,21 @@ class SeqKv(Service):
 
     states_max: ClassVar[int] = STALE_STATES_MAX
 
-    def __init__(self, context: Context) -> None:
-        super().__init__(context)
+    def __init__(self, context: Context, revision: int = 1) -> None:
+        super().__init__(context, revision)
         self._newest = 0
         self._versions: dict[Hashable, list[tuple[int, Any]]] = {}
         self._seen: dict[NodeId, int] = {}
 
     def handle(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:
-        """Reply from a random state that the sender may see, or from the newest state if the request writes."""
+        """Reply from a random state that the sender may see, or from the newest state if the request changes that one."""
         versions = self._versions.setdefault(key, [(0, MISSING)])
         oldest = max(self._seen.get(sender, 0), self._newest - self.states_max + 1)
         state = oldest + self.rng.below(self._newest - oldest + 1)
-        reply, written = _apply(request, versions[bisect_right(versions, state, key=itemgetter(0)) - 1][1])
-        if written is not MISSING:
-            reply, written = _apply(request, versions[-1][1])
+        old = versions[bisect_right(versions, state, key=itemgetter(0)) - 1][1]
+        reply, written = self.apply(request, old)
+        if written is not MISSING and not (self.revision and old is not MISSING and same(old, written)):
+            reply, written = self.apply(request, versions[-1][1])
             state = self._newest = self._newest + 1
             if written is not MISSING:
                 versions.append((state, written))
@@ -103,8 +104,8 @@ class LinKv(SeqKv):
 class LwwKv(Service):
     """A last-write-wins store with two replicas. A random one replies, and they occasionally synchronize."""
 
-    def __init__(self, context: Context) -> None:
-        super().__init__(context)
+    def __init__(self, context: Context, revision: int = 1) -> None:
+        super().__init__(context, revision)
         self._writes = 0
         self._replicas: dict[Hashable, list[tuple[int, Any]]] = {}
 
@@ -112,7 +113,9 @@ class LwwKv(Service):
         replicas = self._replicas.setdefault(key, [(0, MISSING)] * 2)
         source, target, serving = (self.rng.below(2) for _ in range(3))
         replicas[target] = max(replicas[target], replicas[source], key=itemgetter(0))
-        reply, written = _apply(request, replicas[serving][1])
+        if self.revision:  # Maelstrom's lww-kv does not support it
+            request = {**request, "create_if_not_exists": False}
+        reply, written = self.apply(request, replicas[serving][1])
         if written is not MISSING:
             self._writes += 1
             replicas[serving] = self._writes, written
@@ -130,4 +133,4 @@ class LinTso(Service):
         return {"type": "ts_ok", "ts": self._last}
 
 
-SERVICES: Final[Mapping[str, NodeFactory]] = {"lin-kv": LinKv, "seq-kv": SeqKv, "lww-kv": LwwKv, "lin-tso": LinTso}
+SERVICES: Final[Mapping[str, type[Service]]] = {"lin-kv": LinKv, "seq-kv": SeqKv, "lww-kv": LwwKv, "lin-tso": LinTso}

@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Final
 
+from ...checkers.convergence.quiescence import Quiescence
 from ...checkers.invariants import Echo, FinalSums, Logs, UniqueIds
 from ...checkers.isolation.levels import STRICT
 from ...checkers.maelstrom import check_consistency, check_delivery
-from ...checkers.verdict import Verdict
+from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import no_such
 from ...histories.history import History
-from ...impl.node import SECOND, Invocation
-from ..system import ClientFactory
+from ...impl.node import SECOND, Context, Invocation
 from . import operations
-from .clients import KafkaClient, LinKvClient, PlainClient, TxnClient
+from .clients import ClientGroup, KafkaClient, LinKvClient, PlainClient, RpcClient, TxnClient
 
 
 @dataclass(frozen=True)
@@ -35,7 +35,7 @@ class MaelstromWorkload:
     """
 
     generator: Callable[[operations.KeyPool], Iterator[Invocation]]
-    client: ClientFactory
+    client: Callable[[ClientGroup, Context], RpcClient]
     check: Callable[[History, str | None], Verdict]
     final: Callable[[Sequence[Invocation]], list[Invocation]] | None = None
     converges: bool = False
@@ -52,9 +52,20 @@ def _set(add: str, element: str, elements: str) -> MaelstromWorkload:
     return _converging(partial(operations.elements, add), client, lambda history, _: check_delivery(add, history))
 
 
+def _check_counter(history: History, _: str | None) -> Verdict:
+    verdict, quiescence = FinalSums().check(history), Quiescence(history)
+    if isinstance(verdict, Refuted) and any(
+        each.action == "read" and not quiescence.is_final(each) for each in verdict.anomaly.operations
+    ):
+        return replace(
+            verdict, notes=(*verdict.notes, "Maelstrom checks only the final reads, and would not report this")
+        )
+    return verdict
+
+
 def _counter(delta_min: int) -> MaelstromWorkload:
     client = partial(PlainClient, {"add": "delta"}, {"read": ("value", int)})
-    return _converging(partial(operations.deltas, delta_min), client, lambda history, _: FinalSums().check(history))
+    return _converging(partial(operations.deltas, delta_min), client, _check_counter)
 
 
 def _transactions(write: str, model: str, former_model: str) -> MaelstromWorkload:

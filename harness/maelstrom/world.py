@@ -14,6 +14,7 @@ from ...histories.history import HistoryBuilder
 from ..campaigns.store import Store
 from ..faults import FAULTS, disks
 from ..plan import Plan, read_plan
+from ..programs.go.build import forget_builds
 from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..world import ReplayOptions, World
 from .runs import ProgramRun, run_program, save_run
@@ -76,6 +77,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
             raise UsageError(f"{path}: the plan has no `program`; use a plan saved by `upheld maelstrom`")
         program = replace(plan.program, home=str((path.parent / plan.program.home).resolve()))
         options.announce(command=f"`{shlex.join(program.command)}` from {program.home}")
+        forget_builds()
         try:
             checked = cls(trace="notes" if program.time == "real" else "full").run(replace(plan, program=program))
         except UncontrolledTime as error:

@@ -19,6 +19,7 @@ from ...histories.errors import UsageError
 from .protocol import Misbehaviour
 
 CHUNK: Final = 1 << 16
+ERROR_PIPE_BYTES: Final = 1 << 20
 ADDR_NO_RANDOMIZE: Final = 0x0040000
 EXIT_TIMEOUT_S: Final = 5.0
 """The time that a process may take to exit after closing its output."""
@@ -26,12 +27,18 @@ EXIT_TIMEOUT_S: Final = 5.0
 
 @dataclass(frozen=True, kw_only=True)
 class Launch:
-    """How to start a process. `folder` is its working directory, and `log` receives its standard error."""
+    """How to start a process. `folder` is its working directory, and `log` receives its standard error.
+
+    It inherits the variables in `environment`, or those of this process if that is None. `revision` is that of the
+    plan's program.
+    """
 
     command: Sequence[str]
     folder: Path
     log: IO[bytes]
     seed: int
+    environment: Mapping[str, str] | None = None
+    revision: int = 0
 
 
 class Child:
@@ -54,6 +61,8 @@ class Child:
         self._poll = select.poll()
         self.watch(self.output)
         self._process: subprocess.Popen[bytes] | None = None
+        self._error_poll = select.poll()
+        self._error_logs: dict[int, IO[bytes]] = {}
 
     def pair(self, theirs: int, ours: int) -> tuple[int, int]:
         """Register the ends of a channel: `theirs` is closed once the process has started, and `ours` when it ends."""
@@ -76,6 +85,7 @@ class Child:
             UsageError: The process cannot be started.
         """
         death_pipe, _ = self.pair(*os.pipe())
+        inherited = os.environ if launch.environment is None else launch.environment
         seeds = {"UPHELD_SEED": f"{launch.seed}", "PYTHONHASHSEED": f"{launch.seed % 2**32}"}
         try:
             with _fixed_addresses():
@@ -83,9 +93,9 @@ class Child:
                     launch.command,
                     stdin=self._stdin,
                     stdout=self._stdout,
-                    stderr=launch.log,
+                    stderr=self._open_error_pipe(launch.log) if launch.revision else launch.log,
                     cwd=launch.folder,
-                    env={**os.environ, **seeds, "UPHELD_DISK": ".", **environment},
+                    env={**inherited, **seeds, "UPHELD_DISK": ".", **environment},
                     pass_fds=(death_pipe, *fds),
                     start_new_session=True,
                 )
@@ -97,6 +107,21 @@ class Child:
             fcntl.fcntl(death_pipe, fcntl.F_SETSIG, signal.SIGKILL)
             fcntl.fcntl(death_pipe, fcntl.F_SETFL, os.O_ASYNC)
         self._child_ends.close()
+
+    def _open_error_pipe(self, log: IO[bytes]) -> int:
+        """Return a pipe for standard error. It is large and not polled, so that logging wakes nobody."""
+        theirs, ours = self.pair(*reversed(os.pipe()))
+        with suppress(OSError, AttributeError):
+            fcntl.fcntl(ours, fcntl.F_SETPIPE_SZ, ERROR_PIPE_BYTES)
+        self._error_poll.register(ours, select.POLLIN)
+        self.closing.callback(self._error_poll.unregister, ours)
+        self._error_logs[ours] = log
+        return theirs
+
+    def _copy_errors(self) -> None:
+        """Move what is in the pipe of standard error to the log."""
+        for pipe, _ in self._error_poll.poll(0):
+            self._error_logs[pipe].write(os.read(pipe, ERROR_PIPE_BYTES))
 
     @property
     def pid(self) -> int:
@@ -117,7 +142,9 @@ class Child:
 
     def wait(self, seconds: float) -> list[int]:
         """Wait up to `seconds` for the output or a watched descriptor to be readable, and return those that are."""
-        return [fd for fd, _ in self._poll.poll(seconds * 1000)]
+        if not (ready := self._poll.poll(seconds * 1000)):
+            self._copy_errors()
+        return [fd for fd, _ in ready]
 
     def lines(self) -> list[bytes]:
         """Return the complete output lines since the last call.
@@ -125,6 +152,7 @@ class Child:
         Raises:
             Misbehaviour: The process has exited.
         """
+        self._copy_errors()
         try:
             chunk = os.read(self.output, CHUNK)
         except BlockingIOError:
@@ -157,6 +185,7 @@ class Child:
             self.signal(signal.SIGKILL)
             if self._process is not None:
                 self._process.wait()
+                self._copy_errors()
 
 
 @contextmanager

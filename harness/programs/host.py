@@ -19,13 +19,16 @@ from ..faults import clocks
 from ..plan import Plan, Program
 from .child import Launch
 from .command import resolve_command
+from .go.package import find_package
+from .go.virtual_time import GoTime
 from .kernel_time import KernelTime
 from .node import ProgramNode
 from .preload_time import PreloadTime
 from .real_time import Pace, RealTime
+from .roster import Roster
 from .time_control import CooperativeTime, TimeController
 
-VIRTUAL: Final[Mapping[str, type[TimeController]]] = {
+VIRTUAL: Final[dict[str, type[TimeController]]] = {
     "says": CooperativeTime,
     "preload": PreloadTime,
     "kernel": KernelTime,
@@ -37,6 +40,7 @@ class ProgramHost:
 
     Args:
         greetings: Returns the requests that a node receives after `init`, on every start.
+        roster: What the nodes share.
         prefers_cooperative: Whether to abort with `UncontrolledTime` if the program turns out to support cooperative time.
 
     Attributes:
@@ -45,12 +49,16 @@ class ProgramHost:
     """
 
     def __init__(
-        self, greetings: Callable[[Context], Iterable[Mapping[str, Any]]], *, prefers_cooperative: bool = False
+        self,
+        greetings: Callable[[Context], Iterable[Mapping[str, Any]]],
+        roster: Roster,
+        *,
+        prefers_cooperative: bool = False,
     ) -> None:
         self._prefers_cooperative = prefers_cooperative
         self.starts = 0
         self.logs: dict[str, bytes] = {}
-        self._greetings = greetings
+        self._greetings, self._roster = greetings, roster
         self._controllers: dict[str, TimeController] = {}
         self._files: dict[str, IO[bytes]] = {}
 
@@ -63,6 +71,7 @@ class ProgramHost:
         """
         self._program = _program_of(plan)
         self._command, self._pace = resolve_command(self._program), Pace(now)
+        self._virtual = VIRTUAL | {"says": GoTime} if find_package(self._program) else VIRTUAL
         with ExitStack() as stack:
             self._root = Path(stack.enter_context(TemporaryDirectory(prefix="upheld-", ignore_cleanup_errors=True)))
             if self._program.time != "real":
@@ -82,13 +91,17 @@ class ProgramHost:
         controller = self._controllers[context.id] = (
             RealTime(context.clock, program.patience_s, self._pace, prefers_cooperative=prefers_cooperative)
             if program.time == "real"
-            else VIRTUAL[program.time](context.clock, program.patience_s, prefers_cooperative=prefers_cooperative)
+            else self._virtual[program.time](context.clock, program.patience_s, prefers_cooperative=prefers_cooperative)
         )
         self.starts += 1
         launch = Launch(
-            command=self._command, folder=folder, log=self._files[context.id], seed=context.rng.below(2**53)
+            command=self._command,
+            folder=folder,
+            log=self._files[context.id],
+            seed=context.rng.below(2**53),
+            revision=program.revision,
         )
-        return ProgramNode(context, controller, launch, self._greetings(context))
+        return ProgramNode(context, controller, launch, self._greetings(context), self._roster)
 
     def crash(self, node: str) -> None:
         if controller := self._controllers.pop(node, None):

@@ -7,31 +7,39 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, Final
 
+from msgspec.structs import replace
+
 from ...impl.node import SECOND, Context, Message, NodeId, Outbox
 from .child import Launch
-from .protocol import Body, Misbehaviour, body_of, quoted
+from .protocol import Body, Misbehaviour, body_of, check_reply_fields, quoted
+from .roster import Roster
 from .time_control import TimeController
-
-GREETER: Final = "c00"
-"""The address that sends `init`. No real client has it."""
 
 GREETING_NS: Final = 10 * SECOND
 """The time that Maelstrom waits for `init_ok`."""
 
 
 class ProgramNode:
-    """One incarnation of a program. Client requests are held until it has replied to `init` and any other greeting."""
+    """One incarnation of a program. Client requests are held until all nodes have replied to every greeting."""
 
     def __init__(
-        self, context: Context, controller: TimeController, launch: Launch, greetings: Iterable[Mapping[str, Any]]
+        self,
+        context: Context,
+        controller: TimeController,
+        launch: Launch,
+        greetings: Iterable[Mapping[str, Any]],
+        roster: Roster,
     ) -> None:
         self._id, self._controller, self._launch = context.id, controller, launch
+        self._roster = roster
         self._greetings = deque([{"type": "init", "node_id": context.id, "node_ids": context.peers}, *greetings])
         self._greeted = 0
-        self._held_requests: list[tuple[NodeId, Body]] = []
+        self._advice = "does it flush its output?"
+        self._held_requests: deque[tuple[NodeId, Body]] = deque()
 
     def on_start(self, out: Outbox, /) -> None:
         """Start the process."""
+        self._controller.is_strict = self._roster.is_strict
         with self._report_violations(out):
             self._controller.start(self._launch)
             self._greet(out)
@@ -39,11 +47,11 @@ class ProgramNode:
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
         """Pass the message to the process."""
         assert isinstance(message, Body)
-        if self._greetings and sender.startswith("c"):
+        if sender.startswith("c") and (self._greetings or not self._roster.have_all_answered(self._greeted)):
             self._held_requests.append((sender, message))
             return
         with self._report_violations(out):
-            self._step(self._controller.line(sender, self._id, message), out)
+            self._deliver(sender, message, out)
 
     def on_timer(self, name: str, out: Outbox, /) -> None:
         """Wake the process, send the next greeting, or report that it did not start."""
@@ -53,7 +61,7 @@ class ProgramNode:
             elif name == "greet":
                 self._greet(out)
             else:
-                text = f"did not answer {self._greetings[0]['type']} within {GREETING_NS // SECOND} s: does it flush its output?"
+                text = f"did not answer {self._greetings[0]['type']} within {GREETING_NS // SECOND} s: {self._advice}"
                 raise Misbehaviour("not-started", text)
 
     @contextmanager
@@ -61,21 +69,28 @@ class ProgramNode:
         try:
             yield
         except Misbehaviour as error:
+            if error.how == "node-exited" and not self._greeted and self._greetings:
+                self._controller.try_with_clocks(self._launch, self._roster.greeter, self._id, self._next_greeting())
             out.note("misbehaved", error.how if self._greeted else "not-started", f"{self._id} {error}")
             raise
 
     def _greet(self, out: Outbox) -> None:
         """Send the next greeting, or else the next held request: one per step, since any may be the last."""
+        if not self._roster.have_all_answered(self._greeted, lambda: out.set_timer("greet", 0)):
+            return
         if self._greetings:
             out.set_timer("silence", GREETING_NS)
-            self._step(
-                self._controller.line(GREETER, self._id, body_of({**self._greetings[0], "msg_id": self._greeted + 1})),
-                out,
-            )
+            self._deliver(self._roster.greeter, self._next_greeting(), out)
         elif self._held_requests:
             out.set_timer("greet", 0)
-            sender, body = self._held_requests.pop(0)
-            self._step(self._controller.line(sender, self._id, body), out)
+            self._deliver(*self._held_requests.popleft(), out)
+
+    def _next_greeting(self) -> Body:
+        return body_of({**self._greetings[0], "msg_id": self._greeted + 1})
+
+    def _deliver(self, sender: NodeId, body: Body, out: Outbox) -> None:
+        roster = self._roster
+        self._step(self._controller.line(roster.to_program(body.src or sender), self._id, body, roster.next_id()), out)
 
     def _step(self, line: bytes, out: Outbox) -> None:
         controller = self._controller
@@ -91,22 +106,37 @@ class ProgramNode:
             out.set_timer("wake", wake_ns)
 
     def _send(self, to: NodeId, body: Body, out: Outbox) -> None:
-        if to == GREETER:
+        roster = self._roster
+        if body.src != self._id:
+            if not roster.exists(body.src):
+                problem = f"the `src` {quoted(body.src)!r}, which nobody has" if body.src else "no `src`"
+                raise Misbehaviour("malformed-message", f"sent a message with {problem}: {quoted(body.json)}")
+            body = replace(body, src=roster.from_program(body.src))
+        if to == roster.greeter:
             self._on_greeting_reply(body, out)
             return
         try:
-            out.send(to, body)
+            out.send(roster.from_program(to), body)
         except LookupError as error:
             raise Misbehaviour("unknown-destination", f"sent to {quoted(to)!r}, and nobody has that address") from error
 
     def _on_greeting_reply(self, body: Body, out: Outbox) -> None:
-        fields = body.fields
-        if not self._greetings or fields.get("in_reply_to") in range(1, self._greeted + 1):
+        fields, number = body.fields, self._greeted + 1
+        if not self._greetings or fields.get("in_reply_to") in range(1, number):
             return
-        kind, number = self._greetings.popleft()["type"], self._greeted + 1
+        if self._roster.is_strict and fields.get("in_reply_to") != number:
+            self._advice = f"it sent {quoted(body.json)}, in which `in_reply_to` must be {number}"
+            return
+        kind = self._greetings.popleft()["type"]
         if (fields.get("type"), fields.get("in_reply_to")) != (f"{kind}_ok", number):
             text = f"answered {kind} with {quoted(body.json)}, and not with {kind}_ok in reply to {number}"
             raise Misbehaviour("malformed-reply", text)
+        if self._roster.is_strict and kind != "init":
+            try:
+                check_reply_fields(fields)
+            except ValueError as error:
+                raise Misbehaviour("malformed-reply", f"answered {kind} with {quoted(body.json)}: {error}") from error
         self._greeted = number
+        self._roster.note_answer(self._id, number)
         out.cancel_timer("silence")
         out.set_timer("greet", 0)

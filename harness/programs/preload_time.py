@@ -45,7 +45,8 @@ class PreloadTime(TimeController):
         if {" ", ":"} & {*str(path)}:  # these are separators in LD_PRELOAD
             path = Path(f"/proc/{os.getpid()}/fd/{child.closing.enter_context(path.open('rb')).fileno()}")
         libraries = f"{path} {os.environ.get('LD_PRELOAD', '')}"
-        child.start(launch, {"LD_PRELOAD": libraries, "UPHELD_PRELOAD": config, "UV_USE_IO_URING": "0"}, (child_end,))
+        variables = {"LD_PRELOAD": libraries, "UPHELD_PRELOAD": config, "UV_USE_IO_URING": "0"}
+        child.start(launch, variables | ({"UPHELD_PREEMPT": "1"} if launch.revision else {}), (child_end,))
         self._wait_until_idle()
 
     def _clocks(self) -> tuple[int, int]:

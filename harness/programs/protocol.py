@@ -12,13 +12,22 @@ from ...impl.node import Message
 
 QUOTED_MAX: Final = 120
 
+SAVED_LOCATIONS: Final = {
+    "node-exited": "child.py:133",
+    "not-started": "node.py:57",
+    "unknown-destination": "node.py:100",
+    "malformed-reply": "node.py:109",
+    "malformed-message": "protocol.py:82",
+}
+"""What the crash note of each violation gives as its location. The digests of saved runs depend on these texts."""
+
 
 class Misbehaviour(Exception):
     """A protocol violation by a program. The message follows the node's name, and `how` is the kind of anomaly."""
 
     def __init__(self, how: str, what: str) -> None:
         super().__init__(what)
-        self.how = how
+        self.how, self._upheld_location = how, SAVED_LOCATIONS[how]
 
 
 class Body(Message, frozen=True):
@@ -46,11 +55,20 @@ class Output(msgspec.Struct, frozen=True):
     wake_after_ns: Annotated[int, msgspec.Meta(ge=0)] | None = None
 
 
+class _StrictOutput(Output, frozen=True, forbid_unknown_fields=True):
+    """The fields that Maelstrom allows. A cooperative program may also pass on the clocks of its input."""
+
+    id: int = 0
+    monotonic_ns: int = 0
+    wall_ns: int = 0
+
+
 class _Typed(msgspec.Struct, frozen=True):
     type: Any = "message"
 
 
 _OUTPUT: Final = msgspec.json.Decoder(Output)
+_STRICT_OUTPUT: Final = msgspec.json.Decoder(_StrictOutput)
 _TYPED: Final = msgspec.json.Decoder(_Typed)
 
 
@@ -66,20 +84,31 @@ def body_of(fields: Mapping[str, Any]) -> Body:
     return _class_of(fields["type"])(msgspec.json.encode(fields, enc_hook=dict).decode())
 
 
-def parse_output(line: bytes) -> tuple[Output, Body | None]:
+def parse_output(line: bytes, *, is_strict: bool = False) -> tuple[Output, Body | None]:
     """Parse an output line. Return it with its message body, or with None for a `done` line.
 
     Raises:
-        Misbehaviour: The line is neither a message nor a `done` line.
+        Misbehaviour: The line is neither a message nor a `done` line, or `is_strict` and Maelstrom would reject it.
     """
     try:
-        output = _OUTPUT.decode(line)
+        output = (_STRICT_OUTPUT if is_strict else _OUTPUT).decode(line)
         if output.done:
             return output, None
         return output, _class_of(str(_TYPED.decode(output.body).type))(str(output.body, "utf-8"), output.src or "")
     except (ValueError, msgspec.DecodeError, RecursionError) as error:
+        if is_strict and parse_output(line):  # which raises if the line is no message at all
+            what = f"sent a message that Maelstrom rejects ({error}): {quoted(line.decode(errors='replace'))}"
+            raise Misbehaviour("malformed-message", what) from error
         what = f"printed a line that is no message with `dest` and `body` (logs belong on standard error): {quoted(line.decode(errors='replace'))}"
         raise Misbehaviour("malformed-message", what) from error
+
+
+def check_reply_fields(reply: Mapping[str, Any], *allowed: str) -> None:
+    """Raise ValueError if a reply has fields that Maelstrom's schema does not allow."""
+    if unknown := [name for name in reply if name not in {"type", "in_reply_to", "msg_id", *allowed}]:
+        raise ValueError(f"Maelstrom does not allow the field `{quoted(unknown[0])}` in this reply")
+    if type(reply.get("msg_id", 0)) is not int:
+        raise ValueError("`msg_id` must be an integer, or be omitted")
 
 
 def quoted(text: str) -> str:

@@ -6,16 +6,21 @@ import json
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
+from contextlib import ExitStack
+from dataclasses import replace
+from tempfile import TemporaryFile
 from typing import ClassVar, Final
 
 from ...histories.errors import UsageError
 from ...impl.node import Clock
 from ..plan import Timing
 from .child import Child, Launch
-from .protocol import Body, Output, body_of, parse_output
+from .protocol import Body, Misbehaviour, Output, body_of, parse_output
 
 POLL_INTERVAL_S: Final = 0.1
 """How long to wait for output before checking the state of the program."""
+
+TRIAL_TIMEOUT_S: Final = 10
 
 
 def time_mode_name(mode: str) -> str:
@@ -41,6 +46,7 @@ class TimeController(ABC):
 
     Attributes:
         sent: The messages that the program has printed, each with its destination.
+        is_strict: Whether its messages must satisfy Maelstrom's schema.
     """
 
     has_clock: ClassVar[bool] = False
@@ -50,13 +56,35 @@ class TimeController(ABC):
         self.child = Child()
         self.sent: list[tuple[str, Body]] = []
         self._clock, self._timeout_s, self._prefers_cooperative = clock, timeout_s, prefers_cooperative
+        self.is_strict = False
 
     def start(self, launch: Launch) -> None:
         self.child.start(launch, {})
 
-    def line(self, sender: str, receiver: str, body: Body) -> bytes:
+    def line(self, sender: str, receiver: str, body: Body, message_id: int | None = None) -> bytes:
         """Encode a message as a line of input."""
-        return f'{{"src":{json.dumps(body.src or sender)},"dest":"{receiver}","body":{body.json}}}\n'.encode()
+        start = "{" if message_id is None else f'{{"id":{message_id},'
+        return f'{start}"src":{json.dumps(sender)},"dest":"{receiver}","body":{body.json}}}\n'.encode()
+
+    def try_with_clocks(self, launch: Launch, sender: str, receiver: str, body: Body) -> None:
+        """Start the program again and send it a message with clocks, if it may need cooperative time.
+
+        Other modes leave the clocks out, because many programs reject fields that they do not know.
+
+        Raises:
+            UncontrolledTime: The program then signals that it is idle.
+        """
+        if not self._prefers_cooperative:
+            return
+        trial = CooperativeTime(self._clock, min(self._timeout_s, TRIAL_TIMEOUT_S), prefers_cooperative=False)
+        with TemporaryFile() as log, ExitStack() as stack:
+            stack.callback(trial.child.end)
+            try:
+                trial.start(replace(launch, log=log))
+                trial.step(trial.line(sender, receiver, body, 0))
+            except (Misbehaviour, UncontrolledTime):
+                return
+        raise UncontrolledTime("it uses cooperative time", "says")
 
     def alarm(self, node: str) -> bytes:  # noqa: ARG002  # used by subclasses
         """Return the input to send when the program's wake-up time arrives."""
@@ -75,7 +103,7 @@ class TimeController(ABC):
         """Read the available output, and return the `done` line if there is one."""
         done = None
         for line in self.child.lines():
-            output, body = parse_output(line)
+            output, body = parse_output(line, is_strict=self.is_strict)
             if body is not None:
                 self.sent.append((output.dest, body))
             elif self._prefers_cooperative:
@@ -99,10 +127,11 @@ class CooperativeTime(TimeController):
     """Cooperative time: each input carries the clocks, and the program prints `{"done": true}` after handling it."""
 
     has_clock = True
+    idle_signal = 'print {"done": true}'
 
-    def line(self, sender: str, receiver: str, body: Body) -> bytes:
+    def line(self, sender: str, receiver: str, body: Body, message_id: int | None = None) -> bytes:
         clocks = f'{{"monotonic_ns":{self._clock.monotonic_ns()},"wall_ns":{self._clock.wall_ns()},'
-        return clocks.encode() + super().line(sender, receiver, body)[1:]
+        return clocks.encode() + super().line(sender, receiver, body, message_id)[1:]
 
     def alarm(self, node: str) -> bytes:
         """Return a `wake` message from the node to itself."""
@@ -114,4 +143,4 @@ class CooperativeTime(TimeController):
             if self.child.wait(0.001 if self.child.unsent else POLL_INTERVAL_S) and (done := self._read()):
                 return done.wake_after_ns
             self.child.write()
-        raise self._timeout_error('print {"done": true}')
+        raise self._timeout_error(self.idle_signal)

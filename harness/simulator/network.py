@@ -39,7 +39,7 @@ class Network:
         self._routes: dict[tuple[str, str], Route] = {}
         self._endpoints: dict[str, Endpoint] = {}
         self._rules: list[Rule] = []
-        self._message_ids = 0
+        self._message_ids = self._traced_max = 0
 
     @property
     def messages(self) -> int:
@@ -62,6 +62,14 @@ class Network:
                 raise LookupError(f"{sender.address} sends to unknown address {to!r}")
             route = self._routes[sender.address, to] = self._open_route(sender, self._endpoints[to])
         return route
+
+    def count_messages_among(self, addresses: frozenset[str]) -> int:
+        """Return the number of messages whose sender and receiver are both among `addresses`."""
+        return sum(route.sent for ends, route in self._routes.items() if addresses.issuperset(ends))
+
+    def trace_first(self, messages: int) -> None:
+        """Trace this many messages even if the trace is not full. Call it before the first is sent."""
+        self._traced_max = messages
 
     def _open_route(self, sender: Endpoint, receiver: Endpoint) -> Route:
         name = f"{sender.name}>{receiver.name}"
@@ -106,7 +114,8 @@ class Network:
         active = (rule for rule in self._rules if rule.hits(route.sender.name, route.receiver.name))
         route.rules = tuple(sorted((*route.permanent_rules, *active), key=attrgetter("stage")))
         route.watchers = tuple(rule for rule in route.rules if rule.watches)
-        route.is_simple = not (route.deliveries or route.watchers or self.kernel.full)
+        is_traced = self.kernel.full or self._message_ids < self._traced_max
+        route.is_simple = not (route.deliveries or route.watchers or is_traced)
         route.plain = route.is_simple and not (route.rules or route.fifo)
 
     # --- messages
@@ -142,7 +151,10 @@ class Network:
         """Take the slow path, with an `InFlight` record."""
         self._message_ids += 1
         flight = InFlight(route, route.sent, route.receiver.incarnation, bits, message, self._message_ids)
-        if self.kernel.full:
+        if self._message_ids == self._traced_max:  # later messages may take the fast path
+            for each in self._routes.values():
+                self._update_rules(each)
+        if self._is_traced(flight):
             kind = message.__struct_config__.tag
             body = body_of(message, checks_values=self.kernel.variant.checks_message_values)
             self.kernel.transport(route.sender.address, "send", flight.message_id, route.receiver.address, kind, body)
@@ -191,7 +203,7 @@ class Network:
             self._schedule_arrival(flight, route.in_order(arrival) if route.fifo else arrival)
 
     def _schedule_arrival(self, flight: InFlight, arrival: int) -> None:
-        if self.kernel.full or flight.route.watchers:
+        if self._is_traced(flight) or flight.route.watchers:
             self.kernel.at(arrival, self._arrive, flight, None)
         else:
             self.kernel.at(arrival, flight.receiver.receive, flight.route.sender.address, flight.message)
@@ -201,13 +213,16 @@ class Network:
             self.deliver(flight)
 
     def deliver(self, flight: InFlight) -> None:
-        if self.kernel.full:
+        if self._is_traced(flight):
             self._note_arrival(flight)
         flight.receiver.receive(flight.route.sender.address, flight.message)
         for rule in flight.route.watchers:
             rule.arrived(flight)
 
-    # --- notes for a full trace
+    # --- notes for traced messages
+
+    def _is_traced(self, flight: InFlight) -> bool:
+        return self.kernel.full or flight.message_id <= self._traced_max
 
     def _note_arrival(self, flight: InFlight) -> None:
         if flight.receiver.alive:
@@ -217,6 +232,6 @@ class Network:
             self._note_drop(flight, "its receiver is dead")
 
     def _note_drop(self, flight: InFlight, reason: str) -> None:
-        if self.kernel.full:
+        if self._is_traced(flight):
             route = flight.route
             self.kernel.transport(route.sender.address, "drop", flight.message_id, route.receiver.address, reason)

@@ -43,9 +43,10 @@ __all__ = ["Run", "Simulator", "run_plan"]
 class Simulation:
     """One run in progress: the cluster, the clients and the nemesis."""
 
-    def __init__(self, kernel: Kernel) -> None:
+    def __init__(self, kernel: Kernel, traced_messages: int = 0) -> None:
         self.cluster = Cluster(kernel)
         self._kernel, network = kernel, self.cluster.network
+        network.trace_first(traced_messages)
         self.nemesis = Nemesis(self.cluster, ACTIONS)
         for address, factory in kernel.variant.services.items():
             network.join(ServiceIncarnation(network, address, factory))
@@ -116,6 +117,7 @@ class Run:
         began_ns: The start time of each fault, by its index in the plan. Faults that never started are omitted.
         findings: One line for each exception in a handler. The exception crashed its node.
         messages: The number of messages sent.
+        server_messages: The number of those that were sent among the plan's nodes and the services.
         ended_ns: The virtual time at the end of the run.
         stopped: Whether `watch` stopped the run early.
         errors: The first exception from each line of code.
@@ -135,6 +137,7 @@ class Run:
     stopped: bool = False
     errors: tuple[NodeError, ...] = ()
     is_cut_off: bool = False
+    server_messages: int = 0
 
 
 def run_plan(
@@ -145,6 +148,7 @@ def run_plan(
     watch: Callable[[Note], bool] | None = None,
     history: HistoryBuilder | None = None,
     events_max: int | None = None,
+    traced_messages: int = 0,
 ) -> Run:
     """Run a plan in the simulator. The result is a pure function of the plan and the system.
 
@@ -155,12 +159,13 @@ def run_plan(
         watch: Called with each note as it is recorded. If it returns True, the run stops.
         history: A builder that receives each event as it happens.
         events_max: The number of events after which the run is cut off, or None for the default.
+        traced_messages: The number of messages, from the first, that are recorded even without a full trace.
 
     Raises:
         UsageError: The plan is invalid or belongs to another system, or the system misuses the node API.
         NondeterministicRun: A handler used the system clock, its own random number generator, or real I/O.
     """
-    return Simulator(system, trace, watch, history, events_max).run(plan)
+    return Simulator(system, trace, watch, history, events_max, traced_messages).run(plan)
 
 
 @dataclass(frozen=True)
@@ -175,6 +180,7 @@ class Simulator(PlanRunner[Plan, Run]):
     watch: Callable[[Note], bool] | None = None
     history: HistoryBuilder | None = None
     events_max: int | None = None
+    traced_messages: int = 0
 
     def run(self, plan: Plan, /) -> Run:
         """Run `plan`, as `run_plan` does."""
@@ -192,12 +198,13 @@ class Simulator(PlanRunner[Plan, Run]):
                 history=events,
                 events_max=self.events_max,
             )
-            simulation = Simulation(kernel)
+            simulation = Simulation(kernel, self.traced_messages)
             with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
                 simulation.run()
         header = header_of(msgspec.structs.replace(effective, settings=kernel.settings))
         exceptions = tuple(kernel.findings[:-1] if kernel.is_cut_off else kernel.findings)
         evidence = Evidence(kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids), exceptions)
+        servers = frozenset((*plan.node_ids, *variant.services))
         return Run(
             plan=plan,
             evidence=evidence,
@@ -208,6 +215,7 @@ class Simulator(PlanRunner[Plan, Run]):
             began_ns=simulation.nemesis.began_ns,
             findings=tuple(kernel.findings),
             messages=simulation.cluster.network.messages,
+            server_messages=simulation.cluster.network.count_messages_among(servers),
             ended_ns=kernel.now,
             stopped=kernel.stopped,
             errors=tuple(kernel.errors.values()),

@@ -18,7 +18,7 @@ from ...columnar.pages import Paged
 from ...errors import MalformedHistory
 from ...event import Kind
 from ...io.sources import Source
-from ...values import Value, to_json
+from ...values import Value, is_long_integer_array, to_json
 from ..codec import PartialHistory
 from ..line_based.fields import decode
 from ..line_based.native_lines import NativeLines
@@ -224,6 +224,8 @@ def to_edn(value: Any) -> str:
     match value:
         case None:
             return "nil"
+        case tuple() if is_long_integer_array(value):
+            return to_json(value).replace(",", " ")
         case tuple():
             return f"[{' '.join(map(to_edn, value))}]"
         case Mapping():

@@ -17,8 +17,14 @@ unsafe fn report_kernel_timer(is_set: bool) {
 }
 
 replace! {
-    fn clock_gettime(clock: i32, reading: *mut Time) -> i32 { write(reading, read(clock), 1) }
-    fn gettimeofday(reading: *mut Time, zone: Pointer) -> i32 { write(reading, read(0), MICROSECOND) }
+    fn clock_gettime(clock: i32, reading: *mut Time) -> i32 {
+        scheduler::count_poll();
+        write(reading, read(clock), 1)
+    }
+    fn gettimeofday(reading: *mut Time, zone: Pointer) -> i32 {
+        scheduler::count_poll();
+        write(reading, read(0), MICROSECOND)
+    }
     fn time(reading: *mut i64) -> i64 {
         let seconds = read(0) / SECOND;
         if !reading.is_null() {

@@ -1,7 +1,7 @@
 //! Interposes mutexes, condition variables, semaphores, and the futexes that Rust and C++ use.
 
 use crate::libc::*;
-use crate::scheduler::{wait, wake, Cause};
+use crate::scheduler::{count_poll, wait, wake, Cause};
 use crate::time::{self, deadline, Time, NEVER};
 use crate::{clock, random};
 
@@ -52,7 +52,10 @@ unsafe fn wake_waiters(address: Pointer, count_max: usize) -> Pointer {
 }
 
 replace! {
-    fn pthread_mutex_lock(mutex: Pointer) -> i32 { acquire(mutex, pthread_mutex_trylock, NEVER) }
+    fn pthread_mutex_lock(mutex: Pointer) -> i32 {
+        count_poll();
+        acquire(mutex, pthread_mutex_trylock, NEVER)
+    }
     fn pthread_mutex_timedlock(mutex: Pointer, until: *const Time) -> i32 {
         acquire(mutex, pthread_mutex_trylock, deadline(until))
     }
@@ -78,7 +81,10 @@ replace! {
     fn sem_wait(semaphore: Pointer) -> i32 { count_down(semaphore, NEVER) }
     fn sem_timedwait(semaphore: Pointer, until: *const Time) -> i32 { count_down(semaphore, deadline(until)) }
     fn sem_clockwait(semaphore: Pointer, clock: i32, until: *const Time) -> i32 { sem_timedwait(semaphore, until) }
-    fn sem_post(semaphore: Pointer) -> i32 { sem_post(wake_waiters(semaphore, 1)) }
+    fn sem_post(semaphore: Pointer) -> i32 {
+        count_poll();
+        sem_post(wake_waiters(semaphore, 1))
+    }
 
     // The original is variadic. On x86-64 and AArch64, variadic arguments are passed like these fixed ones.
     fn syscall(number: i64, a: i64, b: i64, c: i64, d: i64, e: i64, f: i64) -> i64 {

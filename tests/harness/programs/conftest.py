@@ -23,7 +23,8 @@ import json, os, sys, time
 for line in sys.stdin:
     message = json.loads(line)
     body, me = message["body"], message["dest"]
-    reply = {{**body, "type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}}
+    reply = {{**{{name: body[name] for name in ("echo", "txn") if name in body}}, "type": body["type"] + "_ok"}}
+    reply["in_reply_to"] = body["msg_id"]
     out = {{"src": me, "dest": message["src"], "body": reply}}
     if body["type"] != "init":
         {}

@@ -54,14 +54,30 @@ def test_plan_without_a_model_is_checked_by_the_linearizability_search(maelstrom
     assert (again["verdict"], again["checker"]) == ("refuted", "linearizability")
 
 
+MAP_STORE = """store = globals().get("store", {{}})
+        for step in reply["txn"]:
+            if step[0] == "r":
+                step[2] = store.get(step[1], {default})
+            elif {stores}:
+                store[step[1]] = step[2]"""
+
+
 @pytest.mark.parametrize(
-    ("workload", "anomaly"), [("txn-list-append", "malformed-reply"), ("txn-rw-register", "thin-air-read")]
+    ("default", "stores", "anomaly"),
+    [("0", True, None), ("0", False, "internal-read"), ("-1", True, "thin-air-read")],
 )
-def test_unwritten_key_must_not_be_read_as_zero(workload, anomaly, maelstrom, script):
-    node = script('reply["txn"] = [[kind, key, value or 0] for kind, key, value in body["txn"]]')
-    result = maelstrom(workload, node, "--time-limit 1 --consistency-models read-uncommitted")
-    assert result["anomaly"]["kind"] == anomaly
+def test_unwritten_register_may_be_read_as_zero(default, stores, anomaly, maelstrom, script):
+    node = script(MAP_STORE.format(default=default, stores=stores))
+    result = maelstrom("txn-rw-register", node, "--time-limit 2 --rate 50 --node-count 1")
+    assert result["verdict"] == ("refuted" if anomaly else "upheld")
+    assert not anomaly or result["anomaly"]["kind"] == anomaly
+    assert ("0 is the initial value" in str(result["notes"])) == (default == "0")
     assert "--initial" not in str(result["notes"])
+
+
+def test_unwritten_list_must_not_be_read_as_zero(maelstrom, script):
+    node = script('reply["txn"] = [[kind, key, value or 0] for kind, key, value in body["txn"]]')
+    assert maelstrom("txn-list-append", node, "--time-limit 1")["anomaly"]["kind"] == "malformed-reply"
 
 
 @pytest.mark.parametrize(("count", "writes_max"), [(1, 1), (3, 16), (10, 2)])

@@ -50,7 +50,7 @@ def test_a_program_and_its_children_end_with_upheld(number, script, tmp_path):
         ("print('hello')", "malformed-message", "logs belong on standard error): hello"),
         ("out['dest'] = 'n9'", "unknown-destination", "sent to 'n9'"),
         ("del reply['echo']", "malformed-reply", "`echo` is missing"),
-        ("del reply['in_reply_to']", "malformed-reply", "`in_reply_to` is missing"),
+        ("del reply['in_reply_to']", "unavailable", "0 of "),
     ],
 )
 def test_a_node_that_breaks_the_protocol_is_refuted(line, kind, said, maelstrom, script):
@@ -64,7 +64,7 @@ def test_a_node_that_breaks_the_protocol_is_refuted(line, kind, said, maelstrom,
     [
         ("--bin ./none", "there is no program ./none"),
         ("--bin ''", "the command is empty"),
-        ("--bin 'sh -c \"echo no luck >&2\"'", "n0 exited with status 0\n    no luck"),
+        ("--bin 'sh -c \"echo no luck >&2\"'", "n1 exited with status 0\n    no luck"),
         ("--bin 'sleep 100'", "did not answer init within 10 s"),
         ("-w ecko", "did you mean echo"),
         ("--nemesis flood", "there are partition, kill"),

@@ -71,3 +71,26 @@ def test_a_message_may_be_larger_than_a_pipe(way, maelstrom, script):
 def test_a_run_that_is_cut_off_is_undecided(maelstrom, script):
     told = maelstrom("echo", script("out = message"), "--events-max 200")
     assert (told["verdict"], "--events-max" in told["reason"]) == ("undecided", True)
+
+
+POLLING_THREADS = """\
+import json, queue, sys, threading, time
+requests, lock = queue.Queue(), threading.Lock()
+for line in sys.stdin:
+    message, replies = json.loads(line), []
+    body = message["body"]
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"], "echo": body.get("echo")}
+    threading.Timer(0.001, replies.append, [reply]).start()
+    while not replies:
+        %s
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": replies[0]}), flush=True)
+"""
+
+
+@pytest.mark.parametrize("poll", ["time.monotonic()", "requests.empty()", "lock.acquire(); lock.release()"])
+def test_polling_thread_gives_way(poll, maelstrom, program, replayed, tmp_path):
+    (tmp_path / "polling.py").write_text(POLLING_THREADS % poll)
+    options = "--node-count 1 --time-limit 1 --rate 3 --time preload --step-timeout 5"
+    result = maelstrom("echo", program(tmp_path / "polling.py"), options)
+    assert result["verdict"] == "upheld"
+    assert replayed(result) == result["digest"]

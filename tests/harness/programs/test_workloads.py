@@ -81,7 +81,7 @@ def test_availability_is_judged_where_it_is_asked_for(maelstrom, program):
 
 @pytest.mark.parametrize(("code", "outcome"), [(11, "fail"), (13, "info"), (1000, "info")])
 def test_an_error_ends_an_operation_as_its_code_says_and_errors_alone_uphold_nothing(code, outcome, maelstrom, script):
-    told = maelstrom("echo", script(f"reply.update(type='error', code={code})"))
+    told = maelstrom("unique-ids", script(f"reply.update(type='error', code={code})"))
     assert told["verdict"] == "undecided"
     assert {each.outcome.value for each in read_history(told["history"]).operations} == {outcome}
 

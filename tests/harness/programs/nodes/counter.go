@@ -43,11 +43,15 @@ func handle(src string, body object) {
 		sums[src] = max(sums[src], body["sum"].(float64))
 		return
 	}
-	total := 0.0
-	for _, sum := range sums {
-		total += sum
+	reply := object{"type": body["type"].(string) + "_ok", "in_reply_to": body["msg_id"]}
+	if body["type"] == "read" {
+		total := 0.0
+		for _, sum := range sums {
+			total += sum
+		}
+		reply["value"] = total
 	}
-	send(src, object{"type": body["type"].(string) + "_ok", "in_reply_to": body["msg_id"], "value": total})
+	send(src, reply)
 }
 
 func main() {

@@ -83,7 +83,7 @@ def answer(me, body):
             return reply
 
 
-def serve(src, dest, body):
+def serve(src, dest, body, **_):
     send(dest, src, {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"], **answer(dest, body)})
 
 

@@ -17,5 +17,6 @@ $stdin.each_line do |line|
       end
     end
   end
-  tell.(src, { type: "#{body["type"]}_ok", in_reply_to: body["msg_id"], value: elements })
+  result = body["type"] == "read" ? { value: elements } : {}
+  tell.(src, { type: "#{body["type"]}_ok", in_reply_to: body["msg_id"], **result })
 end

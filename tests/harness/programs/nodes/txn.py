@@ -10,7 +10,7 @@ example = runpy.run_path(str(Path(__file__).parents[4] / "examples/servers/trans
 store, printing = example["Store"](sys.argv[1], step_s=0.05), threading.Lock()
 
 
-def serve(src, dest, body):
+def serve(src, dest, body, **_):
     try:
         reply = {"type": "init_ok"} if body["type"] == "init" else {"type": "txn_ok", "txn": store.txn(body["txn"])}
     except example["AbortedError"]:

@@ -1,0 +1,42 @@
+"""Recognizes a command that names Go source code instead of an executable."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from itertools import takewhile
+from pathlib import Path
+from typing import NamedTuple
+
+from ...plan import Program
+
+
+class GoPackage(NamedTuple):
+    """A main package. `targets` are the arguments of `go build` in `folder`, one for each word of the command."""
+
+    folder: Path
+    targets: tuple[str, ...]
+
+
+def find_package(program: Program) -> GoPackage | None:
+    """Return the package that the command starts with, as a directory or as `.go` files, or None if there is none."""
+    if not program.command:
+        return None
+    home, name = Path(program.home).absolute(), program.command[0]
+    if files := list(takewhile(_is_source, (home / word for word in program.command))):
+        return GoPackage(files[0].parent.resolve(), tuple(str(file.parent.resolve() / file.name) for file in files))
+    if os.sep not in name and shutil.which(name):  # `node` is Node.js, even next to a directory of that name
+        return None
+    if os.path.isdir(home / name) and any((home / name).glob("*.go")):  # noqa: PTH112  # accepts names of any length
+        return GoPackage((home / name).resolve(), (".",))
+    return None
+
+
+def _is_source(path: Path) -> bool:
+    """Return whether `path` is a Go file. One with a #! line is a script for an interpreter."""
+    if path.suffix != ".go":
+        return False
+    try:
+        return not path.read_bytes().startswith(b"#!")
+    except OSError:
+        return False

@@ -1,0 +1,64 @@
+"""Go packages run in virtual time. The first build compiles the runtime, so these tests belong to `tox -e go`."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from upheld.harness.programs.go import overlay
+
+GOSSIP = str(Path(__file__).parent / "nodes" / "gossip")
+
+pytestmark = [pytest.mark.long, pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")]
+
+
+def test_run_repeats_in_two_environments(maelstrom, tmp_path):
+    result = maelstrom("broadcast", GOSSIP, "--node-count 3 --time-limit 6 --latency 50 --nemesis partition,pause")
+    assert (result["verdict"], result["time"]) == ("upheld", "says")
+    other = {"PADDING": "x" * 50_000, "GOGC": "10", "GOMAXPROCS": "8", "TZ": "Asia/Tokyo", "PYTHONHASHSEED": "7"}
+    (elsewhere := tmp_path / "a much longer directory name").mkdir()
+    command = [sys.executable, "-m", "upheld", "replay", str(Path(result["plan"]).absolute()), "--json"]
+    digests = [
+        json.loads(subprocess.run(command, env=os.environ | extra, cwd=folder, capture_output=True, check=True).stdout)[
+            "digest"
+        ]
+        for extra, folder in [({}, tmp_path), (other | {"TMPDIR": str(elsewhere)}, elsewhere)] * 15
+    ]
+    assert digests == [result["digest"]] * 30
+
+
+def test_seeds_give_different_map_orders_and_random_numbers(maelstrom):
+    traces = [
+        Path(maelstrom("broadcast", GOSSIP, f"--seed {seed}")["plan"]).with_name("trace.jsonl").read_text()
+        for seed in (1, 2)
+    ]
+    first, second = ({part[:20] for part in trace.split('noise\\":\\"')[1:]} for trace in traces)
+    assert first
+    assert first.isdisjoint(second)
+
+
+def test_planted_bug_is_found_and_shrunk(maelstrom, replayed):
+    result = maelstrom("broadcast", f"{GOSSIP} -forget", "--nemesis partition --shrink-starts 300")
+    assert (result["verdict"], result["repeats"], result["plan_faults"]) == ("refuted", True, 1)
+    assert result["plan_operations"] <= 3
+    assert replayed(result) == result["digest"]
+
+
+def test_runtime_that_cannot_be_patched_runs_in_real_time(upheld, monkeypatch):
+    monkeypatch.setattr(overlay, "PATCHES", (overlay.Patch("runtime/proc.go", "no such text", ""),))
+    options = "--node-count 1 --time-limit 1 --rate 20 --recovery 0.1"
+    result = upheld("maelstrom", "-w", "broadcast", "--bin", GOSSIP, *options.split())
+    assert result.status == 0
+    assert "cannot patch the runtime of go1." in " ".join(result.out.split())
+    assert "real time" in result.out
+
+
+def test_compile_error_is_a_usage_error(upheld):
+    Path("main.go").write_text("package main\nfunc main() { undefined() }\n")
+    result = upheld("maelstrom", "-w", "echo", "--bin", "main.go")
+    assert result.status == 2
+    assert "main.go:2" in result.err
