@@ -27,6 +27,8 @@ if TYPE_CHECKING:
     from .claims.claim import Claim, Derived, Examination, Trials
     from .claims.exhaustive.scope import Scope
     from .harness.plan import Fault, Plan
+    from .harness.servers.clients import Answer
+    from .harness.servers.cluster import ServerCluster
     from .harness.servers.node import Server
     from .harness.servers.starting import cluster
     from .harness.services.definition import Service
@@ -54,6 +56,7 @@ __all__ = [
     "MISSING",
     "AddsAndReads",
     "Anomaly",
+    "Answer",
     "Budget",
     "Call",
     "CasRegister",
@@ -98,6 +101,7 @@ __all__ = [
     "SequentialClient",
     "SequentialNode",
     "Server",
+    "ServerCluster",
     "Service",
     "StressResult",
     "Stressed",
@@ -142,6 +146,8 @@ _MODULES = {
     "checkers.verdict": ("Anomaly", "Refuted", "Undecided", "Upheld", "Verdict", "on_history", "on_trace"),
     "claims.claim": ("Claim", "Derived", "Examination", "Trials"),
     "harness.plan": ("Fault", "Plan"),
+    "harness.servers.clients": ("Answer",),
+    "harness.servers.cluster": ("ServerCluster",),
     "harness.servers.node": ("Server",),
     "harness.services.definition": ("Service",),
     "harness.servers.starting": ("cluster",),

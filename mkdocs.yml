@@ -64,11 +64,15 @@ nav:
       - service-environment.md
       - service-failures.md
       - programs.md
+      - go.md
+      - maelstrom-results.md
       - stress.md
       - stress-methods.md
       - hypothesis.md
       - stress-failures.md
       - servers.md
+      - server-faults.md
+      - remote-servers.md
       - exhaust.md
       - protocols.md
       - liveness.md

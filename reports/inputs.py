@@ -58,6 +58,11 @@ class ReportInput:
     stress: StressFailure | None = None
 
     @property
+    def is_live(self) -> bool:
+        """Whether this is a run on real servers."""
+        return self.plan is not None and self.plan.system == "live"
+
+    @property
     def marked(self) -> frozenset[int]:
         """The invocation indices of the operations in all anomalies."""
         by_anomaly = [verdict["anomaly"]["operations"] for verdict in self.verdicts if verdict["anomaly"]]

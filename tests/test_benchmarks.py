@@ -21,6 +21,7 @@ PRINTS = {
     "linearizability.py --operations 100": "baseline",
     "check_costs.py unrecognized --operations 100 --repeat 1": "memory",
     "porcupine/race.py --help": "--sample",
+    "servers.py --connections 5 --idle 5": "during a fault",
     "isolation.py --help": "--adya",
     "mutants.py --help": "--histories",
     "interrupts.py --help": "--moments",

@@ -225,7 +225,7 @@ def _summarize(folder: Path) -> StoredRun:
         variant=plan.variant,
         mutants=plan.mutants,
         seed=plan.seed,
-        operations=plan.size[0],
+        operations=plan.size[0] or max((entry.get("operations", 0) for entry in verdicts), default=0),
         faults=plan.size[1],
         verdicts={entry["claim"]: entry["verdict"] for entry in verdicts},
         anomalies={entry["claim"]: entry["anomaly"]["kind"] for entry in verdicts if entry["anomaly"]},

@@ -2,96 +2,223 @@
 
 from __future__ import annotations
 
-import inspect
-from collections.abc import Callable
-from concurrent.futures import Future, wait
+import threading
+from collections.abc import Callable, Sequence
+from concurrent.futures import wait
+from dataclasses import dataclass, field
 from functools import partial
-from typing import Any
+from typing import Any, Final
 
 from ...histories.errors import UsageError
-from ...histories.event import MISSING
-from ...histories.recorder import Recorder
-from ...specs.model import Call, Model
+from ...histories.event import MISSING, Kind, Missing
+from ...histories.open_operation import freeze_for_recording
+from ...histories.recorder import SUCCESSOR, Recorder
+from ...histories.values import Value
+from ...impl.node import MS, SECOND
+from ...specs.model import Call, Model, is_pure
+from ...specs.workloads import Attempt, Client, Workload
 from ...specs.workloads.base import is_result_required
 from ..guards.user_code import is_stop
-from ..plan import PlannedOperation
+from ..randomness import SeededRng, stream
 from ..threads.clients.call_thread import CallThread
 from ..threads.clients.client_verdicts import format_result
 from ..threads.clients.update_results import OptionalResults
+from .calls import accepts_arguments
+from .faults import FaultTargets
 from .node import Server
 
+__all__ = ["Answer"]
 
-def in_background(function: Callable[..., Any], *arguments: Any) -> Future[Any]:
-    """Run one call in a new daemon thread."""
-    thread = CallThread()
-    future = thread.submit(partial(function, *arguments))
-    thread.close()
-    return future
+OVERDUE_MAX_NS: Final = 250 * MS
+"""How far a client may fall behind its schedule, so that a timeout is not followed by a burst."""
+
+RETRY_DELAY_S: Final = 0.1
+"""The delay before a call that must succeed is tried again."""
+
+
+@dataclass(frozen=True)
+class Answer:
+    """A result, with the node that gave it. Return this from a client that does not always ask the server it is given.
+
+    Attributes:
+        result: The result of the operation.
+        node: A `Server`, its name, or its address as `"host:port"` or `(host, port)`. None if it is not known.
+    """
+
+    result: Any
+    node: Server | str | tuple[str, int] | None
 
 
 def takes_server(ask: Callable[..., Any]) -> bool:
     """Return True for the signature `ask(call, server)`, and False for `ask(call)`.
 
     Raises:
-        UsageError: The function has neither signature, or is async.
+        UsageError: The function has neither signature.
     """
-    if inspect.iscoroutinefunction(ask):
-        raise UsageError("the client is async; give a plain function, which may call asyncio.run")
-    for count in (2, 1):
-        try:
-            inspect.signature(ask).bind(*range(count))
-        except (TypeError, ValueError):
-            continue
-        return count == 2
-    raise UsageError("the client must be a function ask(call, server) that performs one operation")
+    if not (accepts_arguments(ask, 2) or accepts_arguments(ask, 1)):
+        raise UsageError("the client must be a function ask(call, server) that performs one operation")
+    return accepts_arguments(ask, 2)
 
 
-class LiveClient:
-    """One client. `results` holds the result of each successful operation, as text."""
+def is_read(call: Call, model: Model[Any], workload: Workload | None) -> bool:
+    """Return whether the call leaves the state unchanged, whatever its result."""
+    if workload is None or hasattr(model, "is_pure"):
+        return is_pure(model, call, 1) and is_pure(model, call, True)
+    return call.action not in workload.write_actions
 
-    def __init__(self, ask: Callable[..., Any], model: Model[Any], recorder: Recorder, timeout_s: float) -> None:
+
+@dataclass(frozen=True, kw_only=True)
+class ClientContext:
+    """What the clients of one run share.
+
+    Attributes:
+        count: The number of clients, which keeps their values distinct.
+        keeps_sessions: Whether a client stays in its session after an `info`.
+        recovery_ns: The time for which a call that must succeed is retried.
+        stopped: Set when the run is over.
+    """
+
+    ask: Callable[..., Any]
+    model: Model[Any]
+    workload: Workload | None
+    targets: FaultTargets
+    recorder: Recorder
+    now_ns: Callable[[], int]
+    seed: int
+    count: int
+    keeps_sessions: bool
+    timeout_s: float
+    recovery_ns: int
+    stopped: threading.Event = field(default_factory=threading.Event)
+
+    def sleep_until(self, time_ns: int) -> bool:
+        """Sleep, and return whether the run goes on."""
+        return not self.stopped.wait(max(0, time_ns - self.now_ns()) / SECOND)
+
+
+class LiveClient(Client):
+    """One client. Each call goes to one of `servers`.
+
+    Attributes:
+        is_read_only: Whether it skips the workload's writes.
+        results: The result of each successful operation, as text.
+        optional: Converts the results that the model does not require.
+        skips_after_ns: The time after which it skips all of the workload's calls, or None.
+    """
+
+    def __init__(self, context: ClientContext, number: int, servers: Sequence[Server], *, is_read_only: bool) -> None:
+        super().__init__(number, context.count, SeededRng(stream(context.seed, "exercise", str(number))).below)
+        self.servers, self.is_read_only = servers, is_read_only
         self.results: list[str] = []
-        self.optional = OptionalResults(model)
-        self._ask, self._model, self._recorder, self._timeout_s = ask, model, recorder, timeout_s
-        self._takes_server, self._thread = takes_server(ask), CallThread()
+        self.optional = OptionalResults(context.model)
+        self.skips_after_ns: int | None = None
+        self._context, self._process, self._thread = context, number, CallThread()
+        self._takes_server, self._timing = (
+            takes_server(context.ask),
+            SeededRng(stream(context.seed, "times", str(number))),
+        )
+        self._due_ns = self._gap_ns = self._paced_until_ns = 0
 
     def close(self) -> None:
         self._thread.close()
 
-    def perform(self, planned: PlannedOperation, server: Server) -> bool:
-        """Try the operation once, record it, and return whether it succeeded.
+    def pace(self, gap_ns: int, until_ns: int) -> None:
+        """Leave random gaps, of this length on average, between the calls until that time."""
+        self._gap_ns, self._paced_until_ns = gap_ns, until_ns
+        self._due_ns = self._context.now_ns() + self._timing.below(gap_ns + 1)
+
+    @property
+    def has_time(self) -> bool:
+        """Whether the next call is due before the pacing ends."""
+        return max(self._due_ns, self._context.now_ns()) < self._paced_until_ns and not self._context.stopped.is_set()
+
+    def wait_for_turn(self) -> None:
+        """Sleep until the next call is due."""
+        self._context.sleep_until(min(self._due_ns, self._paced_until_ns))
+        earliest_ns = max(self._due_ns, self._context.now_ns() - OVERDUE_MAX_NS)
+        self._due_ns = earliest_ns + self._timing.below(2 * self._gap_ns + 1)
+
+    def perform(self, call: Call) -> Attempt:
+        if self._skips(call):
+            return Attempt(call, Kind.FAIL)
+        self.wait_for_turn()
+        return self.send(call, self._timing.choice(self.servers))
+
+    def insist(self, call: Call) -> Attempt:
+        deadline_ns = max(self._paced_until_ns, self._context.now_ns()) + self._context.recovery_ns
+        while not (attempt := self.perform(call)).is_ok and not self._skips(call):
+            if self._context.now_ns() > deadline_ns or self._context.stopped.wait(RETRY_DELAY_S):
+                break
+        return attempt
+
+    def _skips(self, call: Call) -> bool:
+        context = self._context
+        is_late = self.skips_after_ns is not None and context.now_ns() > self.skips_after_ns
+        is_barred = self.is_read_only and not is_read(call, context.model, context.workload)
+        return is_late or is_barred or context.stopped.is_set()
+
+    def send(self, call: Call, server: Server) -> Attempt:
+        """Try the call on this server now, and record it.
 
         Raises:
             UsageError: The result is not a JSON value or cannot be recorded.
         """
+        context = self._context
         try:
-            with self._recorder.operation(
-                process=planned.client,
-                action=planned.action,
-                key=planned.key,
-                argument=MISSING if planned.argument is None else planned.argument,
+            with context.recorder.operation(
+                process=self._process,
+                action=call.action,
+                key=call.key,
+                argument=MISSING if call.argument is None else call.argument,
                 node=server.name if self._takes_server else None,
             ) as operation:
                 try:
-                    result = self._call(Call(planned.action, planned.key, planned.argument, operation.process), server)
+                    result = self._call(Call(call.action, call.key, call.argument, operation.process), server)
                 except TimeoutError:
                     operation.indeterminate = True  # even if TimeoutError was declared definite
                     raise
-                is_required = is_result_required(self._model, planned.action, result)
-                operation.result = result if is_required else self.optional.to_value(planned.action, result)
+                if isinstance(result, Answer):
+                    operation.node, result = self._name_of(result.node), result.result
+                required: Value | Missing = MISSING
+                if is_result_required(context.model, call.action, result):
+                    operation.result = required = freeze_for_recording(result)
+                else:
+                    operation.result = self.optional.to_value(call.action, result)
         except UsageError as error:
-            raise UsageError(f"the client's {planned.action}: {error}") from error
+            raise UsageError(f"the client's {call.action}: {error}") from error
         except BaseException as error:  # the recorder has recorded the error
             if is_stop(error):
                 raise
-            return False
-        self.results.append(format_result(result))
-        return True
+            attempt = Attempt(call, operation.failure(error))
+            if attempt.outcome is Kind.INFO and not context.keeps_sessions:
+                self._process += SUCCESSOR  # otherwise the recorder does this, and names the session
+        else:
+            attempt = Attempt(call, Kind.OK, required)
+            self.results.append(format_result(result))
+        self.attempts.append(attempt)
+        return attempt
 
     def _call(self, call: Call, server: Server) -> Any:
-        future = self._thread.submit(partial(self._ask, call, *([server] if self._takes_server else [])))
-        if wait([future], self._timeout_s).done:
+        context = self._context
+        arguments = (call, server) if self._takes_server else (call,)
+        future = self._thread.submit(
+            partial(context.targets.calls.call, context.ask, *arguments, timeout_s=context.timeout_s + RETRY_DELAY_S)
+        )
+        if wait([future], context.timeout_s).done:
             return future.result()
         self._thread.close()
         self._thread = CallThread()
-        raise TimeoutError(f"no response within {self._timeout_s:g} s")
+        raise TimeoutError(f"no response within {context.timeout_s:g} s")
+
+    def _name_of(self, node: object) -> str | None:
+        """Return the name of the node in an `Answer`, or raise `UsageError`."""
+        if node is None:
+            return None
+        if isinstance(node, Server):
+            return node.name
+        targets, text = self._context.targets, ":".join(map(str, node[:2])) if isinstance(node, tuple) else str(node)
+        for server in targets.servers:
+            addresses = (f"{server.host}:{port}" for port in targets.network.ports_of(server.name))
+            if text == server.name or text.replace("localhost", "127.0.0.1") in addresses:
+                return server.name
+        raise UsageError(f"the node {node!r} of its Answer is not a server, its name or its `host:port`")

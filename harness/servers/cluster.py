@@ -7,24 +7,29 @@ import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, Literal
 
 import msgspec
-from msgspec.structs import asdict, replace
+from msgspec.structs import replace
 
 from ...checkers.verdict import Verdict
 from ...histories.errors import UsageError, no_such
-from ...histories.open_operation import describe_exception
+from ...histories.event import MISSING
+from ...histories.open_operation import describe_exception, freeze_for_recording
+from ...histories.values import thaw
 from ...impl.node import Rng
-from ...specs.model import Call, Model, model_name
+from ...specs.model import Call, Model
+from ...specs.workloads import checked_actions
 from ..modules import resolve_model
 from ..plan import Fault, Phases, Plan, read_plan
+from ..threads.clients.client import with_initial_value, with_keyword_hints
 from ..threads.modeled.subject import Subject
-from .clients import in_background
+from .custom_faults import FaultFunction
+from .evidence import FAKETIME_HINT
 from .faults import ACTIONS, FaultTargets
-from .generation import FAULTS_BY_NAME, draw_faults, draw_operations, fault_names
-from .node import Server
-from .plans import SYSTEM, LiveSettings, convert, nanoseconds
+from .generation import draw_faults, draw_operations, fault_names, plan_final_reads
+from .node import LiveNode, Server
+from .plans import CLIENTS_MAX, SYSTEM, LiveSettings, convert, nanoseconds
 from .processes import describe_log_tail
 from .runner import ServerPlan, ServerRunner
 
@@ -33,22 +38,31 @@ __all__ = ["REFUSED", "ServerCluster"]
 REFUSED: Final = (ConnectionRefusedError,)
 """The default definite failures: the request was never sent, so it had no effect."""
 
+OVERLAP_MAX: Final = 10
+
 
 class ServerCluster:
-    """A running cluster of real servers, started by `upheld.cluster`.
+    """A running cluster of real servers, as `upheld.cluster` yields it. Iterate over it, or index it, to get them.
 
     Attributes:
         servers: The servers n1, n2, ...
         folder: The folder with the servers' data and logs, and the plan, history and verdict of the run.
+        names_options: Whether verdicts suggest options of the command line, and not keyword arguments.
     """
 
-    def __init__(
-        self, targets: FaultTargets, folder: Path, ready: Callable[[Server], object] | None, startup_s: float
-    ) -> None:
-        self.servers = tuple(node.server for node in targets.nodes.values())
-        self.folder = folder
-        self._targets, self._ready, self._startup_s = targets, ready, startup_s
+    def __init__(self, targets: FaultTargets, folder: Path, ready: Callable[[Server], object] | None) -> None:
+        self.servers, self.folder, self.names_options = targets.servers, folder, False
+        self._targets, self._ready = targets, ready
         self._runner = ServerRunner(targets, folder)
+
+    def __len__(self) -> int:
+        return len(self.servers)
+
+    def __iter__(self) -> Iterator[Server]:
+        return iter(self.servers)
+
+    def __getitem__(self, index: Any) -> Any:
+        return self.servers[index]
 
     @property
     def has_finding(self) -> bool:
@@ -59,42 +73,40 @@ class ServerCluster:
     def has_finding(self, value: bool) -> None:
         self._runner.has_finding = value
 
-    def wait(self) -> None:
-        """Wait until all servers are ready.
+    def wait(self, *, ready: bool = True) -> None:
+        """Wait until all servers accept connections and, unless `ready` is false, pass the readiness check.
 
         Raises:
             UsageError: A server exited or is not ready in time.
         """
-        deadline = time.monotonic() + self._startup_s
-        for server in self.servers:
-            while problem := self._why_not_ready(server, max(1.0, deadline - time.monotonic())):
-                for node in self._targets.nodes.values():
-                    if not node.is_running() and node.deaths:
-                        raise UsageError(node.deaths[-1])
+        startup_s, nodes = self._targets.timeout_s, self._targets.nodes.values()
+        deadline = time.monotonic() + startup_s
+        for node in nodes:
+            while problem := self._why_not_ready(node.server, max(1.0, deadline - time.monotonic()), asks=ready):
+                for other in nodes:
+                    if not other.is_running() and other.exits:
+                        raise _start_failure(other, f"exited unexpectedly with status {other.exits[-1].status}")
                 if time.monotonic() > deadline:
-                    raise UsageError(
-                        f"{server.name} is not up after {self._startup_s:g} s (raise `startup` to wait longer): {problem}; "
-                        f"{describe_log_tail(server.log)}"
+                    raise _start_failure(
+                        node, f"is not up after {startup_s:g} s (raise `startup` to wait longer): {problem}"
                     )
                 time.sleep(0.05)
 
-    def _why_not_ready(self, server: Server, timeout_s: float) -> str:
+    def _why_not_ready(self, server: Server, timeout_s: float, *, asks: bool) -> str:
         try:
             socket.create_connection((server.host, server.port), timeout_s).close()
         except OSError:
-            return f"nothing listens on its {{port}}, {server.port}"
+            return f"nothing listens on its {{host}} and {{port}}, {server.host}:{server.port}"
         try:
-            return (
-                ""
-                if not self._ready or in_background(self._ready, server).result(timeout_s)
-                else "`ready` returned false"
-            )
+            if asks and self._ready and not self._targets.calls.call_within(self._ready, server, timeout_s=timeout_s):
+                return "`ready` returned false"
         except Exception as error:  # noqa: BLE001  # a starting server may cause any exception
             return f"`ready` raised {describe_exception(error)}"
+        return ""
 
     def can(self, fault: str) -> str:
         """Return the reason why this fault cannot be injected into this cluster, or "" if it can."""
-        return self._runner.why_unsupported(_lookup_fault(fault).fault)
+        return self._runner.why_unsupported(fault)
 
     @contextmanager
     def fault(self, name: str, **fields: Any) -> Iterator[None]:
@@ -109,9 +121,10 @@ class ServerCluster:
         """
         for field in sorted(fields.keys() - set(Fault.__struct_fields__)):
             raise no_such("field", field, Fault.__struct_fields__, of="a fault")
-        fault = _resolve_alias(Fault(fault=name, **fields))
+        fault = self._resolve_alias(Fault(fault=name, **fields))
         self._targets.check(fault)
-        self._runner.check_faults([fault.fault])
+        if reason := self._targets.why_unsupported(fault):
+            raise UsageError(f"cannot inject {name}: {reason}")
         end = self._targets.begin(self._targets.resolve_targets(fault))
         try:
             yield
@@ -124,7 +137,7 @@ class ServerCluster:
         model: Model[Any] | str,
         *,
         seconds: float = 20.0,
-        faults: str | Sequence[Fault] = "",
+        faults: str | Sequence[str | FaultFunction] | Sequence[Fault] = "",
         interval: float = 4.0,
         actions: Collection[str] | None = None,
         draw: Callable[[Rng, int], Call] | None = None,
@@ -137,19 +150,24 @@ class ServerCluster:
         definite: tuple[type[BaseException], ...] = REFUSED,
         seed: int = 0,
         accept: Collection[str] = (),
+        overlap: int = 1,
+        readers: int = 0,
+        initial: Any = MISSING,
+        sessions: Literal["process", "client"] = "process",
     ) -> Verdict:
         """Run a workload under faults, heal, read the final state from each server, and check the history.
 
         Args:
             ask: `ask(call, server)` performs one operation without retries and returns its result. With the signature
                 `ask(call)` it chooses the server itself. `call.process` changes after each indeterminate operation.
+                It may be async, and may return an `Answer`.
             model: The model to check against.
             seconds: The duration of the workload and the faults.
-            faults: Fault names to generate faults from, such as "pause,kill,partition", or a sequence of faults.
+            faults: Fault names to generate faults from, such as "pause,kill,partition"; a list of such names and of
+                your own fault functions; or a list of scheduled faults.
             interval: Seconds between generated faults.
             actions: The model actions that the system supports. Default: all.
-            draw: `draw(rng, number)` returns the operation with that number. Default: reads, and writes of unique
-                values.
+            draw: `draw(rng, number)` returns the operation with that number. Default: the model's workload.
             clients: The number of clients. Default: two per node.
             rate: Total operations per second.
             timeout: Seconds after which an operation is recorded as `info`, even if `ask` has not returned.
@@ -160,48 +178,75 @@ class ServerCluster:
             definite: Exceptions that mean the operation had no effect.
             seed: The random seed for the operations, the faults and their times.
             accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
+            overlap: The number of generated faults that are active at the same time.
+            readers: The number of additional clients that only read, and so are never held up by a write.
+            initial: The initial value, as for `upheld.exercise`.
+            sessions: What session guarantees apply to: each `process`, which ends with an `info`, or each `client`.
 
         Raises:
             UsageError: An argument is invalid, a result is not a JSON value, or the cluster has already been used for a
                 run.
         """
-        resolved_model = resolve_model(model)
-        subject = Subject(
-            make=lambda: None,
-            model=resolved_model,
-            actions=tuple(sorted(actions or resolved_model.actions)),
-            perform=ask,
-        )
-        for action in sorted(set(subject.actions) - resolved_model.actions):
-            raise no_such("action", action, sorted(resolved_model.actions), of=model_name(resolved_model))
+        resolved_model, initial = resolve_model(model), freeze_for_recording(initial)
+        started_model = with_initial_value(resolved_model, initial)
+        chosen = tuple(sorted(checked_actions(started_model, actions or None)))
         clients = 2 * len(self.servers) if clients is None else clients
         if clients < 1 or not 0 < rate < float("inf"):
             raise UsageError(f"clients and rate must be above 0, got {clients} clients at a rate of {rate:g}")
-        names = fault_names(faults) if isinstance(faults, str) else {}
-        skipped = {
-            name: reason for name, is_explicit in names.items() if not is_explicit and (reason := self.can(name))
-        }
-        skipped |= {name: self.can(name) for name in names if FAULTS_BY_NAME[name].fault not in ACTIONS}
+        if not (clients <= CLIENTS_MAX and 0 <= readers <= CLIENTS_MAX and 1 <= overlap <= OVERLAP_MAX):
+            raise UsageError(
+                f"clients and readers can be up to {CLIENTS_MAX:,}, and overlap from 1 to {OVERLAP_MAX}; "
+                f"got {clients}, {readers} and {overlap}"
+            )
+        scheduled = [self._resolve_alias(each) for each in faults if isinstance(each, Fault)]
+        profile = faults if isinstance(faults, str) else self._profile_of(faults)
+        names = fault_names(profile, self._targets.custom)
+        skipped = {name: self.can(name) for name, is_explicit in names.items() if not is_explicit}
+        skipped |= {name: self.can(name) for name in names if self._targets.lookup(name).fault not in ACTIONS}
+        skipped = {name: reason for name, reason in skipped.items() if reason}
         heal_ns = nanoseconds("seconds", seconds)
         final_ns = heal_ns + nanoseconds("settle", settle, least_ns=0)
         plan = Plan(
             system=SYSTEM,
-            variant=Path(self._targets.nodes["n1"].command[0]).name,
-            profile=faults if isinstance(faults, str) else "",
+            variant=Path(next(iter(self._targets.nodes["n1"].command), "attached")).name,
+            profile=profile,
             seed=seed,
             nodes=len(self.servers),
             client_timeout_ns=nanoseconds("timeout", timeout),
-            settings=asdict(LiveSettings(model if isinstance(model, str) else "", consistency, skipped, tuple(accept))),
             phases=Phases(heal_ns, heal_ns, final_ns, final_ns + nanoseconds("recovery", recovery, least_ns=0)),
         )
-        enabled = [name for name in names if name not in skipped]
-        drawn = draw_faults(plan, enabled, nanoseconds("interval", interval), has_leader=bool(self._targets.leader))
-        plan = replace(
-            plan,
-            faults=tuple(drawn if isinstance(faults, str) else map(_resolve_alias, faults)),
-            operations=tuple(draw_operations(plan, subject, draw, clients=clients, rate=rate)),
+        enabled, interval_ns = [name for name in names if name not in skipped], nanoseconds("interval", interval)
+        drawn = draw_faults(plan, enabled, interval_ns, has_leader=bool(self._targets.leader), overlap=overlap)
+        if draw is not None:
+            subject = Subject(make=lambda: None, model=started_model, actions=chosen, perform=ask)
+            calls = draw_operations(plan, subject, draw, clients=clients, readers=readers, rate=rate)
+            plan = replace(plan, operations=tuple(calls))
+            if (final_reads := plan_final_reads(plan, subject)) is not None:
+                plan, chosen = replace(plan, operations=(*plan.operations, *final_reads)), ()
+        settings = LiveSettings(
+            model=model if isinstance(model, str) else "",
+            consistency=consistency,
+            left_out=skipped,
+            accept=(accept,) if isinstance(accept, str) else tuple(accept),
+            actions=chosen,
+            clients=clients,
+            readers=readers,
+            rate=rate,
+            initial=msgspec.UNSET if initial is MISSING else thaw(initial),
+            sessions=sessions,
         )
+        plan = replace(plan, faults=(*scheduled, *drawn), settings=msgspec.to_builtins(settings))
         return self.replay(ask, plan, model=resolved_model, definite=definite)
+
+    def _profile_of(self, faults: Sequence[str | FaultFunction | Fault]) -> str:
+        """Return the names of the faults to generate, separated by commas."""
+        others = (each for each in faults if not isinstance(each, Fault))
+        return ",".join(each if isinstance(each, str) else self._targets.register(each) for each in others)
+
+    def _resolve_alias(self, fault: Fault) -> Fault:
+        """Translate a fault name to its form in a plan: `kill` is a crash, and `hold` is a partition mode."""
+        fault = convert(fault, Fault, "a fault")
+        return replace(fault, **msgspec.to_builtins(self._targets.lookup(fault.fault)))
 
     def replay(
         self,
@@ -223,16 +268,14 @@ class ServerCluster:
             UsageError: The plan is invalid, or for the same reasons as `exercise`.
         """
         plan = plan if isinstance(plan, Plan) else read_plan(Path(plan))
-        return self._runner.run(ServerPlan(plan, ask, model, definite))
+        verdict = self._runner.run(ServerPlan(plan, ask, model, definite))
+        if self.names_options:
+            return verdict
+        return with_keyword_hints(
+            verdict, plan.settings.get("model") or model or "", plan.settings.get("initial", MISSING)
+        )
 
 
-def _lookup_fault(name: str) -> Fault:
-    if name not in FAULTS_BY_NAME:
-        raise no_such("fault", name, ACTIONS)
-    return FAULTS_BY_NAME[name]
-
-
-def _resolve_alias(fault: Fault) -> Fault:
-    """Translate a fault name to its form in a plan: `kill` is a crash, and `hold` is a partition mode."""
-    fault = convert(fault, Fault, "a fault")
-    return replace(fault, **msgspec.to_builtins(_lookup_fault(fault.fault)))
+def _start_failure(node: LiveNode, event: str) -> UsageError:
+    hint = f"; {FAKETIME_HINT}" if node.clock else ""
+    return UsageError(f"{node.server.name} {event}; {describe_log_tail(node.server.log)}{hint}")

@@ -11,7 +11,7 @@ from ...histories.event import Kind, Operation
 from ...histories.values import to_json
 from ..plan import Fault
 from ..threads.clients.client_verdicts import format_seconds
-from .run import InjectedFault
+from .nemesis import InjectedFault
 
 LINES_MAX: Final = 10
 FAULTS_SHOWN_MAX: Final = 2
@@ -24,10 +24,10 @@ def explain_with_faults(
     """Return the explanation with the timeline appended, in at most `LINES_MAX` lines unless `is_whole` is set."""
     lines = without_faults(str(anomaly).splitlines())  # the timeline has them, with their times
     operations = sorted((each for each in anomaly.operations if each not in anomaly.beside), key=_time_ns)
-    mentioned = [each for each in operations if _call(each) in lines[0]]
-    timeline = (
-        list(_timeline((mentioned if len(mentioned) > 1 else operations)[-2:], faults)) if operations and faults else []
-    )
+    mentioned = [each for each in operations if format_call(each) in lines[0]]
+    is_spread = len({each.node for each in operations}) > 1
+    shown = mentioned[-2:] if len(mentioned) > 1 else [*operations[:1], *operations[1:][-1:]]
+    timeline = list(_timeline(shown, faults)) if operations and (faults or is_spread) else []
     lines_max = LINES_MAX - len(timeline)
     if len(lines) > lines_max and not is_whole:
         lines[lines_max - 1 :] = [
@@ -40,23 +40,28 @@ def _timeline(operations: Sequence[Operation], faults: Sequence[InjectedFault]) 
     """Yield the operations in time order, with the faults that overlap them or else the last fault before them."""
     first_ns, last_ns = min(each.invoked_ns or 0 for each in operations), _time_ns(operations[-1])
     earlier = [injected for injected in faults if injected.fired and injected.begin_ns <= last_ns]
-    if not earlier:
+    if faults and not earlier:
         yield "No fault had taken effect by then."
-        return
     overlapping = [injected for injected in earlier if injected.end_ns >= first_ns] or earlier[-1:]
-    lines = [(injected.begin_ns, _format_injected_fault(injected)) for injected in overlapping[:FAULTS_SHOWN_MAX]]
+    lines = [(_start_ns(injected), _format_injected_fault(injected)) for injected in overlapping[:FAULTS_SHOWN_MAX]]
     if omitted := overlapping[FAULTS_SHOWN_MAX:]:
         lines.append(
-            (omitted[0].begin_ns, "; then ".join(dict.fromkeys(format_fault(injected.fault) for injected in omitted)))
+            (_start_ns(omitted[0]), "; then ".join(dict.fromkeys(format_fault(injected.fault) for injected in omitted)))
         )
     lines += [(_time_ns(each), _format_operation(each)) for each in operations]
     for time_ns, line in sorted(lines):
         yield f"at {format_seconds(time_ns)}: {line}"
 
 
-def _call(operation: Operation) -> str:
+def format_call(operation: Operation) -> str:
+    """Format an operation without its result, as in `put("x", 1)`."""
     arguments = ", ".join(to_json(part) for part in (operation.key, operation.argument) if part is not None)
     return f"{operation.action}({arguments})"
+
+
+def _start_ns(injected: InjectedFault) -> int:
+    """Return the time from which the fault was in force. A server may answer while it is being stopped."""
+    return injected.in_force_ns[0] or injected.begin_ns
 
 
 def _time_ns(operation: Operation) -> int:
@@ -66,7 +71,7 @@ def _time_ns(operation: Operation) -> int:
 def _format_operation(operation: Operation) -> str:
     outcome = {Kind.OK: "succeeds", Kind.FAIL: "fails"}.get(operation.outcome, "is indeterminate")
     location = f" on {operation.node}" if operation.node else ""
-    return f"{_call(operation)} {outcome}{location}"
+    return f"{format_call(operation)} {outcome}{location}"
 
 
 def _format_injected_fault(injected: InjectedFault) -> str:

@@ -1,55 +1,83 @@
 """Fault injection for real servers, and the requirements of each kind of fault.
 
-The kinds are a subset of `harness.faults`, plus three that only apply to real processes: `restart`, `reset` and
-`power-loss`.
+The kinds are a subset of `harness.faults`, plus those that only apply to real processes: `restart`, `reset`,
+`power-loss`, the file faults, and the user's own functions.
 """
 
 from __future__ import annotations
 
-import asyncio
-import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import permutations
-from typing import Final, TypeAlias
+from typing import Final
 
 from msgspec.structs import replace
 
 from ...histories.errors import UsageError, no_such
-from ...impl.node import SECOND
-from ..faults import FAULTS
+from ..faults import FAULTS, PROFILES
 from ..plan import LEADER, Fault
 from ..randomness import SeededRng, stream
-from ..simulator.rules import PartitionRule
+from .calls import UserCalls
 from .clocks import libfaketime
+from .custom_faults import FaultFunction, begin_custom_fault, fault_name
 from .disks import why_no_lazyfs
-from .loss import LossyNetwork, why_no_loss
-from .network import ServerNetwork
-from .node import LiveNode, stop_all
-from .proxy import LinkFault, Links
-
-EndFault: TypeAlias = Callable[[], bool]
-"""Ends a fault, and returns whether it had an effect on a node, on traffic or on a clock reading."""
+from .file_faults import FILE_FAULTS, damage
+from .hosts import LocalHost
+from .network import Effect, EndFault, ServerNetwork
+from .node import LiveNode, Server, stop_all
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, kw_only=True)
 class FaultTargets:
     """The parts of a cluster that faults are injected into.
 
     Attributes:
+        calls, timeout_s: Run the functions of custom faults, and limit their time.
         leader: Returns the current leader, or "" if there is none. None if the user gave no leadership check.
+        files: The pattern of the paths that file faults may damage.
+        is_attached: Whether the servers were running before upheld began.
+        custom: The user's own faults by name.
         leaderless: The kinds of the faults that found no leader and hit the first node instead.
     """
 
     nodes: Mapping[str, LiveNode]
     network: ServerNetwork
+    calls: UserCalls
+    timeout_s: float
     leader: Callable[[], str] | None
+    files: str
+    is_attached: bool
+    custom: dict[str, FaultFunction] = field(default_factory=dict)
     leaderless: list[str] = field(default_factory=list)
+
+    @property
+    def servers(self) -> tuple[Server, ...]:
+        return tuple(node.server for node in self.nodes.values())
+
+    def register(self, function: FaultFunction) -> str:
+        """Add a custom fault and return its name, or raise `UsageError`."""
+        name = fault_name(function)
+        if name in {*FAULTS_BY_NAME, *PROFILES} or self.custom.setdefault(name, function) != function:
+            raise UsageError(f"there is already a fault called {name!r}; rename your function")
+        return name
+
+    def lookup(self, name: str) -> Fault:
+        """Return the fault with the fields that its name implies, or raise `UsageError`."""
+        if name not in {*FAULTS_BY_NAME, *self.custom}:
+            raise no_such("fault", name, [*ACTIONS, *self.custom])
+        return FAULTS_BY_NAME.get(name, Fault(fault=name))
+
+    def why_unsupported(self, fault: Fault) -> str:
+        """Return the reason why this fault cannot be injected, or "" if it can."""
+        if fault.fault in self.custom:
+            return ""
+        if fault.fault not in ACTIONS:
+            return "only the simulator supports it"
+        return ACTIONS[fault.fault][1](self, requested_name(fault))
 
     def check(self, fault: Fault) -> None:
         """Raise `UsageError` if the fault is invalid for these servers."""
-        if fault.fault not in {*ACTIONS, *FAULTS}:
-            raise no_such("kind of fault", fault.fault, ACTIONS)
+        if fault.fault not in {*ACTIONS, *FAULTS, *self.custom}:
+            raise no_such("kind of fault", fault.fault, [*ACTIONS, *self.custom])
         if fault.fault in FAULTS and (problem := FAULTS[fault.fault].problem(fault)):
             raise UsageError(f"a {fault.fault} {problem}")
         if fault.fault == "partition" and not (fault.sides or fault.cut):
@@ -79,43 +107,61 @@ class FaultTargets:
 
     def begin(self, fault: Fault) -> EndFault:
         """Inject a fault whose targets are resolved."""
-        action, requirement = ACTIONS[fault.fault]
-        if requirement in {_needs_links, _needs_nftables}:
-            self.network.look_for_bypasses()
-        return action(self, fault)
+        return (_custom if fault.fault in self.custom else ACTIONS[fault.fault][0])(self, fault)
 
 
-# --- nodes, their disks and their clocks
+def requested_name(fault: Fault) -> str:
+    """Return the kind of a fault, or the mode of a partition that holds or slows traffic."""
+    return fault.mode if fault.fault == "partition" and fault.mode != "drop" else fault.fault
 
 
 def _pause(targets: FaultTargets, fault: Fault) -> EndFault:
     nodes = [targets.nodes[name] for name in fault.nodes]
-    fired = any(node.is_running() for node in nodes)
-    for node in nodes:
-        node.pause()
+    stopped = [node.pause() for node in nodes]
+    effect = _missed(nodes) or Effect(any(stopped))
 
-    def end() -> bool:
+    def end() -> Effect:
         for node in nodes:
             node.resume()
-        return fired
+        return effect
 
     return end
 
 
 def _stop(targets: FaultTargets, fault: Fault) -> EndFault:
     nodes = [targets.nodes[name] for name in fault.nodes]
-    fired = any(node.is_running() for node in nodes)
+    running = [node.is_running() for node in nodes]
+    effect = _missed(nodes) or Effect(any(running))
     stop_all(nodes, kill=fault.fault != "restart")
     for node in nodes:
         if fault.fault == "power-loss" and node.lose_unsynced:
             node.lose_unsynced()
+    if fault.fault in FILE_FAULTS and not effect.is_contradicted:
+        effect = _damage(nodes, fault, targets.files)
 
-    def end() -> bool:
+    def end() -> Effect:
         for node in nodes:
             node.release()
-        return fired
+        return effect
 
     return end
+
+
+def _missed(nodes: Sequence[LiveNode]) -> Effect | None:
+    """Return the effect of a fault whose signals cannot reach one of these servers, or None if they can."""
+    if names := [node.server.name for node in nodes if node.is_served_by_another_process()]:
+        detail = f"a process that the start command did not start listens on the port of {', '.join(names)}"
+        return Effect(fired=False, detail=detail, is_contradicted=True)
+    return None
+
+
+def _damage(nodes: Sequence[LiveNode], fault: Fault, pattern: str) -> Effect:
+    rng, done = SeededRng(stream(fault.at_ns or 0, fault.fault)), []
+    for node in nodes:
+        if description := damage(node, fault, pattern, rng):
+            node.excuse_exits(fault.fault)
+            done.append(description)
+    return Effect(bool(done), "; ".join(done) or f"the server had written no file that matches {pattern!r}")
 
 
 def _jump(targets: FaultTargets, fault: Fault) -> EndFault:
@@ -124,102 +170,94 @@ def _jump(targets: FaultTargets, fault: Fault) -> EndFault:
         clock.jump(fault.amount_ns)
     watches = [clock.watch() for clock in clocks]
 
-    def end() -> bool:
+    def end() -> Effect:
         read = [was_read() for was_read in watches]
         for clock in clocks if fault.fault == "clock-offset" else ():
             clock.jump(-fault.amount_ns)
-        return any(read)
+        return Effect(any(read))
 
     return end
 
 
-# --- links
+def _network(targets: FaultTargets, fault: Fault) -> EndFault:
+    return targets.network.inject(fault)
 
 
-def _links_of(targets: FaultTargets, fault: Fault) -> Links:
-    """Return the links to and from the fault's nodes."""
-    return frozenset((one, other) for one, other in permutations(targets.nodes, 2) if {one, other} & set(fault.nodes))
-
-
-async def _sleep_until_due(sent: float, amount_ns: int) -> None:
-    await asyncio.sleep(sent + amount_ns / SECOND - time.monotonic())
-
-
-def _partition(targets: FaultTargets, fault: Fault) -> EndFault:
-    cut = PartitionRule(fault, targets.nodes)
-    links = frozenset((one, other) for one, other in permutations(targets.nodes, 2) if cut.hits(one, other))
-    if fault.mode == "slow":
-        return targets.network.proxy.inject(LinkFault(links, lambda _, sent: _sleep_until_due(sent, fault.amount_ns)))
-    return targets.network.proxy.inject(LinkFault(links, drops=fault.mode == "drop"))
-
-
-def _delay(targets: FaultTargets, fault: Fault) -> EndFault:
-    rng, fired = SeededRng(stream(fault.at_ns or 0, "delay")), False
-
-    async def detain(_: bytes, sent: float) -> None:
-        nonlocal fired
-        if fault.amount_ns > 0 and rng.random() < fault.rate:
-            fired = True
-            await _sleep_until_due(sent, rng.between(1, fault.amount_ns))
-
-    undo = targets.network.proxy.inject(LinkFault(_links_of(targets, fault), detain))
-    return lambda: undo() and fired
-
-
-def _reset(targets: FaultTargets, fault: Fault) -> EndFault:
-    return targets.network.proxy.inject(LinkFault(_links_of(targets, fault), resets=True))
-
-
-def _loss(targets: FaultTargets, fault: Fault) -> EndFault:
-    lossy = LossyNetwork(fault.rate)
-    undo = targets.network.proxy.inject(
-        LinkFault(_links_of(targets, fault), lambda chunk, _: lossy.carry(chunk or b"."))
-    )
-
-    def end() -> bool:
-        undo()
-        return lossy.close() > 0
-
-    return end
+def _custom(targets: FaultTargets, fault: Fault) -> EndFault:
+    for node in targets.nodes.values():
+        node.excuse_exits(fault.fault)
+    function = targets.custom[fault.fault]
+    ends = [
+        begin_custom_fault(function, targets.nodes[name].server, targets.servers, targets.calls, targets.timeout_s)
+        for name in fault.nodes
+    ]
+    return lambda: max([end() for end in ends], key=lambda effect: (effect.is_contradicted, effect.fired))
 
 
 # --- requirements
 
 
-def _needs_nothing(_: FaultTargets) -> str:
+def _needs_nothing(*_: object) -> str:
     return ""
 
 
-def _needs_links(targets: FaultTargets) -> str:
-    return "" if targets.network.has_links else "no node connects to another through {peers} or {address}"
+def _needs_command(targets: FaultTargets, _: str) -> str:
+    return (
+        "" if all(node.command for node in targets.nodes.values()) else "no command was given to start a server again"
+    )
 
 
-def _needs_nftables(targets: FaultTargets) -> str:
-    return _needs_links(targets) or why_no_loss()
+def _needs_folder(targets: FaultTargets, name: str) -> str:
+    is_known = all(node.host.folder for node in targets.nodes.values())
+    return _needs_command(targets, name) if is_known else "`data` does not name the folder of the attached servers"
 
 
-def _needs_clocks(targets: FaultTargets) -> str:
+def _needs_network(targets: FaultTargets, name: str) -> str:
+    return targets.network.why_unsupported(name)
+
+
+def _needs_clocks(targets: FaultTargets, _: str) -> str:
     if all(node.clock for node in targets.nodes.values()):
         return ""
-    return "the cluster was started without clocks=True" if libfaketime() else "libfaketime is not installed"
+    return _needs_local_servers(targets) or (
+        "the cluster was started without clocks=True" if libfaketime() else "libfaketime is not installed"
+    )
 
 
-def _needs_disks(targets: FaultTargets) -> str:
+def _needs_disks(targets: FaultTargets, _: str) -> str:
     if all(node.lose_unsynced for node in targets.nodes.values()):
         return ""
-    return why_no_lazyfs() or "the cluster was started without disks=True"
+    return _needs_local_servers(targets) or why_no_lazyfs() or "the cluster was started without disks=True"
 
 
-ACTIONS: Final[Mapping[str, tuple[Callable[[FaultTargets, Fault], EndFault], Callable[[FaultTargets], str]]]] = {
+def _needs_local_servers(targets: FaultTargets) -> str:
+    return "" if isinstance(targets.nodes["n1"].host, LocalHost) else "the servers run on other hosts"
+
+
+ACTIONS: Final[Mapping[str, tuple[Callable[[FaultTargets, Fault], EndFault], Callable[[FaultTargets, str], str]]]] = {
     "pause": (_pause, _needs_nothing),
-    "crash": (_stop, _needs_nothing),
-    "restart": (_stop, _needs_nothing),
-    "partition": (_partition, _needs_links),
-    "delay": (_delay, _needs_links),
-    "reset": (_reset, _needs_links),
-    "loss": (_loss, _needs_nftables),
+    "crash": (_stop, _needs_command),
+    "restart": (_stop, _needs_command),
+    "partition": (_network, _needs_network),
+    "delay": (_network, _needs_network),
+    "reset": (_network, _needs_network),
+    "loss": (_network, _needs_network),
     "clock-offset": (_jump, _needs_clocks),
     "clock-step": (_jump, _needs_clocks),
     "power-loss": (_stop, _needs_disks),
+    **dict.fromkeys(FILE_FAULTS, (_stop, _needs_folder)),
 }
 """For each kind of fault, the function that injects it and the function that returns why it is unavailable."""
+
+STOPPING: Final = frozenset(kind for kind, (action, _) in ACTIONS.items() if action in {_pause, _stop})
+"""The kinds of fault during which their nodes cannot answer."""
+
+FAULTS_BY_NAME: Final[Mapping[str, Fault]] = {
+    **{kind: Fault(fault=kind) for kind in (*ACTIONS, *FAULTS)},
+    "kill": Fault(fault="crash"),
+    "stop-all": Fault(fault="crash"),
+    "one-way": Fault(fault="partition", one_way=True),
+    "hold": Fault(fault="partition", mode="hold"),
+    "slow": Fault(fault="partition", mode="slow"),
+}
+"""The fault names that users can request, each with the fields that it implies."""

@@ -1,74 +1,67 @@
-"""Generates the operations and faults of a run on real servers from a seed.
+"""Generates the faults of a run on real servers from a seed, and its operations if the user draws them.
 
 The simulator makes thousands of runs and enables a few kinds of fault in each. Here there is only one run, so every
-requested fault is injected, one after another, with time to recover in between.
+requested fault is injected, with time to recover in between.
 """
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from itertools import islice
-from typing import Any, Final
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import suppress
+from typing import Any
 
 from msgspec.structs import replace
 
 from ...histories.errors import MalformedHistory, UsageError, no_such
 from ...histories.open_operation import freeze_for_recording
 from ...impl.node import MS, SECOND, Rng
-from ...specs.model import Call, acknowledgements, get_validate, is_pure, model_name
-from ...specs.workloads import Workload, plannable_workload
-from ...specs.workloads.derived import KEYED_ACTIONS
-from ...specs.workloads.planning import planned_calls, planned_final_reads
-from ..faults import FAULTS, PROFILES
+from ...specs.model import Call, acknowledgements, get_validate, model_name
+from ...specs.workloads import Workload, plannable_workload, workload_for
+from ...specs.workloads.containers import BlockingQueueWorkload
+from ...specs.workloads.locks import LockWorkload
+from ...specs.workloads.planning import planned_final_reads
+from ..faults import PROFILES
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Fault, Plan, PlannedOperation
 from ..randomness import SeededRng, stream
-from ..threads.modeled.programs import final_reads, make_operation
+from ..threads.modeled.programs import final_reads
 from ..threads.modeled.subject import Subject
-from .faults import ACTIONS
-
-FAULTS_BY_NAME: Final[Mapping[str, Fault]] = {
-    **{kind: Fault(fault=kind) for kind in (*ACTIONS, *FAULTS)},
-    "kill": Fault(fault="crash"),
-    "stop-all": Fault(fault="crash"),
-    "one-way": Fault(fault="partition", one_way=True),
-    "hold": Fault(fault="partition", mode="hold"),
-    "slow": Fault(fault="partition", mode="slow"),
-}
-"""The fault names that users can request, each with the fields that it implies."""
-
-ACTIVE_KEYS: Final = 3
-OPERATIONS_PER_KEY: Final = 30
-"""The operations per key. The key is then left alone until the final reads, so that no later write hides a lost one."""
+from .clients import is_read
+from .faults import ACTIONS, FAULTS_BY_NAME
 
 
-def fault_names(faults: str) -> dict[str, bool]:
+def fault_names(faults: str, custom: Collection[str] = ()) -> dict[str, bool]:
     """Parse a list such as "pause,kill". Map each fault to True if it is listed, or False if a profile implies it."""
     words = [word.strip() for word in faults.split(",") if word.strip()]
     for word in words:
-        if word not in {*FAULTS_BY_NAME, *PROFILES}:
-            raise no_such("fault", word, (name for name, fault in FAULTS_BY_NAME.items() if fault.fault in ACTIONS))
+        if word not in {*FAULTS_BY_NAME, *PROFILES, *custom}:
+            supported = (name for name, fault in FAULTS_BY_NAME.items() if fault.fault in ACTIONS)
+            raise no_such("fault", word, [*supported, *custom])
     return {name: name in words for word in words for name in PROFILES.get(word, (word,))}
 
 
-def draw_faults(plan: Plan, names: Sequence[str], interval_ns: int, *, has_leader: bool) -> Iterator[Fault]:
-    """Yield one fault per interval, lasting over half of it. Intervals are shortened so that every name is used."""
-    rng = SeededRng(stream(plan.seed, "faults"))
-    count = max(len(names), plan.phases.heal_ns // interval_ns) if names else 0
+def draw_faults(
+    plan: Plan, names: Sequence[str], interval_ns: int, *, has_leader: bool, overlap: int = 1
+) -> list[Fault]:
+    """Return `overlap` faults per interval, each lasting over half of it. Intervals are shortened to use every name."""
+    rng, faults = SeededRng(stream(plan.seed, "faults")), []
+    count = max(-(-len(names) // overlap), plan.phases.heal_ns // interval_ns) if names else 0
     remaining: list[str] = []
-    for number in range(count):
+    for number in range(count * overlap):
         remaining = remaining or rng.shuffled(names)
         percent_ns = plan.phases.heal_ns // count // 100
-        yield replace(
-            _draw_fault(remaining.pop(), rng, plan.node_ids, has_leader=has_leader),
-            at_ns=percent_ns * (100 * number + rng.between(20, 30)),
-            undo_after_ns=percent_ns * rng.between(50, 65),
+        faults.append(
+            replace(
+                _draw_fault(remaining.pop(), rng, plan.node_ids, has_leader=has_leader),
+                at_ns=percent_ns * (100 * (number // overlap) + rng.between(20, 30)),
+                undo_after_ns=percent_ns * rng.between(50, 65),
+            )
         )
+    return sorted(faults, key=lambda fault: fault.at_ns or 0)
 
 
 def _draw_fault(name: str, rng: SeededRng, nodes: Sequence[str], *, has_leader: bool) -> Fault:
-    fault = FAULTS_BY_NAME[name]
+    fault = FAULTS_BY_NAME.get(name, Fault(fault=name))
     target = LEADER if has_leader and rng.happens(2, 3) else rng.choice(nodes)
     match name:
         case "stop-all" | "power-loss":
@@ -88,43 +81,50 @@ def _draw_fault(name: str, rng: SeededRng, nodes: Sequence[str], *, has_leader: 
             fault = replace(fault, rate=1.0, amount_ns=rng.logarithmic(50, 1_000) * MS)
         case "loss":
             fault = replace(fault, rate=rng.rate("0.1", "0.4"))
+        case "truncate":
+            fault = replace(fault, count=rng.logarithmic(1, 4_096))
+        case "bit-flip":
+            fault = replace(fault, count=rng.logarithmic(1, 8))
         case "clock-offset" | "clock-step":
             fault = replace(fault, amount_ns=rng.choice((1, -1)) * rng.logarithmic(1, 300) * SECOND)
     return replace(fault, nodes=(target,))
 
 
 def draw_operations(
-    plan: Plan, subject: Subject, draw: Callable[[Rng, int], Call] | None, *, clients: int, rate: float
+    plan: Plan, subject: Subject, draw: Callable[[Rng, int], Call], *, clients: int, readers: int, rate: float
 ) -> Iterator[PlannedOperation]:
-    """Yield `rate` operations per second until the heal, with each client bound to a node, and then the final reads.
+    """Yield `rate` operations per second until the heal, with each client bound to a node.
 
     Raises:
         UsageError: The model does not accept the generated operations.
     """
     rng, nodes = SeededRng(stream(plan.seed, "operations")), plan.node_ids
+    calls = [draw(rng, number) for number in range(1, max(1, round(rate * plan.phases.heal_ns / SECOND)) + 1)]
+    for drawn, at_ns in zip(calls, sorted(rng.below(plan.phases.heal_ns) for _ in calls), strict=True):
+        if not isinstance(drawn, Call):
+            raise UsageError(f"`draw` returned {drawn!r}; it must return an upheld.Call")
+        call = Call(drawn.action, freeze_for_recording(drawn.key), freeze_for_recording(drawn.argument))
+        if problem := _why_invalid(subject, call):
+            raise UsageError(f"`draw` returned a call that {model_name(subject.model)} rejects: {problem}")
+        client = rng.below(clients + readers * is_read(call, subject.model, None))
+        is_bound = (clients if client < clients else readers) >= len(nodes)
+        node = nodes[client % len(nodes)] if is_bound else rng.choice(nodes)
+        yield PlannedOperation(client, at_ns, call.action, call.key, call.argument, node)
+
+
+def plan_final_reads(plan: Plan, subject: Subject) -> list[PlannedOperation] | None:
+    """Return the final reads for the plan's operations, or None if the model's workload makes them during the run.
+
+    It cannot make them for a lock or a blocking queue, since it does not know what the user's calls have left there.
+    """
     workload = plannable_workload(subject.model, subject.actions)
-    if draw is None and workload is not None and workload.initial_read is not None:
-        raise UsageError(
-            f"cannot generate operations for {model_name(subject.model)} without its initial value. "
-            "Pass `draw`, or a model instance that has one"
-        )
-    count = max(1, round(rate * plan.phases.heal_ns / SECOND))
-    if draw is None and workload is not None:
-        calls = list(islice(planned_calls(workload, rng.below), count))
-    else:
-        draw = draw or _reads_and_writes(subject)
-        calls = [draw(rng, number) for number in range(1, count + 1)]
-    for call, at_ns in zip(calls, sorted(rng.below(plan.phases.heal_ns) for _ in calls), strict=True):
-        client = rng.below(clients)
-        node = nodes[client % len(nodes)] if clients >= len(nodes) else rng.choice(nodes)
-        key, argument = freeze_for_recording(call.key), freeze_for_recording(call.argument)
-        if problem := _why_invalid(subject, Call(call.action, key, argument)):
-            raise UsageError(f"cannot generate operations for {model_name(subject.model)}: {problem}. Pass `draw`")
-        yield PlannedOperation(client, at_ns, call.action, key, argument, node)
-    frozen = [Call(call.action, freeze_for_recording(call.key), freeze_for_recording(call.argument)) for call in calls]
-    for read in _final_reads(subject, workload, frozen):
-        for number in range(len(nodes)) if is_pure(subject.model, read, 1) else [rng.below(len(nodes))]:
-            yield PlannedOperation(number, plan.phases.final_ns, read.action, read.key, read.argument, nodes[number])
+    with suppress(UsageError):  # no workload can be derived for this model
+        if workload is None and not isinstance(
+            workload_for(subject.model, subject.actions), LockWorkload | BlockingQueueWorkload
+        ):
+            return None
+    reads = _final_reads(subject, workload, [Call(each.action, each.key, each.argument) for each in plan.operations])
+    return [PlannedOperation(0, plan.phases.final_ns, each.action, each.key, each.argument, "n1") for each in reads]
 
 
 def _final_reads(subject: Subject, workload: Workload | None, calls: Sequence[Call]) -> list[Call]:
@@ -144,22 +144,3 @@ def _why_invalid(subject: Subject, call: Call) -> str:
     except MalformedHistory as problem:
         return str(problem).rstrip(".")
     return ""
-
-
-def _reads_and_writes(subject: Subject) -> Callable[[Rng, int], Call]:
-    """Return a generator of equally many reads and writes. No value is written to a key twice."""
-    writes = [action for action in subject.actions if action in acknowledgements(subject.model)]
-    reads = [action for action in subject.actions if action not in writes]
-    written: Counter[str | None] = Counter()
-
-    def draw(rng: Rng, number: int) -> Call:
-        action = rng.choice(rng.choice([actions for actions in (writes, reads) if actions]))
-        key = (
-            f"k{number // OPERATIONS_PER_KEY + rng.below(ACTIVE_KEYS)}"
-            if KEYED_ACTIONS & subject.model.actions
-            else None
-        )
-        written[key] += action in writes
-        return Call(action, key, make_operation(subject, action, 0, key, written[key]).argument)
-
-    return draw

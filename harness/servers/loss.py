@@ -1,4 +1,4 @@
-"""Packet loss: the proxy relays its data through TCP connections in a `namespace` in which nftables drops packets.
+"""Packet loss: the proxy relays its data through TCP connections in a namespace in which nftables drops packets.
 
 The kernel then retransmits and backs off as on a lossy network, while servers and clients stay in their own namespace.
 """
@@ -6,8 +6,6 @@ The kernel then retransmits and backs off as on a lossy network, while servers a
 from __future__ import annotations
 
 import asyncio
-import os
-import shutil
 import socket
 import subprocess
 import sys
@@ -16,6 +14,7 @@ from pathlib import Path
 from typing import Final
 
 from ...histories.errors import UsageError
+from .namespaces import find_program
 
 TIMEOUT_S: Final = 30.0
 
@@ -28,7 +27,7 @@ class LossyNetwork:
     """
 
     def __init__(self, rate: float) -> None:
-        nft = shutil.which("nft", path=os.pathsep.join([*os.get_exec_path(), "/usr/sbin", "/sbin"]))
+        nft = find_program("nft")
         if nft is None:
             raise UsageError("nftables is not installed")
         self._ends: list[socket.socket] = []
@@ -37,7 +36,7 @@ class LossyNetwork:
         self._control.settimeout(TIMEOUT_S)
         with theirs:
             self._process = subprocess.Popen(  # noqa: S603  # our own program
-                [sys.executable, "-IS", Path(__file__).with_name("namespace.py"), nft, str(rate)],
+                [sys.executable, "-IS", Path(__file__).with_name("loss_helper.py"), nft, str(rate)],
                 stdin=theirs.fileno(),
                 stderr=subprocess.PIPE,
                 start_new_session=True,

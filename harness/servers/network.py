@@ -1,61 +1,95 @@
-"""The addresses of a cluster: node ports, the proxy ports that lead to them, and identification of callers."""
+"""The network between the nodes: their addresses, the placeholders that name them, and its faults."""
 
 from __future__ import annotations
 
-import os
 import re
-import socket
 import threading
-from collections.abc import Callable, Collection, Iterator, Mapping
-from contextlib import suppress
-from itertools import chain
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Collection, Mapping
+from itertools import permutations
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple, TypeAlias
 
-from ...histories.errors import UsageError, no_such
+from ...histories.errors import no_such
+from ..plan import Fault
+from ..simulator.rules import PartitionRule
 from .node import LiveNode
-from .proxy import HOST, LinkProxy
-
-PORTS: Final = range(20_000, 32_000)
-"""The ports for servers. They are below Linux's ephemeral range, so that none is taken while its server is down."""
 
 PLACEHOLDER: Final = re.compile(r"\{(\{[\w.:]+\})\}|(?<!\$)\{(?:(n\d+)\.)?([a-z]+)(?::(\w+))?\}")
 """Matches a placeholder such as `{port}` or `{n1.address:peer}`, or one that is escaped with double braces."""
 
+Links: TypeAlias = frozenset[tuple[str, str]]
+"""A set of (sender, receiver) pairs."""
 
-class ServerNetwork:
+
+class Effect(NamedTuple):
+    """What a fault did.
+
+    Attributes:
+        fired: Whether it affected a process, a file, traffic or a clock reading.
+        detail: What it did, or why it had no effect, as a phrase.
+        is_contradicted: Whether `detail` is evidence that the fault did not do what it should.
+    """
+
+    fired: bool
+    detail: str = ""
+    is_contradicted: bool = False
+
+
+EndFault: TypeAlias = Callable[[], Effect]
+"""Ends a fault."""
+
+
+def affected_links(fault: Fault, nodes: Collection[str]) -> Links:
+    """Return the links that a partition cuts or, for another fault, those to and from its nodes."""
+    links = permutations(nodes, 2)
+    if fault.fault == "partition":
+        rule = PartitionRule(fault, nodes)
+        return frozenset(link for link in links if rule.hits(*link))
+    return frozenset(link for link in links if not set(link).isdisjoint(fault.nodes))
+
+
+class ServerNetwork(ABC):
     """The ports and addresses of the nodes, each allocated on first use.
 
     Attributes:
-        proxy: Forwards the traffic that is sent to the addresses.
-        bypasses: A message for each link that was seen to bypass the proxy.
+        bypasses: A phrase for each link that was seen to be out of reach of the faults.
+        bypass_remedy: What to do about traffic that crosses a partition.
     """
 
-    def __init__(self, nodes: Mapping[str, LiveNode], here: Path) -> None:
-        self.proxy = LinkProxy()
+    bypass_remedy: str
+
+    def __init__(self, nodes: Mapping[str, LiveNode]) -> None:
         self.bypasses: list[str] = []
-        self._nodes, self._here = nodes, here
-        self._ports: dict[tuple[str, str], int] = {}
-        self._proxied: dict[tuple[str, str, str], int] = {}
-        self._reservations: list[socket.socket] = []
-        self._lock = threading.Lock()
+        self._nodes, self._here, self._lock = nodes, Path.cwd(), threading.RLock()
 
-    def close(self) -> None:
-        """Release all ports."""
-        self.proxy.close()
-        for reservation in self._reservations:
-            reservation.close()
+    @abstractmethod
+    def host(self, node: str, /) -> str:
+        """Return the address on which `node` must listen."""
 
-    @property
-    def has_links(self) -> bool:
-        """Whether any node was given a proxy address of another node."""
-        return len(self._nodes) > 1 and bool(self._proxied)
-
-    def port(self, node: str, label: str = "") -> int:
+    @abstractmethod
+    def port(self, node: str, label: str = "", /) -> int:
         """Return the port on which `node` must listen. Each label names an additional port."""
-        if (node, label) not in self._ports:
-            self._ports[node, label] = self._free_port()
-        return self._ports[node, label]
+
+    @abstractmethod
+    def advertised_port(self, node: str, label: str, caller: str, /) -> int:
+        """Return the port at which `caller`, or any node if that is "", reaches a port of `node`."""
+
+    @abstractmethod
+    def why_unsupported(self, name: str, /) -> str:
+        """Return why the network cannot inject this kind of fault or mode of a partition, or "" if it can."""
+
+    @abstractmethod
+    def inject(self, fault: Fault, /) -> EndFault:
+        """Begin a partition, delay, reset or loss."""
+
+    def notes(self) -> list[str]:
+        """Return what a user should know about the network's own behavior so far."""
+        return []
+
+    def ports_of(self, node: str) -> set[int]:
+        """Return the ports that lead to the main port of `node`."""
+        return {self.port(node)}
 
     def fill(self, node: str, text: str) -> str:
         """Return `text` with the placeholders expanded for `node`.
@@ -73,90 +107,21 @@ class ServerNetwork:
             raise no_such("node", node, self._nodes)
 
         def address(to: str, caller: str = "") -> str:
-            return f"{HOST}:{self._proxy_port(to, label, caller)}"
+            host = self.host(to)
+            return f"{f'[{host}]' if ':' in host else host}:{self.advertised_port(to, label, caller)}"
 
         expansions: dict[str, Callable[[], object]] = {
             "node": lambda: node,
             "number": lambda: node[1:],
-            "host": lambda: HOST,
+            "host": lambda: self.host(node),
             "port": lambda: self.port(node, label),
             "peers": lambda: ",".join(address(other, node) for other in self._nodes if other != node),
             "address": lambda: address(node),
             "addresses": lambda: ",".join(map(address, self._nodes)),
-            "proxy": lambda: self._proxy_port(node, label, ""),
-            "folder": lambda: self._nodes[node].server.folder,
+            "proxy": lambda: self.advertised_port(node, label, ""),
+            "folder": lambda: self._nodes[node].host.folder,
             "here": lambda: self._here,
         }
         if word not in expansions:
             raise no_such("placeholder", word, expansions)
         return str(expansions[word]())
-
-    def _proxy_port(self, node: str, label: str, caller: str) -> int:
-        """Return the proxy port that leads to `node`: a port for one caller, or the shared port if `caller` is ""."""
-        if (node, label, caller) not in self._proxied:
-            callers = (lambda _source, _port: (caller,)) if caller else self._callers
-            self._proxied[node, label, caller] = self.proxy.listen(node, self.port(node, label), callers)
-        return self._proxied[node, label, caller]
-
-    def _free_port(self) -> int:
-        """Return an unused port. Binding an abstract Unix socket reserves it against other clusters."""
-        first = os.getpid() * 61 % len(PORTS)
-        for port in chain(PORTS[first:], PORTS[:first]):
-            with suppress(OSError), socket.socket(socket.AF_UNIX) as reservation, socket.socket() as probe:
-                reservation.bind(f"\0upheld-port-{port}")
-                probe.bind((HOST, port))
-                self._reservations.append(reservation.dup())
-                return port
-        raise UsageError(f"no port from {PORTS[0]} to {PORTS[-1]} is free on {HOST}")
-
-    def _callers(self, source: int, port: int) -> Collection[str]:
-        """Return the node that owns this connection, nothing for a client, or all nodes if it is already closed."""
-
-        def find_socket() -> str:
-            return next(
-                (
-                    name
-                    for local_port, remote_port, name in _connections()
-                    if (local_port, remote_port) == (source, port)
-                ),
-                "",
-            )
-
-        name = find_socket()
-        for node in self._nodes.values() if name else ():
-            if name in _descriptors(node):
-                return (node.server.name,)
-        return () if name and find_socket() else tuple(self._nodes)
-
-    def look_for_bypasses(self) -> None:
-        """Record the nodes that are connected directly to another node's port."""
-        with self._lock:
-            owners = {port: node for (node, _), port in self._ports.items()}
-        direct = {name: owners[remote_port] for _, remote_port, name in _connections() if remote_port in owners}
-        for caller, node in self._nodes.items() if direct else ():
-            for other in sorted({direct[name] for name in _descriptors(node) if name in direct} - {caller}):
-                self.bypasses.append(
-                    f"{caller} connects to {other} without the proxy, so network faults do not affect it; "
-                    "make nodes advertise {address} or {proxy}, not {port}"
-                )
-
-
-def _connections() -> Iterator[tuple[int, int, str]]:
-    """Yield the local port, remote port and descriptor name of each open TCP socket.
-
-    psutil would reread these tables for each process, which would block the proxy.
-    """
-    for table in ("/proc/net/tcp", "/proc/net/tcp6"):
-        with suppress(FileNotFoundError), Path(table).open(encoding="ascii") as lines:
-            next(lines)
-            for fields in map(str.split, lines):
-                if fields[9] != "0":
-                    yield int(fields[1][-4:], 16), int(fields[2][-4:], 16), f"socket:[{fields[9]}]"
-
-
-def _descriptors(node: LiveNode) -> Iterator[str]:
-    for pid in node.pids():
-        with suppress(OSError):
-            for descriptor in Path(f"/proc/{pid}/fd").iterdir():
-                with suppress(OSError):
-                    yield str(descriptor.readlink())

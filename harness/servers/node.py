@@ -2,15 +2,23 @@
 
 from __future__ import annotations
 
-import signal
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import NamedTuple
 
+from ...histories.errors import UsageError
 from .clocks import CLEANUP_COMMAND, FakeClock
-from .processes import ProcessSpec, ProcessTree, describe_log_tail
+from .hosts import Host, Processes
+from .processes import ProcessSpec, log_tail
+from .sockets import descriptors, tcp_sockets
 
 __all__ = ["Server"]
+
+
+def _not_in_a_cluster(_: str | Sequence[str]) -> str:
+    """Raise `UsageError`. A cluster gives each of its servers a function that runs the command."""
+    raise UsageError("this server does not belong to a cluster, so it cannot run commands")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -21,9 +29,10 @@ class Server:
         name: The node name: n1, n2, ...
         host: The host on which it listens.
         port: The port on which it listens. Clients connect directly, so partitions do not affect them.
-        folder: Its working directory.
+        folder: Its working directory. For a server on another host, the files that are copied there before it starts.
         log: The file with its standard output and standard error.
         fill: Expands the placeholders in a string, as in the start command.
+        run: Runs a shell command, or a list of arguments, on its host and in its folder, and returns the output.
     """
 
     name: str
@@ -32,6 +41,21 @@ class Server:
     folder: Path
     log: Path
     fill: Callable[[str], str] = field(repr=False, compare=False)
+    run: Callable[[str | Sequence[str]], str] = field(default=_not_in_a_cluster, repr=False, compare=False)
+
+
+class Exit(NamedTuple):
+    """An exit that upheld did not ask for.
+
+    Attributes:
+        status: The exit status.
+        last_lines: The end of the log at that time.
+        excused_by: The earlier fault that may have caused it, or "".
+    """
+
+    status: int
+    last_lines: Sequence[str]
+    excused_by: str
 
 
 @dataclass
@@ -39,87 +63,102 @@ class LiveNode:
     """The processes of a server across restarts.
 
     Attributes:
-        server, command, user, grace_s: How to start it (see `ProcessTree`).
+        server, host, command, user, grace_s: How to start it (see `ProcessSpec`).
         clock: Its clock, if that can be set.
         lose_unsynced: Discards its unsynced writes, if the disk supports that.
-        deaths: A message for each unexpected exit.
+        given_files: The files that were in its folder before it first started, as `./name`.
+        exits: Its unexpected exits.
+        may_exit_after: The latest fault after which a correct server may exit, or "".
+        processes: Its current processes, or None if it is down.
     """
 
     server: Server
+    host: Host
     user: str
     grace_s: float
     command: Sequence[str] = ()
     clock: FakeClock | None = None
     lose_unsynced: Callable[[], None] | None = None
-    deaths: list[str] = field(default_factory=list)
-    _tree: ProcessTree | None = None
+    given_files: frozenset[str] = frozenset()
+    exits: list[Exit] = field(default_factory=list)
+    may_exit_after: str = ""
+    processes: Processes | None = None
     _stops: int = 0
     _pauses: int = 0
 
     def is_running(self) -> bool:
         """Return whether the server has processes, and record an unexpected exit."""
-        if self._tree is not None and not self._stops and (status := self._tree.status) is not None:
-            self.deaths.append(
-                f"{self.server.name} exited unexpectedly with status {status}; {describe_log_tail(self.server.log)}"
-            )
-            self._tree.end()
-            self._tree = None
-        return self._tree is not None
+        if self.processes is not None and not self._stops and (status := self.processes.status) is not None:
+            self.exits.append(Exit(status, log_tail(self.server.log), self.may_exit_after))
+            self.processes.end()
+            self.wait()
+        return self.processes is not None
 
     def start(self) -> None:
-        """Start the server, unless it is running or a fault keeps it down."""
-        if self._stops or self.is_running():
+        """Start the server, unless it is running, has no command, or a fault keeps it down."""
+        if self._stops or not self.command or self.is_running():
             return
         spec = ProcessSpec(self.command, self.server.folder, self.grace_s, user=self.user)
         if self.clock:
             spec = replace(spec, environment=self.clock.environment, afterwards=CLEANUP_COMMAND)
-        self._tree = ProcessTree(spec, self.server.log)
+        self.processes = self.host.launch(spec)
         if self._pauses:
-            self.signal(signal.SIGSTOP)
+            self.processes.pause()
 
     def stop(self, *, kill: bool) -> None:
         """Begin to stop the server. It stays down until `release`."""
-        if self.is_running() and self._tree is not None:
-            self._tree.end(kill=kill)
+        if self.is_running() and self.processes is not None:
+            self.processes.end(kill=kill)
         self._stops += 1
 
     def wait(self) -> None:
         """Wait until the server has stopped."""
-        if self._tree is not None:
-            self._tree.wait()
-            self._tree = None
+        if self.processes is not None:
+            self.processes.wait()
+            self.processes = None
 
     def release(self) -> None:
         """Undo one `stop`."""
         self._stops -= 1
         self.start()
 
-    def pause(self) -> None:
-        """Pause the server until `resume`, even across a restart."""
+    def pause(self) -> bool:
+        """Pause the server until `resume`, even across a restart. Return whether a process has stopped."""
         self._pauses += 1
-        self.signal(signal.SIGSTOP)
+        return self.is_running() and self.processes is not None and self.processes.pause()
 
     def resume(self) -> None:
         """Undo one `pause`."""
         self._pauses -= 1
-        if not self._pauses:
-            self.signal(signal.SIGCONT)
+        if not self._pauses and self.processes is not None:
+            self.processes.resume()
 
-    def signal(self, number: int) -> None:
-        """Send a signal to all of the server's processes."""
-        if self._tree is not None:
-            self._tree.signal(number)
+    def excuse_exits(self, fault: str) -> None:
+        """Allow the server to exit from now on, because of this fault."""
+        self.is_running()
+        self.may_exit_after = fault
 
     def pids(self) -> list[int]:
-        """Return the server's process IDs. This method is thread-safe."""
-        tree = self._tree
-        return [process.pid for process in tree.processes()] if tree else []
+        """Return the IDs of the server's processes on this machine. This method is thread-safe."""
+        processes = self.processes
+        return processes.pids() if processes else []
+
+    def is_served_by_another_process(self) -> bool:
+        """Return whether a process that is not the node's is known to listen on its port, as a container engine does."""
+
+        def listeners() -> set[str]:
+            return {each.name for each in tcp_sockets(pids[0]) if each[:2] == (self.server.port, 0)}
+
+        pids = self.pids()
+        before, held = listeners() if pids else set(), [set(descriptors(pid)) for pid in pids]
+        return bool(before) and all(each and before.isdisjoint(each) for each in held) and before == listeners()
 
 
 def stop_all(nodes: Sequence[LiveNode], *, kill: bool) -> None:
     """Stop the nodes together. With `kill`, they are frozen first, so that none observes another's death."""
     for node in nodes if kill else ():
-        node.signal(signal.SIGSTOP)
+        if node.processes is not None:
+            node.processes.pause()
     for node in nodes:
         node.stop(kill=kill)
     for node in nodes:

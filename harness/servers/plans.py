@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Final, TypeVar
+from typing import Annotated, Any, Final, Literal, TypeVar
 
 import msgspec
 
@@ -16,6 +16,8 @@ T = TypeVar("T")
 SYSTEM: Final = "live"
 """The `system` of a plan for real servers, and the folder of its runs in the store."""
 
+CLIENTS_MAX: Final = 1_000
+
 
 class LiveSettings(msgspec.Struct, frozen=True):
     """The `settings` of a plan for real servers.
@@ -24,12 +26,23 @@ class LiveSettings(msgspec.Struct, frozen=True):
         model, consistency: What the history is checked against.
         left_out: For each kind of fault that was skipped, the reason.
         accept: The names of the unchecked coverage entries that the user accepts.
+        actions: The actions of the model's workload. It makes the final reads, and all other calls unless the plan
+            lists them. Empty if the plan lists every call.
+        clients, readers, rate: The numbers of the workload's clients and read-only clients, and their calls per second.
+        initial: The initial value of the model.
+        sessions: What a session lasts for: a `process`, which ends with an `info`, or a `client`.
     """
 
     model: str
     consistency: str | None = None
     left_out: dict[str, str] = {}
     accept: tuple[str, ...] = ()
+    actions: tuple[str, ...] = ()
+    clients: Annotated[int, msgspec.Meta(ge=0, le=CLIENTS_MAX)] = 0
+    readers: Annotated[int, msgspec.Meta(ge=0, le=CLIENTS_MAX)] = 0
+    rate: float = 0.0
+    initial: Any = msgspec.UNSET
+    sessions: Literal["process", "client"] = "process"
 
 
 def settings_of(plan: Plan) -> LiveSettings:
@@ -56,9 +69,12 @@ def nanoseconds(name: str, seconds: float, *, least_ns: int = 1) -> int:
 
 def check_live_plan(plan: Plan, targets: FaultTargets) -> None:
     """Raise `UsageError` if the plan is invalid for these servers."""
-    if not plan.operations:
+    settings = settings_of(plan)
+    if not plan.operations and not (settings.actions and settings.clients and settings.rate > 0):
         raise UsageError("the plan has no operations")
     for operation in plan.operations:
+        if not 0 <= operation.client < 2 * CLIENTS_MAX:
+            raise UsageError(f"an operation has the client {operation.client}; use 0 to {2 * CLIENTS_MAX - 1}")
         if operation.node not in targets.nodes:
             raise UsageError(
                 f"an operation targets unknown node {operation.node!r}; the nodes are {', '.join(targets.nodes)}"

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import os
+import signal
 import subprocess
 import sys
+import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
@@ -14,10 +16,17 @@ from typing import Final
 
 import psutil
 
+from ...checkers.abbreviation import escape
 from ...histories.errors import UsageError
 
 KILL_TIMEOUT_S: Final = 30.0
 """The time to wait after SIGKILL. A process that outlasts it is stuck in the kernel."""
+
+PAUSE_TIMEOUT_S: Final = 2.0
+LOG_LINES: Final = 5
+LOG_WIDTH_MAX: Final = 200
+
+_HALTED: Final = frozenset({psutil.STATUS_STOPPED, psutil.STATUS_TRACING_STOP, psutil.STATUS_ZOMBIE})
 
 
 @dataclass(frozen=True)
@@ -86,8 +95,24 @@ class ProcessTree:
         except psutil.NoSuchProcess:
             return []
 
-    def signal(self, number: int) -> None:
-        """Send a signal to all processes, including those forked in the meantime."""
+    def pids(self) -> list[int]:
+        return [process.pid for process in self.processes()]
+
+    def pause(self) -> bool:
+        """Stop the processes, wait until they have stopped, and return whether any has."""
+        deadline, has_stopped = time.monotonic() + PAUSE_TIMEOUT_S, False
+        for process in self._signal(signal.SIGSTOP):
+            with suppress(psutil.NoSuchProcess):
+                while process.status() not in _HALTED and time.monotonic() < deadline:
+                    time.sleep(0.002)
+                has_stopped |= process.status() in _HALTED - {psutil.STATUS_ZOMBIE}
+        return has_stopped
+
+    def resume(self) -> None:
+        self._signal(signal.SIGCONT)
+
+    def _signal(self, number: int) -> list[psutil.Process]:
+        """Send a signal to all processes, including those forked in the meantime, and return them."""
         reached: list[psutil.Process] = []
         for _ in range(2):
             for process in self.processes():
@@ -95,6 +120,7 @@ class ProcessTree:
                     reached.append(process)
                     with suppress(psutil.NoSuchProcess):
                         process.send_signal(number)
+        return reached
 
     def end(self, *, kill: bool = False) -> None:
         """Begin to stop the processes, with SIGTERM or, if `kill` is set, with SIGKILL."""
@@ -115,9 +141,15 @@ class ProcessTree:
             raise UsageError(f"{self._name} did not exit even after SIGKILL; inspect the processes {left}") from None
 
 
+def log_tail(log: Path) -> list[str]:
+    """Return the last lines of a log, in a form that is safe to print."""
+    with log.open("rb") as file:
+        file.seek(max(0, log.stat().st_size - 16_384))
+        lines = file.read().decode(errors="replace").expandtabs(4).splitlines()
+    return [escape(line.rstrip()[:LOG_WIDTH_MAX]) for line in lines if line.strip()][-LOG_LINES:]
+
+
 def describe_log_tail(log: Path) -> str:
     """Return a phrase with the log's path and last line, for use in an error message."""
-    with log.open("rb") as file:
-        file.seek(max(0, log.stat().st_size - 4096))
-        lines = file.read().decode(errors="replace").strip().splitlines()
-    return f"{log} ends with {lines[-1][-200:]!r}" if lines else "it printed nothing"
+    lines = log_tail(log)
+    return f"{log} ends with {lines[-1]!r}" if lines else "it printed nothing"

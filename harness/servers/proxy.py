@@ -10,18 +10,24 @@ import time
 from collections.abc import Awaitable, Callable, Collection, Coroutine
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cache
 from typing import Any, Final, TypeAlias
+
+from .network import Links
 
 HOST: Final = "127.0.0.1"
 CHUNK_BYTES: Final = 16_384
 CHUNKS_MAX: Final = 256
 """The maximum number of chunks buffered in one direction. After that the sender blocks."""
 
-Links: TypeAlias = frozenset[tuple[str, str]]
-"""A set of (sender, receiver) pairs."""
+TICK_S: Final = 0.1
+"""The interval at which the proxy measures how late it is."""
 
 Callers: TypeAlias = Callable[[int, int], Collection[str]]
 """Given the source and destination ports of a connection, returns the nodes that may have opened it."""
+
+LazyLinks: TypeAlias = Callable[[], Links]
+"""Returns the links that a connection may belong to. Finding the caller takes time, so it waits for the first fault."""
 
 
 @dataclass(eq=False)
@@ -47,15 +53,26 @@ class LinkFault:
 
 
 class LinkProxy:
-    """All links of a cluster, served by one thread."""
+    """All links of a cluster, served by one thread.
+
+    Attributes:
+        lag_s: The longest time by which the thread was late while it carried connections.
+    """
 
     def __init__(self) -> None:
+        self.lag_s = 0.0
         self._faults: list[LinkFault] = []
-        self._connections: dict[asyncio.Task[None], Links] = {}
+        self._connections: dict[asyncio.Task[None], LazyLinks] = {}
         self._listeners: list[socket.socket] = []
         self._loop = asyncio.SelectorEventLoop()
         self._thread = threading.Thread(target=self._loop.run_forever, name="upheld proxy", daemon=True)
+        self._loop.call_soon(self._measure_lag, self._loop.time())
         self._thread.start()
+
+    def _measure_lag(self, due: float) -> None:
+        now = self._loop.time()
+        self.lag_s = max(self.lag_s, now - due if self._connections else 0)
+        self._loop.call_at(now + TICK_S, self._measure_lag, now + TICK_S)
 
     def listen(self, node: str, port: int, callers: Callers) -> int:
         """Open a proxy port that forwards to `port` of `node`, and return its number."""
@@ -67,7 +84,7 @@ class LinkProxy:
         def accept() -> None:
             with suppress(OSError):  # the caller has already disconnected
                 client_socket, (_, source) = listener.accept()
-                links = frozenset((caller, node) for caller in callers(source, proxy_port))
+                links = cache(lambda: frozenset((caller, node) for caller in callers(source, proxy_port)))
                 task = self._loop.create_task(self._serve(client_socket, port, links))
                 self._connections[task] = links
                 task.add_done_callback(self._connections.pop)
@@ -81,7 +98,7 @@ class LinkProxy:
 
         async def begin() -> None:
             self._faults.append(fault)
-            affected = [task for task, links in self._connections.items() if fault.resets and links & fault.links]
+            affected = [task for task, links in self._connections.items() if links() & fault.links and fault.resets]
             fault.fired = bool(affected)
             await _cancel(affected)
 
@@ -113,9 +130,9 @@ class LinkProxy:
     def _run_in_loop(self, work: Coroutine[Any, Any, None]) -> None:
         asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
-    async def _serve(self, client_socket: socket.socket, port: int, forward: Links) -> None:
+    async def _serve(self, client_socket: socket.socket, port: int, forward: LazyLinks) -> None:
         """Forward one connection. Unless both sides close it normally, both see a reset."""
-        backward = frozenset((receiver, sender) for sender, receiver in forward)
+        backward = cache(lambda: frozenset((receiver, sender) for sender, receiver in forward()))
         with socket.socket() as server_socket:
             for end in (client_socket, server_socket):
                 end.setblocking(False)
@@ -149,7 +166,7 @@ class LinkProxy:
                 return
 
     async def _write(
-        self, chunks: asyncio.Queue[tuple[bytes | None, float]], sink: socket.socket, links: Links
+        self, chunks: asyncio.Queue[tuple[bytes | None, float]], sink: socket.socket, links: LazyLinks
     ) -> None:
         while True:
             chunk, sent = await chunks.get()
@@ -164,10 +181,10 @@ class LinkProxy:
             except OSError:  # the other direction reports the failure
                 return
 
-    async def _apply_faults(self, links: Links, chunk: bytes, sent: float) -> None:
+    async def _apply_faults(self, links: LazyLinks, chunk: bytes, sent: float) -> None:
         """Wait for each link fault in turn, including those activated in the meantime."""
         passed: list[LinkFault] = []
-        while fault := next((each for each in self._faults if each.links & links and each not in passed), None):
+        while fault := next((each for each in self._faults if each.links & links() and each not in passed), None):
             passed.append(fault)
             fault.fired = True
             if not fault.resets:

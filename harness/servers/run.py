@@ -1,116 +1,144 @@
-"""Executes a plan on real servers: operations under faults, healing, a quiet period, and the final reads."""
+"""Executes a plan on real servers: an opening, operations under faults, healing, a quiet period, and the final reads."""
 
 from __future__ import annotations
 
-import sched
-import threading
+import socket
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import FIRST_EXCEPTION, Future, wait
-from dataclasses import dataclass
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
 from ...histories.event import PHASES, Kind
 from ...histories.history import Header
 from ...histories.recorder import record
-from ...impl.node import MS, SECOND
-from ...specs.model import Model
-from ..plan import Fault, Plan, PlannedOperation
-from ..simulator.nemesis import fault_targets
-from .clients import LiveClient, in_background
-from .faults import EndFault, FaultTargets
+from ...histories.values import freeze, identity
+from ...impl.node import SECOND
+from ...specs.model import Call, Model, is_pure
+from ...specs.workloads import Attempt, Workload
+from ..plan import Plan, PlannedOperation
+from ..threads.clients.client_run import BLOCKED_AFTER_S, IDLE_STEPS_MAX
+from .calls import in_background
+from .clients import OVERDUE_MAX_NS, RETRY_DELAY_S, ClientContext, LiveClient
+from .faults import FaultTargets, requested_name
+from .final_reads import FinalReader
+from .nemesis import Nemesis
+from .node import LiveNode, Server
+from .plans import settings_of
 
-OVERDUE_MAX_NS: Final = 250 * MS
-"""An operation that is overdue by more than this is skipped, so that a timeout is not followed by a burst."""
-
-RETRY_DELAY_NS: Final = 100 * MS
-"""The delay before a failed final read is retried."""
-
-
-@dataclass
-class InjectedFault:
-    """A fault as it was injected: its targets, its start and end times, and whether it had an effect."""
-
-    fault: Fault
-    begin_ns: int
-    end_ns: int = 0
-    fired: bool = False
+OPENING_MAX_NS: Final = 10 * SECOND
+"""The time after which the rest of the opening is skipped."""
 
 
 class LiveRun:
-    """One run, recorded to a file as it happens.
+    """One run, recorded to a file as it happens. The times of the plan count from the end of the opening.
 
     Attributes:
         targets, plan, path: The servers, the plan, and the history file.
+        workload: Makes the calls that the plan does not list. None if the plan lists all of them.
         faults: The injected faults, in order of their start.
-        results: The result of each successful operation, as text.
-        omitted: The number of optional results that are not in the history, by action.
-        read, unread: The final reads that succeeded, and those that never did.
+        reader: Makes the final reads.
+        uncovered: The number of acknowledged writes that the workload's final reads did not cover.
+        closed_nodes: The running nodes that did not open their ports again.
     """
 
     def __init__(
-        self, targets: FaultTargets, plan: Plan, path: Path, header: Header, definite: tuple[type[BaseException], ...]
+        self,
+        targets: FaultTargets,
+        plan: Plan,
+        path: Path,
+        *,
+        ask: Callable[..., Any],
+        model: Model[Any],
+        workload: Workload | None,
+        header: Header,
+        definite: tuple[type[BaseException], ...],
     ) -> None:
-        self.faults: list[InjectedFault] = []
-        self.results: list[str] = []
-        self.omitted: Counter[str] = Counter()
-        self.read: list[PlannedOperation] = []
-        self.unread: list[PlannedOperation] = []
-        self.targets, self.plan, self.path = targets, plan, path
-        self._active_faults: dict[int, EndFault] = {}
-        self._stopped = threading.Event()
-        self._scheduler = sched.scheduler(self._now_ns, self._sleep)
-        self._origin_ns = time.monotonic_ns()
-        self._recorder = record(path, header=header, definite=definite, clock=self._now_ns)
-        self._client_futures: list[Future[None]] = []
+        self.targets, self.plan, self.path, self.workload = targets, plan, path, workload
+        self.uncovered, self.closed_nodes = 0, list[str]()
+        self._settings, self._origin_ns, self._start_ns = settings_of(plan), time.monotonic_ns(), 0
+        self._client_futures: list[Future[Any]] = []
+        self._latest_write: tuple[Call, LiveClient] | None = None
+        self._active = self._settings.clients + self._settings.readers
+        count = max(self._active, len(targets.nodes), *(each.client + 1 for each in plan.operations))
+        self._context = ClientContext(
+            ask=ask,
+            model=model,
+            workload=workload,
+            targets=targets,
+            recorder=record(path, header=header, definite=definite, clock=self._now_ns),
+            now_ns=self._now_ns,
+            seed=plan.seed,
+            count=count + 1,
+            keeps_sessions=self._settings.sessions == "client",
+            timeout_s=plan.client_timeout_ns / SECOND,
+            recovery_ns=plan.phases.end_ns - plan.phases.final_ns,
+        )
+        self._nemesis = Nemesis(targets, self._context.recorder, self._now_ns, self._sleep)
+        self.faults = self._nemesis.faults
+        self._clients = [self._new_client(number) for number in range(count)]
+        self.reader = FinalReader(self._context, dict(zip(targets.servers, self._clients, strict=False)))
 
-    def perform(self, ask: Callable[..., Any], model: Model[Any], left_out: Collection[str]) -> None:
-        """Execute the plan, skipping the kinds of fault in `left_out`.
+    def _new_client(self, number: int) -> LiveClient:
+        settings, servers = self._settings, self.targets.servers
+        is_read_only = settings.clients <= number < self._active
+        is_bound = (settings.readers if is_read_only else settings.clients) >= len(servers)
+        own = [servers[number % len(servers)]] if is_bound else servers
+        return LiveClient(self._context, number, own, is_read_only=is_read_only)
+
+    @property
+    def results(self) -> list[str]:
+        """The result of each successful operation, as text."""
+        return [result for client in self._clients for result in client.results]
+
+    @property
+    def omitted(self) -> Counter[str]:
+        """The number of optional results that are not in the history, by action."""
+        return sum((client.optional.omitted for client in self._clients), Counter[str]())
+
+    def perform(self, left_out: Collection[str], after_opening: Callable[[], None]) -> None:
+        """Execute the plan, skipping the faults that `left_out` names.
 
         Raises:
-            UsageError: A result is not a JSON value, or a server cannot be restarted.
+            UsageError: A result is not a JSON value, or a server cannot be restarted or reached.
         """
-        plan, phases = self.plan, self.plan.phases
-        clients = {
-            number: LiveClient(ask, model, self._recorder, plan.client_timeout_ns / SECOND)
-            for number in sorted({each.client for each in plan.operations})
-        }
-
-        def start(work: Callable[[LiveClient, Sequence[PlannedOperation]], None], *, final: bool) -> None:
-            due = [each for each in plan.operations if (each.at_ns >= phases.final_ns) is final]
-            self._client_futures = [
-                in_background(work, client, [each for each in due if each.client == number])
-                for number, client in clients.items()
-            ]
-
+        driving, phases = None if self.plan.operations else self.workload, self.plan.phases
         try:
+            if driving:
+                self._open(driving)
+                after_opening()
+            self._start_ns = self._now_ns()
             self._phase("storm")
-            start(self._run_on_schedule, final=False)
-            for fault in plan.faults:
-                if fault.fault not in left_out:
-                    self._scheduler.enterabs(fault.at_ns or 0, 1, self._begin, (fault,))
-            self._scheduler.run()
-            self._sleep(phases.heal_ns - self._now_ns())
+            self._client_futures = [
+                in_background(self._run_steps, client, driving) if driving else in_background(self._run_planned, client)
+                for client in self._clients[: self._active or None]
+            ]
+            faults = (each for each in self.plan.faults if requested_name(each) not in left_out)
+            self._nemesis.inject(faults, self._start_ns, self._heal_ns)
+            self._sleep(self._heal_ns - self._now_ns())
             self._phase("heal")
             for node in self.targets.nodes.values():
                 node.start()
-            self._join()
+            for future in self._client_futures:
+                future.result()
+            if driving:
+                self._close(driving)
             self._phase("quiet")
             self._sleep(phases.final_ns - phases.quiet_ns)
             self._phase("final")
-            start(self._run_final_reads, final=True)
-            self._join()
+            self._read_back()
         finally:
-            self._stopped.set()
-            self._recorder.close()
-            for client in clients.values():
+            self._context.stopped.set()
+            self._context.recorder.close()
+            for client in self._clients:
                 client.close()
-                self.results += client.results
-                self.omitted += client.optional.omitted
-            for end in self._active_faults.values():
-                end()
+            self._nemesis.abandon()
+
+    @property
+    def _heal_ns(self) -> int:
+        return self._start_ns + self.plan.phases.heal_ns
 
     def _now_ns(self) -> int:
         return time.monotonic_ns() - self._origin_ns
@@ -122,48 +150,107 @@ class LiveRun:
             client.result()
         time.sleep(max(0, until_ns - self._now_ns()) / SECOND)
 
-    def _join(self) -> None:
-        for client in self._client_futures:
-            client.result()
-
     def _phase(self, name: str) -> None:
-        self._recorder.event(PHASES, Kind.INFO, name)
-
-    # --- faults
-
-    def _begin(self, planned: Fault) -> None:
-        fault, number, heal_ns = self.targets.resolve_targets(planned), len(self.faults), self.plan.phases.heal_ns
-        self.faults.append(InjectedFault(fault, self._now_ns()))
-        self._recorder.event("nemesis", Kind.INFO, fault.fault, value=fault_targets(fault))
-        self._active_faults[number] = self.targets.begin(fault)
-        lasts_ns = heal_ns if fault.undo_after_ns is None or fault.fault == "clock-step" else fault.undo_after_ns
-        self._scheduler.enterabs(min(heal_ns, self.faults[number].begin_ns + lasts_ns), 0, self._end, (number,))
-
-    def _end(self, number: int) -> None:
-        injected = self.faults[number]
-        injected.fired = self._active_faults.pop(number)()
-        injected.end_ns = self._now_ns()
-        if injected.fault.fault != "clock-step":
-            self._recorder.event(
-                "nemesis", Kind.INFO, f"undo-{injected.fault.fault}", value=fault_targets(injected.fault)
-            )
+        self._context.recorder.event(PHASES, Kind.INFO, name)
 
     # --- clients
 
-    def _run_on_schedule(self, client: LiveClient, operations: Sequence[PlannedOperation]) -> None:
-        for planned in operations:
-            early_ns = planned.at_ns - self._now_ns()
-            if self._stopped.wait(max(0, early_ns) / SECOND):
-                return
-            if early_ns > -OVERDUE_MAX_NS or planned is operations[0]:
-                client.perform(planned, self.targets.nodes[planned.node].server)
+    def _open(self, workload: Workload) -> None:
+        writers = self._clients[: self._settings.clients]
+        for client in writers:
+            client.skips_after_ns = OPENING_MAX_NS
+        latest: dict[LiveClient, Future[Any]] = {}
+        for turn in workload.opening(len(writers)):
+            client = writers[turn.client % len(writers)]
+            if client in latest:
+                latest[client].result()
+            latest[client] = in_background(turn.act, client)
+            wait([latest[client]], BLOCKED_AFTER_S if turn.may_block else None)
+        for future in latest.values():
+            future.result()
+        for client in writers:
+            client.skips_after_ns = None
 
-    def _run_final_reads(self, client: LiveClient, reads: Sequence[PlannedOperation]) -> None:
-        """Retry each read, as a new operation, until it succeeds or the recovery time is over."""
-        deadline_ns = self._now_ns() + self.plan.phases.end_ns - self.plan.phases.final_ns
-        for number, planned in enumerate(reads):
-            while not client.perform(planned, self.targets.nodes[planned.node].server):
-                if self._now_ns() > deadline_ns or self._stopped.wait(RETRY_DELAY_NS / SECOND):
-                    self.unread.extend(reads[number:])
-                    return
-            self.read.append(planned)
+    def _run_steps(self, client: LiveClient, workload: Workload) -> None:
+        client.pace(round(SECOND * self._active / self._settings.rate), self._heal_ns)
+        idle_steps = 0
+        while client.has_time:
+            before = len(client.attempts)
+            if not self._read_latest_write(client, workload):
+                workload.step(client)
+            for attempt in client.attempts[before:]:
+                if attempt.is_ok and workload.may_have_written(attempt):
+                    self._latest_write = attempt.call, client
+            idle_steps = idle_steps + 1 if len(client.attempts) == before else 0
+            if idle_steps > IDLE_STEPS_MAX:
+                client.wait_for_turn()
+        workload.finish(client)
+
+    def _read_latest_write(self, client: LiveClient, workload: Workload) -> bool:
+        """During a fault, sometimes read what a client of another node wrote last. Return whether a read was made.
+
+        This is the read that is stale if replication lags, and that is fresh if data goes around a partition.
+        """
+        latest = self._latest_write
+        if self._nemesis.is_active and latest and latest[1].servers != client.servers and client.below(2):
+            with suppress(NotImplementedError):  # not every object can be read without changing it
+                for read in workload.reads_of(latest[0])[:1]:
+                    self._latest_write = None
+                    client.perform(read)
+                    return True
+        return False
+
+    def _close(self, workload: Workload) -> None:
+        """Make the last write, through a client whose last call succeeded if there is one."""
+        writers = self._clients[: self._settings.clients]
+        workload.closing(max(writers, key=lambda client: any(each.is_ok for each in client.attempts[-1:])))
+
+    def _run_planned(self, client: LiveClient) -> None:
+        final_ns = self.plan.phases.final_ns
+        own = [each for each in self.plan.operations if each.client == client.number and each.at_ns < final_ns]
+        for planned in own:
+            due_ns = self._start_ns + planned.at_ns
+            if not self._context.sleep_until(due_ns):
+                return
+            if self._now_ns() - due_ns < OVERDUE_MAX_NS or planned is own[0]:
+                client.send(_call_of(planned), self.targets.nodes[planned.node].server)
+
+    def _read_back(self) -> None:
+        attempts: list[Attempt] = [attempt for client in self._clients for attempt in client.attempts]
+        if self.workload is not None:
+            self.uncovered = self.workload.read_back(self.reader, attempts)
+        else:
+            self.reader.read_all(self.planned_final_reads)
+        deadline_ns = self._now_ns() + self._context.recovery_ns
+        self.closed_nodes = [name for name, node in self.targets.nodes.items() if self._stays_closed(node, deadline_ns)]
+        self.reader.repeat_on_other_nodes(self._is_expected_to_answer)
+
+    @property
+    def planned_final_reads(self) -> Sequence[Call]:
+        """The final reads in the plan. Older plans list a read that changes nothing once for each node."""
+        calls = [_call_of(each) for each in self.plan.operations if each.at_ns >= self.plan.phases.final_ns]
+        keys = (
+            identity((each.action, each.key, each.argument)) if is_pure(self._context.model, each, 1) else number
+            for number, each in enumerate(calls)
+        )
+        return list(dict(zip(keys, calls, strict=True)).values())
+
+    def _stays_closed(self, node: LiveNode, deadline_ns: int) -> bool:
+        """Wait until the node accepts connections or has exited, and return whether it does neither in time."""
+        while node.is_running():
+            with suppress(OSError), socket.create_connection((node.server.host, node.server.port), 1):
+                return False
+            if self._now_ns() > deadline_ns:
+                return True
+            time.sleep(RETRY_DELAY_S)
+        return False
+
+    def _is_expected_to_answer(self, server: Server) -> bool:
+        """Return whether the node is up, and is not one that has refused its clients all along."""
+        own = [each for client in self._clients if list(client.servers) == [server] for each in client.attempts]
+        is_up = server.name not in self.closed_nodes and self.targets.nodes[server.name].is_running()
+        return is_up and (not own or any(each.outcome is not Kind.FAIL for each in own))
+
+
+def _call_of(planned: PlannedOperation) -> Call:
+    return Call(planned.action, freeze(planned.key), freeze(planned.argument))

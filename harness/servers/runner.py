@@ -3,21 +3,32 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
+import msgspec
+
+from ...checkers.assess import assess
 from ...checkers.assessment import Question
-from ...checkers.verdict import Upheld, Verdict
+from ...checkers.verdict import Refuted, Upheld, Verdict
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
+from ...histories.event import MISSING, Missing
+from ...histories.files import read_history
 from ...histories.history import Header
-from ...specs.model import Model
+from ...histories.values import Value, freeze
+from ...impl.node import SECOND
+from ...specs.model import Call, Model
 from ...specs.objects import MODELS
+from ...specs.workloads import Workload, workload_for
 from ..modules import resolve_model
 from ..plan import Plan, write_plan
+from ..threads.clients.client import first_read_entry, read_initial, with_initial_value
 from ..world import PlanRunner
-from .clients import takes_server
-from .faults import ACTIONS, FaultTargets
+from .clients import Answer, takes_server
+from .faults import ACTIONS, FaultTargets, requested_name
 from .plans import check_live_plan, settings_of
 from .run import LiveRun
 from .verdicts import check_run
@@ -49,10 +60,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
     has_finding: bool = False
 
     def why_unsupported(self, fault: str, /) -> str:
-        if fault not in self.faults:
-            return "only the simulator supports it"
-        _, why_unavailable = ACTIONS[fault]
-        return why_unavailable(self.targets)
+        return self.targets.why_unsupported(self.targets.lookup(fault))
 
     def run(self, request: ServerPlan, /) -> Verdict:
         """Run the plan, skipping unsupported faults. The verdict lists them."""
@@ -62,17 +70,65 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
             raise UsageError("these servers hold data from an earlier run; start a new cluster for each run")
         if request.model is None and not settings.model:
             raise UsageError("the plan does not name its model; pass it as `model`")
-        model = resolve_model(settings.model) if request.model is None else request.model
-        question = Question(model=model, consistency=settings.consistency, accept=settings.accept)
+        given = resolve_model(settings.model) if request.model is None else request.model
         takes_server(request.ask)
         check_live_plan(plan, self.targets)
-        kinds = dict.fromkeys(fault.fault for fault in plan.faults)
-        left_out = settings.left_out | {kind: reason for kind in kinds if (reason := self.why_unsupported(kind))}
+        initial: Value | Missing = MISSING if settings.initial is msgspec.UNSET else freeze(settings.initial)
+        model, workload, entries = with_initial_value(given, initial), None, list[CoverageEntry]()
+        if settings.actions:
+            workload = workload_for(model, settings.actions)
+            if workload.initial_read is not None:
+                initial = self._read_initial(request, workload, workload.initial_read)
+                model, entries = with_initial_value(given, initial), [first_read_entry(initial)]
+                workload = workload_for(model, settings.actions)
+        question = Question(model=model, consistency=settings.consistency, accept=settings.accept)
+        reasons = {requested_name(fault): self.targets.why_unsupported(fault) for fault in plan.faults}
+        left_out = settings.left_out | {name: reason for name, reason in reasons.items() if reason}
         (self.folder / "plan.json").write_bytes(write_plan(plan))
         self.has_finding = True
-        header = Header(model=settings.model if settings.model in MODELS else None, seed=plan.seed)
-        run = LiveRun(self.targets, plan, path, header, request.definite)
-        run.perform(request.ask, model, left_out)
-        verdict = check_run(run, question, model, left_out)
+        header = Header(model=settings.model if settings.model in MODELS else None, seed=plan.seed, initial=initial)
+        run = LiveRun(
+            self.targets,
+            plan,
+            path,
+            ask=request.ask,
+            model=model,
+            workload=workload,
+            header=header,
+            definite=request.definite,
+        )
+        run.perform(left_out, partial(self._require_empty_start, path, model))
+        verdict = check_run(run, question, model, left_out, entries)
         self.has_finding = not isinstance(verdict, Upheld)
         return verdict
+
+    def _read_initial(self, request: ServerPlan, workload: Workload, read: Call) -> Value:
+        """Return the initial value from the first server that tells it, or raise `UsageError`."""
+        timeout_s, servers = request.plan.client_timeout_ns / SECOND, self.targets.servers
+
+        def ask_each(call: Call) -> Any:
+            for server in servers:
+                arguments = (call, server) if takes_server(request.ask) else (call,)
+                try:
+                    answer = self.targets.calls.call_within(request.ask, *arguments, timeout_s=timeout_s)
+                except Exception:  # a follower may refuse
+                    if server == servers[-1]:
+                        raise
+                else:
+                    break
+            return answer.result if isinstance(answer, Answer) else answer
+
+        return read_initial(ask_each, workload, read, timeout_s * (len(servers) + 1))
+
+    def _require_empty_start(self, path: Path, model: Model[Any]) -> None:
+        """Raise `UsageError` if the operations so far show that attached servers already held data."""
+        if self.targets.is_attached:
+            history, question = read_history(path), Question(model=model)
+            verdict = assess(history, question).verdict
+            if isinstance(verdict, Refuted) and not isinstance(
+                assess(history, replace(question, outside="start")).verdict, Refuted
+            ):
+                raise UsageError(
+                    f"the attached servers already hold data: {verdict.anomaly.explanation[0].rstrip('.:')}. "
+                    "Delete the data of earlier runs in `setup`, or give the client's keys a new prefix"
+                )

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shlex
 import shutil
 import sys
 import tempfile
@@ -14,32 +13,44 @@ from functools import partial
 from pathlib import Path
 
 from ...histories.errors import UsageError
-from .clients import in_background
+from ...histories.open_operation import describe_exception
+from .calls import UserCalls
 from .clocks import FakeClock, libfaketime
 from .cluster import ServerCluster
+from .custom_faults import FaultFunction
 from .disks import lazy_disk, why_no_lazyfs
 from .faults import FaultTargets
-from .network import ServerNetwork
 from .node import LiveNode, Server, stop_all
+from .placement import Prefix, place_locally, place_remotely, split_command
 from .plans import nanoseconds
-from .proxy import HOST
+from .remote import SSH, Attachment, RemoteHost
 
 __all__ = ["cluster"]
 
 
 @contextmanager
 def cluster(
-    command: str | Sequence[str] | Callable[[Server], str | Sequence[str]],
+    command: str | Sequence[str] | Callable[[Server], str | Sequence[str]] = "",
     *,
-    nodes: int = 3,
+    nodes: int | None = None,
     ready: Callable[[Server], object] | None = None,
     leader: Callable[[Server], object] | None = None,
+    setup: Callable[[ServerCluster], object] | None = None,
     folder: Path | str | None = None,
     user: str = "",
     clocks: bool = False,
     disks: bool = False,
     startup: float = 30.0,
     grace: float = 2.0,
+    custom_faults: Sequence[FaultFunction] = (),
+    files: str = "*",
+    network: str = "proxy",
+    port: int | None = None,
+    hosts: Sequence[str] = (),
+    via: Prefix | None = None,
+    attach: str = "",
+    data: str = "",
+    log: str = "",
 ) -> Iterator[ServerCluster]:
     """Start a cluster of real servers for the duration of a `with` block.
 
@@ -51,52 +62,94 @@ def cluster(
     Args:
         command: The command that starts a node in its folder, with placeholders (see docs/servers.md). A function is
             called once per server to return the command, and may write files for it.
-        nodes: The number of servers. They are named n1, n2, ...
+        nodes: The number of servers. They are named n1, n2, ... Default: 3, or one for each of the `hosts`.
         ready: Returns whether a server with an open port is ready. An exception means "not yet".
         leader: Returns whether a server is the leader. If given, faults can target the leader.
+        setup: Called with the cluster once all ports are open, and before `ready`.
         folder: A new or empty folder for the servers' data, their logs and the run. By default a temporary folder is
             used, which is deleted unless something went wrong.
         user: The user to run the servers as if this process is root, for servers that refuse to run as root.
         clocks: Whether to start the servers with libfaketime, if it is installed. Clock faults require this.
         disks: Whether to put the servers' folders on lazyfs, if it is installed. `power-loss` requires this.
-        startup: Seconds to wait for all servers to be ready.
+        startup: Seconds to wait for all servers to be ready, and for `setup` or a custom fault to return.
         grace: Seconds from SIGTERM to SIGKILL, and the time to wait for a leader.
+        custom_faults: Your own fault functions, which plans can then refer to by name.
+        files: The pattern of the paths in a node's folder that file faults may damage, such as `*.wal`.
+        network: `proxy` for loopback ports, or `namespaces` for a network namespace and an address for each node.
+        port: The port on which each node listens for clients, if it has its own address.
+        hosts: The hosts of the nodes, each as `host` or `host:port`, if they do not run on this machine.
+        via: The command that opens a shell on `{host}` when `sh` is appended, or a function that returns it for a
+            host. Default: ssh.
+        attach: A shell command that prints the process IDs of a server that already runs on a host. `command` is then
+            only used to start it again after a fault, and it is left running.
+        data: The folder of an attached server on its host. File faults require this.
+        log: The log file of an attached server on its host.
 
     Raises:
         UsageError: A server cannot be started, exits, or does not become ready.
     """
     if not sys.platform.startswith("linux"):
         raise UsageError("a cluster of servers needs Linux; elsewhere, run upheld in a container")
-    if nodes < 1:
-        raise UsageError(f"a cluster needs at least one node, got {nodes} nodes")
+    hosts = hosts.split(",") if isinstance(hosts, str) else hosts
+    nodes = len(hosts) or 3 if nodes is None else nodes
+    if nodes < 1 or nodes != (len(hosts) or nodes):
+        raise UsageError(f"a cluster needs at least one node, and one host for each if any; got {nodes} nodes")
+    _reject_unused(not hosts, "without `hosts`", via=via is not None, attach=attach)
+    _reject_unused(bool(hosts), "with `hosts`", user=user, network=network != "proxy")
+    _reject_unused(not attach, "without `attach`", data=data, log=log)
     nanoseconds("startup", startup)
     nanoseconds("grace", grace)
     user = user if os.geteuid() == 0 else ""
     root = _new_folder(folder, is_shared=bool(user))
     members: dict[str, LiveNode] = {}
     with ExitStack() as stack:
-        network = ServerNetwork(members, Path.cwd())
-        stack.callback(network.close)
-        for name in (f"n{number}" for number in range(1, nodes + 1)):
-            node_folder, log, fill = root / name, root / f"{name}.log", partial(network.fill, name)
-            server = Server(name=name, host=HOST, port=network.port(name), folder=node_folder, log=log, fill=fill)
-            node = members[name] = LiveNode(server, user, grace)
-            node_folder.mkdir()
-            if clocks and libfaketime():
+        if hosts:
+            attachment, via = Attachment(attach, data, log) if attach else None, SSH if via is None else via
+            links, places = place_remotely(
+                stack, members, root, hosts=hosts, via=via, port=port, attachment=attachment, grace_s=grace
+            )
+        else:
+            links, places = place_locally(stack, members, root, nodes=nodes, network=network, port=port)
+        for name, place in places.items():
+            server = Server(
+                name=name,
+                host=links.host(name),
+                port=links.port(name),
+                folder=root / name,
+                log=root / f"{name}.log",
+                fill=partial(links.fill, name),
+                run=place.run,
+            )
+            node = members[name] = LiveNode(server, place, user, grace)
+            server.folder.mkdir()
+            if clocks and not hosts and libfaketime():
                 node.clock = FakeClock(root / f"{name}.clock")
-            if disks and not why_no_lazyfs():
-                disk = lazy_disk(node_folder, root / f"{name}.disk", timeout_s=startup, is_shared=bool(user))
+            if disks and not hosts and not why_no_lazyfs():
+                disk = lazy_disk(server.folder, root / f"{name}.disk", timeout_s=startup, is_shared=bool(user))
                 node.lose_unsynced = stack.enter_context(disk)
+        calls = UserCalls()
+        stack.callback(calls.close)
+        servers = [node.server for node in members.values()]
+        targets = FaultTargets(
+            nodes=members,
+            network=links,
+            calls=calls,
+            timeout_s=startup,
+            leader=partial(_find_leader, calls, leader, servers, grace) if leader else None,
+            files=files,
+            is_attached=bool(attach),
+        )
+        for function in custom_faults:
+            targets.register(function)
         for node in members.values():
-            node.command = _expand_command(command(node.server) if callable(command) else command, node.server)
-            _chown_and_sync(node)
-        stack.callback(stop_all, list(members.values()), kill=False)
+            _prepare(node, command(node.server) if callable(command) else command)
+        if not hosts:  # another host stops its own server
+            stack.callback(stop_all, list(members.values()), kill=False)
         for node in members.values():
             node.start()
-        find_leader = (
-            partial(_find_leader, leader, [node.server for node in members.values()], grace) if leader else None
-        )
-        running = ServerCluster(FaultTargets(members, network, find_leader), root, ready, startup)
+        running = ServerCluster(targets, root, ready)
+        if setup is not None:
+            _set_up(setup, running, calls, startup)
         running.wait()
         yield running
     if folder is None and not running.has_finding:
@@ -115,14 +168,45 @@ def _new_folder(requested: Path | str | None, *, is_shared: bool) -> Path:
     return folder
 
 
-def _expand_command(command: str | Sequence[str], server: Server) -> list[str]:
-    """Split the command and expand its placeholders. Local files get absolute paths, since a server runs elsewhere."""
+def _reject_unused(applies: bool, circumstance: str, **arguments: object) -> None:  # noqa: FBT001
+    for name, value in arguments.items():
+        if applies and value:
+            raise UsageError(f"`{name}` cannot be used {circumstance}; see docs/remote-servers.md")
+
+
+def _set_up(
+    setup: Callable[[ServerCluster], object], running: ServerCluster, calls: UserCalls, timeout_s: float
+) -> None:
+    running.wait(ready=False)
     try:
-        words = shlex.split(command) if isinstance(command, str) else [str(word) for word in command]
-    except ValueError as error:
-        raise UsageError(f"the command {command!r} cannot be split into words: {error}") from error
-    if not words:
+        calls.call_within(setup, running, timeout_s=timeout_s)
+    except UsageError:
+        raise
+    except Exception as error:
+        raise UsageError(
+            f"`setup` raised {describe_exception(error)}; if it needs the servers to be ready, call `servers.wait()` "
+            f"in it first. Their logs are in {running.folder}"
+        ) from error
+
+
+def _prepare(node: LiveNode, command: str | Sequence[str]) -> None:
+    """Set the node's command, and put its initial files in place or attach to its server."""
+    server, host = node.server, node.host
+    node.command = [server.fill(word) for word in split_command(command)]
+    node.given_files = frozenset(f"./{path.relative_to(server.folder)}" for path in server.folder.rglob("*"))
+    if isinstance(host, RemoteHost) and host.attachment:
+        node.processes = host.attach(node.command)
+    elif not node.command:
         raise UsageError("the command is empty; pass a command that starts a server, such as './server --port {port}'")
+    elif isinstance(host, RemoteHost):
+        host.upload(server.folder)
+    else:
+        node.command = _with_absolute_paths(node.command, server)
+        _chown_and_sync(node)
+
+
+def _with_absolute_paths(words: Sequence[str], server: Server) -> list[str]:
+    """Return the command with absolute paths for local files, since a server runs in another folder."""
 
     def make_absolute(word: str) -> str:
         with suppress(OSError):  # too long for a file name
@@ -130,7 +214,7 @@ def _expand_command(command: str | Sequence[str], server: Server) -> list[str]:
                 return str(Path(word).absolute())
         return word
 
-    return [make_absolute(server.fill(word)) for word in words]
+    return [make_absolute(word) for word in words]
 
 
 def _chown_and_sync(node: LiveNode) -> None:
@@ -148,15 +232,17 @@ def _chown_and_sync(node: LiveNode) -> None:
                 os.fsync(file)
 
 
-def _find_leader(leader: Callable[[Server], object], servers: Sequence[Server], timeout_s: float) -> str:
+def _find_leader(
+    calls: UserCalls, leader: Callable[[Server], object], servers: Sequence[Server], timeout_s: float
+) -> str:
     """Return the first server that claims to lead, polling through any election, or "" on timeout."""
     deadline = time.monotonic() + timeout_s
-    queries = {server: in_background(leader, server) for server in servers}
+    queries = {server: calls.start(leader, server, timeout_s=timeout_s) for server in servers}
     while time.monotonic() < deadline:
         time.sleep(0.05)
         for server, query in queries.items():
             if query.done():
                 if query.exception() is None and query.result():
                     return server.name
-                queries[server] = in_background(leader, server)
+                queries[server] = calls.start(leader, server, timeout_s=timeout_s)
     return ""

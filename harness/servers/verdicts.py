@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
-from dataclasses import replace
-from typing import Any, Final
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict, replace
+from typing import Any
 
 import msgspec
 
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
-from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, finding_fields
+from ...checkers.verdict import Refuted, Upheld, Verdict, describe
 from ...histories.coverage import CoverageEntry
-from ...histories.event import Kind
+from ...histories.event import PHASES, Kind
 from ...histories.files import read_history
 from ...histories.formats import trace
 from ...histories.history import History
@@ -28,6 +28,7 @@ from ..campaigns.store import write_atomically
 from ..modules import display_path
 from ..threads.clients.client_verdicts import (
     FINAL_READS,
+    capacity_entries,
     contention_entry,
     final_reads_entry,
     qualify_verdict,
@@ -43,15 +44,19 @@ from ..transactions import (
     with_levels,
     with_transaction_counts,
 )
+from .data_flow import DataFlow
+from .evidence import fault_entries, node_entries
 from .explain import explain_with_faults, format_fault
-from .generation import FAULTS_BY_NAME, fault_names
+from .faults import requested_name
+from .generation import fault_names
+from .notes import client_notes, fault_notes, indeterminacy_notes, lost_writes_note, server_notes
+from .plans import settings_of
 from .run import LiveRun
 
-TRIES_MIN: Final = 10
-"""The number of tries from which an action that never succeeded is unchecked. Faults can explain fewer."""
 
-
-def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Mapping[str, str]) -> Verdict:
+def check_run(
+    run: LiveRun, question: Question, model: Model[Any], left_out: Mapping[str, str], entries: Sequence[CoverageEntry]
+) -> Verdict:
     """Check a finished run, and write the verdict next to its history.
 
     Args:
@@ -59,33 +64,55 @@ def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Map
         question: The properties to check.
         model: The model in `question`.
         left_out: For each kind of fault that could not be injected, the reason.
+        entries: The coverage entries from before the run.
     """
-    history, entries = set_aside_optional_results(read_history(run.path), model, run.omitted)
-    folder = run.path.parent
-    reads = any(each.action not in acknowledgements(model) for each in run.plan.operations)
-    entries += [*unsuccessful_actions(history, tries_min=TRIES_MIN), _final_reads_entry(run, history, model)]
+    history, set_aside = set_aside_optional_results(read_history(run.path), model, run.omitted)
+    operations, folder = list(history.operations), run.path.parent
+    flow, final_reads = DataFlow(operations, model), _final_reads_entry(run, history, model)
+    entries = [
+        *entries,
+        *set_aside,
+        *node_entries(run),
+        *fault_entries(run, operations, flow, _required_faults(run, left_out)),
+        *unsuccessful_actions(history),
+        final_reads,
+    ]
     assessment = assess(history, asking_for_levels(question))
     verdict = assessment.verdict
-    if isinstance(model, MultiRegister) and is_about_isolation(question):
-        verdict = with_transaction_counts(verdict, history, "raise `rate` or `clients`")
-        verdict = with_client_hints(verdict, history)
-        entries += [*uncommitted_kinds(history), *unobserved_writes(history), *_contention_entries(run)]
-    verdict = add_entries(verdict, entries, accept=question.accept)
-    verdict = _with_faults(qualify_verdict(verdict, history, run.results, reads=reads), run, left_out)
-    notes = run.targets.network.bypasses[:1]
-    if notes:
-        verdict = _make_undecided(verdict, "some traffic bypassed the proxy")
-    if run.targets.leaderless:
-        notes.append(
-            f"no server claimed to be leader, so n1 was the target of {', '.join(dict.fromkeys(run.targets.leaderless))}"
-        )
-    for node in run.targets.nodes.values():
-        node.is_running()
-        notes += node.deaths[:1]
+    is_isolation = isinstance(model, MultiRegister) and is_about_isolation(question)
+    if is_isolation:
+        verdict = with_client_hints(with_transaction_counts(verdict, history, "raise `rate` or `clients`"), history)
+        entries += [*uncommitted_kinds(history), *unobserved_writes(history)]
+    verdict = add_entries(
+        verdict, [*entries, *_workload_entries(run, is_isolation=is_isolation)], accept=question.accept
+    )
+    reads = any(each.action not in acknowledgements(model) for each in operations)
+    is_read = final_reads.treatment == "checked"
+    verdict = qualify_verdict(verdict, history, run.results, reads=reads, has_recovered=is_read)
+    fired = Counter(each.fault.fault for each in run.faults if each.fired)
+    evidence = {
+        **verdict.evidence,
+        "faults": dict(fired),
+        "left_out": dict(left_out),
+        "injected": [{**asdict(each), "fault": format_fault(each.fault)} for each in run.faults],
+    }
+    # The client function says what a missing value is, so there is no other reading of a null result.
+    notes = [note for note in verdict.notes if "--nil-read" not in note]
+    final_ns = next(event.time or 0 for event in history.of(PHASES) if event.action == "final")
+    if isinstance(verdict, Refuted):
+        explanation = explain_with_faults(verdict.anomaly, run.faults, is_whole=verdict.checker == "isolation")
+        verdict = replace(verdict, anomaly=replace(verdict.anomaly, explanation=explanation))
+        if is_read and (lost := flow.lost_writes(final_ns)):
+            acknowledged = {each.invocation for each in flow.writers.values() if each.outcome is Kind.OK}
+            notes.insert(0, lost_writes_note(lost, len(acknowledged)))
+            evidence["lost_writes"] = len(lost)
+    else:
+        notes += indeterminacy_notes(operations, flow, final_ns)
+    notes += [*client_notes(operations, verdict.coverage), *fault_notes(run, left_out), *server_notes(run)]
     notes.append("this run used real time: the same plan may give another result")
     if not isinstance(verdict, Upheld):
         notes.append(f"plan, history and logs are in {display_path(folder)}")
-    verdict = replace(verdict, notes=(*verdict.notes, *notes))
+    verdict = replace(verdict, notes=tuple(notes), evidence=evidence, operations=len(operations))
     verdict = with_levels(verdict, assessment.to_json()["frontier"])
     verdicts = [{"claim": question.consistency or model_name(model), **describe(verdict)}]
     write_atomically(folder / "trace.jsonl", b"".join(trace.write(Trace())))
@@ -93,79 +120,52 @@ def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Map
     return verdict
 
 
-def _contention_entries(run: LiveRun) -> Iterator[CoverageEntry]:
-    if len({each.client for each in run.plan.operations if each.at_ns < run.plan.phases.final_ns}) == 1:
+def _required_faults(run: LiveRun, left_out: Mapping[str, str]) -> dict[str, str]:
+    """Return the kinds of fault that must take effect. Those that a profile implies may be skipped, but not all."""
+    names = fault_names(run.plan.profile, run.targets.custom)
+    explicit = [run.targets.lookup(name) for name, is_explicit in names.items() if is_explicit]
+    required = [requested_name(fault) for fault in (*explicit, *run.plan.faults)]
+    return {name: left_out.get(name, "") for name in required or left_out}
+
+
+def _workload_entries(run: LiveRun, *, is_isolation: bool) -> Iterator[CoverageEntry]:
+    """Yield the entries for what the run was too small to test."""
+    planned = {each.client for each in run.plan.operations if each.at_ns < run.plan.phases.final_ns}
+    needs_two = is_isolation or (run.workload is not None and run.workload.clients_min > 1)
+    if needs_two and (len(planned) or settings_of(run.plan).clients) == 1:
         yield contention_entry("set `clients` to 2 or more")
+    if run.workload is not None:
+        yield from capacity_entries(run.workload.size)
 
 
 def _final_reads_entry(run: LiveRun, history: History, model: Model[Any]) -> CoverageEntry:
-    """Return the entry for the acknowledged writes. Those to a key count as covered once any node has served its reads.
+    if run.workload is None and declared_workload(model) is WORKLOADS["lock"]:
+        return CoverageEntry(kind="run", name=FINAL_READS, treatment="ignored", reason="a lock holds no data to read")
+    uncovered = run.uncovered if run.workload is not None else _count_uncovered(run, history, model)
+    return final_reads_entry(uncovered, have_failed=run.reader.has_given_up, remedy="raise `recovery` to wait longer")
+
+
+def _count_uncovered(run: LiveRun, history: History, model: Model[Any]) -> int:
+    """Count the acknowledged writes that the plan's final reads miss. A key is covered once all its reads succeeded.
 
     A removal may fail once the object is empty, so one that succeeds is enough.
     """
     workload = declared_workload(model)
     write_actions = getattr(workload, "write_actions", None) or acknowledgements(model)
-    if workload is WORKLOADS["lock"]:
-        return CoverageEntry(kind="run", name=FINAL_READS, treatment="ignored", reason="a lock holds no data to read")
-    read = {identity(each.key) for each in run.read}
-    succeeded = {identity((each.action, each.key, each.argument)) for each in run.read}
-    failed = {
-        identity(each.key) for each in run.unread if identity((each.action, each.key, each.argument)) not in succeeded
-    }
-    reads_of = workload_for(model).reads_of if workload is WORKLOADS["isolation"] else None
+    succeeded = {each.call for each in run.reader.attempts if each.is_ok}
+    read = {identity(each.key) for each in succeeded}
+    failed = {identity(each.key) for each in run.planned_final_reads if each not in succeeded}
+    reads_of = workload_for(model).reads_of if workload in {WORKLOADS["isolation"], WORKLOADS["transactions"]} else None
 
     def is_covered(write: Call) -> bool:
         if reads_of is not None:  # the keys of a transaction are in its argument
-            return all(identity((each.action, each.key, each.argument)) in succeeded for each in reads_of(write))
+            return succeeded.issuperset(reads_of(write))
         return identity(write.key) in read and identity(write.key) not in failed
 
-    uncovered = sum(
+    return sum(
         each.outcome is Kind.OK
         and each.action in write_actions
         and not is_covered(call := Call(each.action, each.key, each.argument))
         and not is_pure(model, call, present(each.result))
         for each in history.operations
     )
-    return final_reads_entry(uncovered, have_failed=bool(failed), remedy="raise `recovery` to wait longer")
-
-
-def _with_faults(verdict: Verdict, run: LiveRun, left_out: Mapping[str, str]) -> Verdict:
-    """Add the fault notes. Upheld requires that each requested kind of fault had an effect."""
-    explicit = [
-        FAULTS_BY_NAME[name].fault for name, is_explicit in fault_names(run.plan.profile).items() if is_explicit
-    ]
-    required = dict.fromkeys([*explicit, *(fault.fault for fault in run.plan.faults)])
-    fired = Counter(injected.fault.fault for injected in run.faults if injected.fired)
-    notes = [f"faults: {', '.join(f'{count} {kind}' for kind, count in fired.items()) or 'none'}"]
-    for reason in dict.fromkeys(left_out.values()):
-        kinds = ", ".join(kind for kind in left_out if left_out[kind] == reason)
-        notes.append(f"skipped: {kinds} ({reason})")
-    missing = [kind for kind in required if kind not in fired]
-    notes += [f"{kind} had no effect: {_why_no_effect(kind)}" for kind in missing if kind not in left_out]
-    if ineffective := [
-        format_fault(injected.fault) for injected in run.faults if not injected.fired and injected.fault.fault in fired
-    ]:
-        notes.append(f"without effect: {'; '.join(dict.fromkeys(ineffective))}")
-    if unread_nodes := sorted({read.node for read in run.unread}):
-        notes.append(f"final reads did not succeed on {', '.join(unread_nodes)}")
-    evidence = {**verdict.evidence, "faults": dict(fired), "left_out": dict(left_out)}
-    verdict = replace(verdict, notes=(*verdict.notes, *notes), evidence=evidence)
-    if isinstance(verdict, Refuted):
-        explanation = explain_with_faults(verdict.anomaly, run.faults, is_whole=verdict.checker == "isolation")
-        return replace(verdict, anomaly=replace(verdict.anomaly, explanation=explanation))
-    if missing or (left_out and not fired):
-        return _make_undecided(verdict, f"the servers were never affected by {', '.join(missing or left_out)}")
-    return verdict
-
-
-def _make_undecided(verdict: Verdict, reason: str) -> Verdict:
-    """Turn an upheld verdict into an undecided one."""
-    if not isinstance(verdict, Upheld):
-        return verdict
-    return Undecided(f"no anomaly was found, but {reason}", **finding_fields(verdict))
-
-
-def _why_no_effect(kind: str) -> str:
-    if kind.startswith("clock"):
-        return "no server read the time through libfaketime; statically linked and Go programs never do"
-    return "no server was running" if kind in {"pause", "crash", "restart", "power-loss"} else "no traffic was affected"

@@ -7,7 +7,7 @@ import os
 import shlex
 from collections.abc import Callable, Collection
 from contextlib import chdir, suppress
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from itertools import count
 from pathlib import Path
 from typing import Any, Final
@@ -23,6 +23,7 @@ from ..plan import read_plan
 from ..world import ReplayOptions, World
 from .cluster import REFUSED
 from .plans import SYSTEM
+from .remote import SSH
 from .runner import ServerPlan, ServerRunner
 from .starting import cluster
 
@@ -36,13 +37,29 @@ class ClusterConfig:
 
     start: str
     client: str
-    nodes: int = 3
+    nodes: int | None = None
     ready: str | None = None
     leader: str | None = None
     definite: list[str] | None = None
     user: str | None = None
     startup: float = 30
     grace: float = 2
+    setup: str | None = None
+    custom_faults: list[str] | None = None
+    files: str = "*"
+    network: str = "proxy"
+    port: int | None = None
+    hosts: str | None = None
+    via: str | None = None
+    attach: str | None = None
+    data: str | None = None
+    log: str | None = None
+
+    @property
+    def sources(self) -> list[str]:
+        """The functions and classes that it names."""
+        functions = (self.client, self.ready, self.leader, self.setup, *(self.custom_faults or ()))
+        return [each for each in (*functions, *(self.definite or ())) if each]
 
 
 @dataclass(frozen=True)
@@ -55,7 +72,7 @@ class ServersResult:
 
 
 class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):
-    """Real servers on this machine. A replay runs the same plan on a new cluster, and its result may differ."""
+    """Real servers. A replay runs the same plan on a new cluster, and its result may differ."""
 
     @classmethod
     def save(cls, checked: ServersResult, store: Path, name: str, /) -> Path:
@@ -74,11 +91,10 @@ class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):
             raise UsageError(f"{file}: {error}. This file is written by `upheld live`") from error
         folder = file.resolve().parent
         with chdir(folder / directory):
-            sources = (config.client, config.ready, config.leader, *(config.definite or ()), plan.settings.get("model"))
-            user = f" as the user {config.user}" if config.user else ""
+            sources = (*config.sources, plan.settings.get("model"))
             options.announce(
                 imports=[locate_source(each, folder) for each in sources if isinstance(each, str)],
-                command=f"`{config.start}` from {Path.cwd()}{user}",
+                command=_describe_commands(config),
             )
             faults = [fault.fault for fault in plan.faults]
             return run_on_new_cluster(
@@ -99,7 +115,8 @@ def run_on_new_cluster(
     called with the location of the partial run.
     """
     ask, definite = load_object(config.client), [load_exception_class(name) for name in config.definite or ()]
-    ready, leader = (load_object(name) if name else None for name in (config.ready, config.leader))
+    ready, leader, setup = (load_object(name) if name else None for name in (config.ready, config.leader, config.setup))
+    custom_faults = [load_object(name) for name in config.custom_faults or ()]
     folder = _create_run_folder(store.absolute() / SYSTEM)
     try:
         with cluster(
@@ -113,7 +130,18 @@ def run_on_new_cluster(
             disks="power-loss" in faults,
             startup=config.startup,
             grace=config.grace,
+            setup=setup,
+            custom_faults=custom_faults,
+            files=config.files,
+            network=config.network,
+            port=config.port,
+            hosts=config.hosts or (),
+            via=config.via,
+            attach=config.attach or "",
+            data=config.data or "",
+            log=config.log or "",
         ) as servers:
+            config, servers.names_options = replace(config, nodes=len(servers)), True
             (folder / CONFIG_FILE).write_bytes(_encode_config(config, folder))  # so that a killed run can be replayed
             verdict = work(servers, ask=ask, definite=(*REFUSED, *definite))
     except KeyboardInterrupt:
@@ -124,13 +152,21 @@ def run_on_new_cluster(
     return result
 
 
+def _describe_commands(config: ClusterConfig) -> str:
+    if config.hosts:
+        commands = " and ".join(f"`{each}`" for each in (config.start, config.attach) if each)
+        return f"{commands} on {config.hosts} through `{SSH if config.via is None else config.via}`"
+    return f"`{config.start}` from {Path.cwd()}{f' as the user {config.user}' if config.user else ''}"
+
+
 def _encode_config(config: ClusterConfig, folder: Path) -> bytes:
     home = Path.cwd()
-    sources = {name: getattr(config, name) for name in ("client", "ready", "leader")}
+    sources = {name: getattr(config, name) for name in ("client", "ready", "leader", "setup")}
     fields = {
         **asdict(config),
         **{name: source and relative_word(source, home) for name, source in sources.items()},
-        "start": _relative_command(config.start, home),
+        "start": config.start if config.hosts else _relative_command(config.start, home),
+        "custom_faults": config.custom_faults and [relative_word(source, home) for source in config.custom_faults],
         "definite": config.definite and [relative_word(source, home) for source in config.definite],
         "here": os.path.relpath(home, folder.resolve()),
     }

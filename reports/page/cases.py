@@ -27,6 +27,8 @@ from ..text import counted, variant_label
 from ..verdicts import format_basis
 from .drawing import drawing
 from .isolation import isolation_figure
+from .programs import ProgramPage, program_page
+from .servers import Period, periods_of
 
 ORDERED_MIN: Final = 3
 """Minimum number of operations for which a partial linearization is also written out."""
@@ -52,6 +54,8 @@ class Case:
         frontier: The strongest upheld, weakest refuted and undecided models, each with its definition or reason.
         actors, turns: For a run of `stress`, its threads or tasks, and the rows that each runs without interruption.
         account, brief: For a run of a service, all entries of its account, and the main ones.
+        program: For a run of a Maelstrom program, its figures and logs, and which messages are drawn.
+        periods: For a run on real servers, its faults with the servers' logs.
         replay: The replay command, or "".
         plan: The plan as JSON, or "".
         data: The diagram data, as JSON that is safe to embed.
@@ -71,6 +75,8 @@ class Case:
     turns: Sequence[tuple[str, Sequence[object]]]
     account: Sequence[Entry]
     brief: Sequence[Entry]
+    program: ProgramPage
+    periods: Sequence[Period]
     replay: str
     plan: str
     data: str
@@ -111,8 +117,11 @@ def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | Claim
     claims = [verdict["claim"] for verdict in explained if verdict["claim"]]
     title = f"A run of {plan.system}" if plan else Path(item.path).name
     rows = item.stress.interleaving if item.stress else ()
+    if item.is_live:
+        title = "A run on real servers"
     if item.stress:
         title = f"A stress test of {item.stress.plan.factory.rpartition(':')[2] or 'an object'}"
+    program = program_page(item)
     return Case(
         id=name,
         back=claims[0] if claims and isinstance(claims_by_id.get(claims[0]), ClaimResult) else INDEX,
@@ -131,9 +140,11 @@ def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | Claim
         turns=[(actor, list(turn)) for actor, turn in groupby(rows, lambda row: row.actor)],
         account=item.account,
         brief=select_entries(item.account),
+        program=program,
+        periods=periods_of(item),
         replay=replay,
         plan=write_plan(plan).decode() if plan else "",
-        data=_to_embeddable_json(drawing(item)),
+        data=_to_embeddable_json(drawing(program.drawn)),
     )
 
 
@@ -153,10 +164,13 @@ def _format_size(item: ReportInput) -> str:
     plan = item.plan
     if plan is None:
         return f"{item.path}, {counted(len(item.history.pairing), 'operation')}"
-    sizes = zip((plan.nodes, *plan.size), ("node", "operation", "fault"), strict=True)
+    counts = (len(item.history.pairing), plan.size[1]) if item.is_live or plan.program else plan.size
+    sizes = zip((plan.nodes, *counts), ("node", "operation", "fault"), strict=True)
     return ", ".join(
         [
-            f"{plan.system} {variant_label(plan.variant, plan.mutants)}",
+            shlex.join(plan.program.command)
+            if plan.program
+            else f"{plan.system} {variant_label(plan.variant, plan.mutants)}",
             *(counted(size, name) for size, name in sizes if size),
         ]
     )
@@ -165,7 +179,7 @@ def _format_size(item: ReportInput) -> str:
 def _variants(item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]) -> list[dict[str, str]]:
     """Return the names of the variant and the mutants, with their meanings."""
     plan = item.plan
-    if plan is None:
+    if plan is None or plan.program is not None or item.is_live:
         return []
     mutants = [{"name": name, "means": "a mutant: the same code with a planted bug"} for name in plan.mutants]
     return [{"name": plan.variant, "means": describe_variant(plan.variant, claims_by_id.values())}, *mutants]

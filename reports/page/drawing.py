@@ -34,7 +34,7 @@ class _Drawing:
 
     def __init__(self, report_input: ReportInput) -> None:
         self.report_input, self.history = report_input, report_input.history
-        self.lanes = Lanes(report_input.history, report_input.trace)
+        self.lanes = Lanes(report_input.history, report_input.trace, is_live=report_input.is_live)
         trace = readable_trace(report_input.trace) if report_input.account else report_input.trace
         self.steps = PageSteps(report_input.history, trace)
         self.texts = Table()

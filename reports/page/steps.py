@@ -6,6 +6,7 @@ diagram. Each client, across its incarnations, and each node has one lane.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from heapq import heappop, heappush
 
@@ -16,6 +17,7 @@ from ...histories.columnar.columns import ABSENT, CODES, NO_TIME
 from ...histories.columnar.real_time import real_time_positions
 from ...histories.event import Kind
 from ...histories.history import History
+from ...histories.recorder import SUCCESSOR
 from ...histories.trace import Note, Trace
 
 LANES_MAX = 30
@@ -91,14 +93,16 @@ class Lanes:
         of_operation: The lane of each operation, in the order of `History.pairing`.
     """
 
-    def __init__(self, history: History, trace: Trace) -> None:
-        places = list(_sessions(history) if trace else _processes(history))
+    def __init__(self, history: History, trace: Trace, *, is_live: bool = False) -> None:
+        places = list(_live_clients(history) if is_live else _sessions(history) if trace else _processes(history))
         names = dict(places)
-        clients = sorted(names, key=lambda place: (len(names[place]), names[place]))
+        clients = sorted(names) if is_live else sorted(names, key=lambda place: (len(names[place]), names[place]))
         at = {place: lane for lane, place in enumerate(clients)}
         self.of_operation = [at[place] for place, _ in places]
         nodes = dict.fromkeys((*trace.nodes, *(note.node for note in trace.of_kind("start"))))
-        met = dict.fromkeys([*(names[place] for place in clients), *(_client(note.node) for note in trace)])
+        met = dict.fromkeys(
+            [*(names[place] for place in clients), *(_client(note.node) for note in trace if note.node not in nodes)]
+        )
         self.names = [*(name for name in met if name not in nodes), *nodes]
         self.nodes = len(nodes)
         self._place = {name: lane for lane, name in enumerate(self.names)}
@@ -118,6 +122,18 @@ def _sessions(history: History) -> Iterator[tuple[int, str]]:
     columns = history.columns
     for code in columns.session[history.pairing.invocation].tolist():
         yield code, f"c{columns.sessions[code]}"
+
+
+def _live_clients(history: History) -> Iterator[tuple[int, str]]:
+    """Yield a lane for each client of real servers. Its name includes the nodes to which it sent requests."""
+    columns, begins = history.columns, history.pairing.invocation
+    processes = [columns.processes[code] for code in columns.process[begins].tolist()]
+    clients = [process % SUCCESSOR if isinstance(process, int) else 0 for process in processes]
+    nodes: defaultdict[int, set[str]] = defaultdict(set)
+    for client, code in zip(clients, columns.node[begins].tolist(), strict=True):
+        nodes[client].update([] if code == ABSENT else [columns.nodes[code]])
+    names = {client: f"c{client}{' on ' * bool(own)}{' '.join(sorted(own))}" for client, own in nodes.items()}
+    return ((client, names[client]) for client in clients)
 
 
 def _processes(history: History) -> Iterator[tuple[int, str]]:

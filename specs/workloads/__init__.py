@@ -25,6 +25,7 @@ __all__ = [
     "Client",
     "Turn",
     "Workload",
+    "checked_actions",
     "declared_workload",
     "plannable_workload",
     "workload_for",
@@ -56,12 +57,18 @@ def workload_for(model: Model[Any], actions: Collection[str] | None = None) -> W
     Raises:
         UsageError: There are no actions, the model lacks one of them, or it names an unknown workload.
     """
+    chosen = checked_actions(model, actions)
+    return _workload_class(model, chosen)(model, chosen)
+
+
+def checked_actions(model: Model[Any], actions: Collection[str] | None) -> frozenset[str]:
+    """Return `actions` (default: all of the model), or raise `UsageError` if there are none or the model lacks one."""
     chosen = frozenset(model.actions if actions is None else actions)
     if isinstance(actions, str) or not chosen:
         raise UsageError(f"actions is {actions!r}; give a list with some of {', '.join(sorted(model.actions))}")
     if unknown := sorted(chosen - model.actions):
         raise no_such("action", unknown[0], sorted(model.actions), of=model_name(model))
-    return _workload_class(model, chosen)(model, chosen)
+    return chosen
 
 
 def plannable_workload(model: Model[Any], actions: Collection[str]) -> Workload | None:

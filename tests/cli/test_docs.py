@@ -23,7 +23,14 @@ NOT_RUN = {
     "git": "needs a repository to clone",
 }
 """Programs that no command of a page is run with, and why."""
-LONG_PAGES = {"hypothesis.md", "refinement-tutorial.md", "servers.md", "service-tutorial.md", "services.md"}
+LONG_PAGES = {
+    "hypothesis.md",
+    "refinement-tutorial.md",
+    "server-faults.md",
+    "servers.md",
+    "service-tutorial.md",
+    "services.md",
+}
 ALONE = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "upheld.testing.pytest_plugin"}
 """Our plugin and no other: it need not be installed, and some take seconds to import."""
 

@@ -43,8 +43,9 @@ FILES = {
     "shared.py": "class Box:\n    def __init__(self):\n        self.value = 0\n\n    def read(self):\n"
     "        return self.value\n\n    def add(self, amount):\n        self.value = self.read() + amount\n",
     "deaf.py": "import json, sys\nfor m in map(json.loads, sys.stdin):\n"
-    "    body = {'type': m['body']['type'] + '_ok', 'in_reply_to': m['body']['msg_id'], 'echo': 'what?'}\n"
-    "    print(json.dumps({'dest': m['src'], 'body': body}), '{\"done\": true}', sep='\\n', flush=True)\n",
+    "    body = {'type': m['body']['type'] + '_ok', 'in_reply_to': m['body']['msg_id']}\n"
+    "    body |= {'echo': 'what?'} if 'echo' in m['body'] else {}\n"
+    "    print(json.dumps({'src': m['dest'], 'dest': m['src'], 'body': body}), '{\"done\": true}', sep='\\n', flush=True)\n",
     "round.py": WHEEL.format("Upheld()"),
     "square.py": WHEEL.format('Refuted(Anomaly("corners", ("It has 4 corners.",)))'),
 }
@@ -129,6 +130,7 @@ def screen(command: str, width: int) -> str:
 def folder(one_process: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     """A folder with histories, systems, and one run."""
     path = tmp_path_factory.mktemp("screens")
+    screen.cache_clear()  # a worker may come back to this module
     with pytest.MonkeyPatch.context() as patch:
         patch.chdir(path)
         for name, text in FILES.items():
@@ -147,6 +149,7 @@ def test_a_command_fits_the_terminal_and_breaks_no_word(
     shown = {width: screen(SCREENS[name], width) for width in WIDTHS}
     told = [f"{f' {width} columns ':=^{width}}\n{text}" for width, text in shown.items()]
     golden(f"screens/{name}.txt", "".join(told if shown[80] != shown[160] else [shown[80]]))
-    assert max(len(text.splitlines()) for text in shown.values()) <= LINES_MAX
+    limited = [shown[160]] if name == "examples" else shown.values()  # a narrow list has two lines for each file
+    assert max(len(text.splitlines()) for text in limited) <= LINES_MAX
     narrow, wide = ({word.strip(":,") for word in shown[width].split()} for width in WIDTHS)
     assert narrow <= wide | {"…", "not"}  # a word that is broken stands nowhere in the wide one

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import threading
+from collections.abc import Callable
 from typing import Any
 
 from upheld import Call
 from upheld.histories.values import identity
 from upheld.specs.model import Model, acknowledgements, shard_of
+from upheld.specs.objects import MODELS, model_named
 
 BLOCK_MAX_S = 0.6
 REORDERED_WRITES = 5
@@ -142,3 +144,44 @@ class Stale(Store):
         if self.is_write(call, before, after):
             self._old[shard] = before
         return after, next((stale for _, stale in self.model.step(old, call)), result)
+
+
+# --- the matrix of models and stores
+
+SIZE = 3
+FAULTY = {
+    "loses the first write": LosesOne,
+    "loses the last write": LosesLast,
+    "loses every write": LosesAll,
+    "duplicates": Duplicates,
+    "replays": Replays,
+    "reorders": Reorders,
+    "is stale": Stale,
+}
+
+IDEMPOTENT = "a write that is applied twice in a row has the effect of one"
+COMMUTATIVE = "the order of the writes does not matter"
+GAPS = "IDs need not be consecutive"
+EXEMPT = {
+    **{
+        (name, "duplicates"): IDEMPOTENT
+        for name in (
+            *("register", "cas-register", "multi-register", "rw-register", "lossy-map", "lru-cache"),
+            *("set", "mutex", "owned-mutex"),
+        )
+    },
+    **{(name, "reorders"): COMMUTATIVE for name in ("counter", "bank", "unique-ids")},
+    **{("lossy-map", fault): "a value may disappear at any time" for fault in FAULTY if fault.startswith("loses")},
+    ("priority-queue", "reorders"): "elements leave in order of priority, whatever the order of their arrival",
+    ("unique-ids", "duplicates"): GAPS,
+    ("unique-ids", "replays"): GAPS,
+}
+"""The pairs of a model and a fault for which the faulty store is, or may be, correct, and the reasons."""
+
+
+def initial_of(name: str) -> Any:
+    return SIZE if MODELS[name].is_sized else MODELS[name].call_mix.initial
+
+
+def make(name: str, kind: Callable[..., Store] = Store, *arguments: Any) -> Store:
+    return kind(model_named(name, initial=initial_of(name)), *arguments)

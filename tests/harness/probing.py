@@ -15,6 +15,7 @@ import psutil
 PROBE = [sys.executable, "-IS", str(Path(__file__).with_name("probe.py")), "{port}"]
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples" / "servers"
 KV = [sys.executable, "-IS", str(EXAMPLES / "kv.py"), "{port}", "{peers}"]
+REPLICA = [sys.executable, "-IS", str(Path(__file__).with_name("replica.py")), "{node}", "{host}", "{port}"]
 MS = 1_000_000
 PR_SET_PDEATHSIG = 1
 
@@ -27,6 +28,14 @@ def say(server, *request, timeout=60):
     with socket.create_connection((server.host, server.port), timeout) as connection, connection.makefile() as answers:
         connection.sendall(json.dumps(request).encode() + b"\n")
         return json.loads(answers.readline())
+
+
+def ask(call, server):
+    return say(server, call.action, call.key, call.argument)
+
+
+def unchecked(verdict):
+    return [entry.name for entry in verdict.coverage.unchecked]
 
 
 def eventually(holds):

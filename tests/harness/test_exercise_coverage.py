@@ -6,15 +6,17 @@ import threading
 from collections.abc import Callable, Iterator
 from itertools import combinations, count, islice
 from pathlib import Path
+from random import Random
 from typing import Any
 
 import pytest
 from model_stores import LosesOne, Store, WouldBlockError
+from msgspec.structs import replace
 
 from upheld import Call, Refuted, Undecided, Upheld, UsageError, Verdict, exercise, read_history, stress
 from upheld.checkers.assess import assess
 from upheld.harness.plan import Phases, Plan
-from upheld.harness.servers.generation import draw_operations
+from upheld.harness.servers.generation import draw_operations, plan_final_reads
 from upheld.harness.threads.clients import client_run
 from upheld.harness.threads.modeled.subject import Subject
 from upheld.histories.values import freeze
@@ -22,6 +24,8 @@ from upheld.specs.objects import MODELS, model_named
 from upheld.specs.objects.base import CallMix
 from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.register import Register
+from upheld.specs.workloads import workload_for
+from upheld.specs.workloads.planning import planned_calls
 
 BALANCES = {"alice": 10, "bob": 0}
 
@@ -277,7 +281,9 @@ def test_final_reads_of_a_server_plan_show_any_lost_write(name: str, actions: tu
     model = model_named(name, initial=MODELS[name].call_mix.initial)
     subject = Subject(make=dict, model=model, actions=actions or tuple(model.actions), perform=lambda *_: None)
     plan = Plan(system="live", nodes=1, phases=Phases(10**9, 10**9, 10**9, 2 * 10**9))
-    planned = list(draw_operations(plan, subject, None, clients=1, rate=40))
+    calls = planned_calls(workload_for(model, subject.actions), Random(0).randrange)
+    drawn = tuple(draw_operations(plan, subject, lambda *_: next(calls), clients=1, readers=0, rate=40))
+    planned = [*drawn, *plan_final_reads(replace(plan, operations=drawn), subject)]
 
     def final_results(store: Store) -> list[Any]:
         results = [store(Call(each.action, each.key, each.argument)) for each in planned]

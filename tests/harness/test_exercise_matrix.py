@@ -13,43 +13,13 @@ from itertools import count
 from typing import Any
 
 import pytest
-from model_stores import Duplicates, LosesAll, LosesLast, LosesOne, Reorders, Replays, Stale, Store, WouldBlockError
+from model_stores import EXEMPT, FAULTY, SIZE, LosesOne, Store, WouldBlockError, initial_of, make
 
 from upheld import Call, Refuted, Upheld, Verdict, exercise
 from upheld.harness.threads.clients import client_run
 from upheld.histories.event import MISSING
 from upheld.specs.objects import MODELS, model_named
 from upheld.specs.workloads import workload_for
-
-SIZE = 3
-FAULTY = {
-    "loses the first write": LosesOne,
-    "loses the last write": LosesLast,
-    "loses every write": LosesAll,
-    "duplicates": Duplicates,
-    "replays": Replays,
-    "reorders": Reorders,
-    "is stale": Stale,
-}
-
-IDEMPOTENT = "a write that is applied twice in a row has the effect of one"
-COMMUTATIVE = "the order of the writes does not matter"
-GAPS = "IDs need not be consecutive"
-EXEMPT = {
-    **{
-        (name, "duplicates"): IDEMPOTENT
-        for name in (
-            *("register", "cas-register", "multi-register", "rw-register", "lossy-map", "lru-cache"),
-            *("set", "mutex", "owned-mutex"),
-        )
-    },
-    **{(name, "reorders"): COMMUTATIVE for name in ("counter", "bank", "unique-ids")},
-    **{("lossy-map", fault): "a value may disappear at any time" for fault in FAULTY if fault.startswith("loses")},
-    ("priority-queue", "reorders"): "elements leave in order of priority, whatever the order of their arrival",
-    ("unique-ids", "duplicates"): GAPS,
-    ("unique-ids", "replays"): GAPS,
-}
-"""The pairs of a model and a fault for which the faulty store is, or may be, correct, and the reasons."""
 
 UNSEEN_ALONE = {
     "rw-register": "a write may be overwritten before any transaction reads it",
@@ -60,17 +30,9 @@ UNSEEN_ALONE = {
 """The models for which a single client cannot observe every lost write, and the reasons."""
 
 
-def initial_of(name: str) -> Any:
-    return SIZE if MODELS[name].is_sized else MODELS[name].call_mix.initial
-
-
 def run(name: str, store: Callable[[Call], Any], **options: Any) -> Verdict:
     options = {"initial": initial_of(name), "operations": 8, "definite": (WouldBlockError,)} | options
     return exercise(store, name, **options)
-
-
-def make(name: str, kind: Callable[..., Store] = Store, *arguments: Any) -> Store:
-    return kind(model_named(name, initial=initial_of(name)), *arguments)
 
 
 @pytest.mark.parametrize("name", MODELS)

@@ -8,13 +8,13 @@ from contextlib import suppress
 
 import psutil
 import pytest
-from probing import KV, MS, PROBE, eventually, is_there, say
+from probing import KV, MS, PROBE, ask, eventually, is_there, say
 
 from upheld import Fault, Kind, Plan, Refuted, Undecided, Upheld, UsageError, cluster, read_history
 from upheld.harness.faults import FAULTS
 from upheld.harness.plan import Phases
-from upheld.harness.servers.faults import ACTIONS
-from upheld.harness.servers.generation import FAULTS_BY_NAME, draw_faults
+from upheld.harness.servers.faults import ACTIONS, FAULTS_BY_NAME
+from upheld.harness.servers.generation import draw_faults
 
 BRIEFLY = {"seconds": 0.5, "settle": 0, "timeout": 30, "actions": ["get", "put"]}
 
@@ -22,10 +22,6 @@ BRIEFLY = {"seconds": 0.5, "settle": 0, "timeout": 30, "actions": ["get", "put"]
 @pytest.fixture(autouse=True)
 def temporary_folders(tmp_path, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
-
-
-def ask(call, server):
-    return say(server, call.action, call.key, call.argument)
 
 
 def test_the_story_of_a_lost_write_names_the_fault():
@@ -145,7 +141,11 @@ def test_so_does_a_run_that_makes_no_sense():
         "needs an `at_ns`": {"faults": [Fault(fault="pause")]},
         "targets unknown node 'n2'": {"faults": [Fault(fault="pause", at_ns=0, nodes=("n2",))]},
         "pass `leader` to the cluster": {"faults": [Fault(fault="pause", at_ns=0, nodes=("leader",))]},
-        "Pass `draw`": {"model": "bank"},
+        "the initial value of the bank is unknown": {"model": "bank", "ask": lambda _: None},
+        "must return an upheld.Call": {"draw": lambda *_: "get"},
+        "overlap from 1 to 10": {"overlap": 0},
+        "Invalid enum value 'node'": {"sessions": "node"},
+        "must be a named function": {"faults": [lambda _: None]},
         "must be a function": {"ask": lambda: None},
         "the client's get: cannot be recorded": {"ask": lambda _: object()},
     }

@@ -1,6 +1,8 @@
 """`upheld live`: what it keeps and prints, and that nothing outlives it."""
 
 import json
+import pydoc
+import re
 import shlex
 import signal
 import subprocess
@@ -11,9 +13,10 @@ from pathlib import Path
 import pytest
 from probing import EXAMPLES, KV, MS, eventually, has_recorded, signal_and_see_all_end
 
+import upheld as package
 from upheld import Fault, check_linearizability, parse, read_history
 from upheld.harness.servers.explain import explain_with_faults
-from upheld.harness.servers.run import InjectedFault
+from upheld.harness.servers.nemesis import InjectedFault
 from upheld.harness.servers.world import ServersResult
 
 LIVE = ["live", "--start", shlex.join(KV), "--client", f"{EXAMPLES}/kv.py:ask", "--nodes", "2"]
@@ -30,7 +33,16 @@ def test_a_run_is_kept_shown_and_done_again(upheld):
 
 
 @pytest.mark.parametrize(
-    "wrong", ["--faults kil", "--client ask", "--model vk", "--definite builtins:len", "--grace -1"]
+    "wrong",
+    [
+        "--faults kil",
+        "--client ask",
+        "--model vk",
+        "--definite builtins:len",
+        "--grace -1",
+        "--sessions node",
+        "--network lan",
+    ],
 )
 def test_bad_input_gets_one_line(upheld, wrong):
     result = upheld(*LIVE, *wrong.split())
@@ -73,3 +85,24 @@ def test_what_it_prints_of_a_lost_write(upheld, golden, monkeypatch, width):
     result = upheld(*LIVE)
     assert result.status == 1
     golden(f"live-{width}.txt", result.out)
+
+
+def test_several_runs_with_a_custom_fault_are_summarized_replayed_and_reported(upheld, tmp_path):
+    file = tmp_path / "faults.py"
+    file.write_text("def mark(server):\n    with server.log.open('a') as log:\n        log.write('<marked>')\n")
+    options = ["--faults", f"{file}:mark", "--seconds", 0.3, "--settle", 0, "--timeout", 30]
+    summary = json.loads(upheld(*LIVE, *options, "--runs", 2, "--seed", 5, "--json").out)
+    assert (summary["verdict"], [run["seed"] for run in summary["runs"]]) == ("upheld", [5, 6])
+    last = summary["runs"][1]
+    assert json.loads(upheld(*last["replay"].split()[1:], "--json").out)["evidence"]["faults"] == {"mark": 1}
+    upheld("report", last["folder"], "-o", tmp_path / "report.html")
+    page = (tmp_path / "report.html").read_text()
+    assert re.search(r"(?s)s: mark n\d</h3>.*&lt;marked&gt;", page)
+    assert '"c0 on n1","c1 on n2"' in page
+    assert set(re.findall(r"(\d+) operations", page)) == {str(last["operations"])}
+
+
+def test_help_works_on_every_public_name():
+    for name in package.__all__:
+        value = getattr(package, name)
+        assert isinstance(value, str) or pydoc.render_doc(value)

@@ -45,7 +45,7 @@ import json, sys
 for line in sys.stdin:
     message = json.loads(line)
     reply = {"type": message["body"]["type"] + "_ok", "in_reply_to": message["body"]["msg_id"], "echo": "wrong"}
-    print(json.dumps({"dest": message["src"], "body": reply}))
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}))
     print(json.dumps({"done": True}), flush=True)
 """
 

@@ -1,4 +1,7 @@
-"""Makes sure that there are the servers and tools of these tests: Debian's packages, installed where that is allowed."""
+"""Provides the servers and tools of these tests: Debian's packages, installed where that is allowed.
+
+Debian has no MongoDB. It is installed from conda-forge into the folder given as the argument, if there is micromamba.
+"""
 
 from __future__ import annotations
 
@@ -15,13 +18,22 @@ PACKAGES = {
     "sbin/mariadbd": "mariadb-server",
     "sbin/pgbouncer": "pgbouncer",
     "sbin/nft": "nftables",
+    "sbin/ip": "iproute2",
+    "sbin/sshd": "openssh-server",
+    "bin/java": "default-jre-headless",
+    "share/java/zookeeper.jar": "libzookeeper-java",
     "lib/*/faketime": "libfaketime",
 }
 POLICY = Path("/usr/sbin/policy-rc.d")
 """Debian starts a server when it is installed, unless this program forbids it, as it does in containers."""
 
 
-def main() -> None:
+def install_mongodb(prefix: str) -> None:
+    if not shutil.which("mongod") and shutil.which("micromamba"):
+        subprocess.run(["micromamba", "create", "-y", "-q", "-p", prefix, "-c", "conda-forge", "mongodb"], check=True)
+
+
+def install_packages() -> None:
     missing = [package for pattern, package in PACKAGES.items() if not any(Path("/usr").glob(pattern))]
     if not missing:
         return
@@ -33,4 +45,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    install_packages()
+    install_mongodb(sys.argv[1])

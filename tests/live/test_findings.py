@@ -1,7 +1,8 @@
-"""The examples find on Redis, etcd and PostgreSQL what they say, and leave nothing behind."""
+"""The examples find on real servers what they say, and leave nothing behind."""
 
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -13,6 +14,10 @@ import pytest
 from probing import EXAMPLES, die_with_parent, eventually, has_recorded, signal_and_see_all_end
 
 from upheld import Kind, read_history
+from upheld.harness.servers.namespaces import is_permitted
+
+LOST = r"Refuted.*\d+ of \d+ acknowledged writes (was|were) lost"
+needs_namespaces = pytest.mark.skipif(not is_permitted(), reason="network namespaces need root or a user namespace")
 
 
 @pytest.fixture
@@ -23,10 +28,10 @@ def folder():
         yield Path(name)
 
 
-def start(example, folder):
+def start(example, folder, *arguments):
     """An example, which dies with these tests."""
     return subprocess.Popen(
-        [sys.executable, EXAMPLES / example],
+        [sys.executable, EXAMPLES / example, *arguments],
         env=os.environ | {"TMPDIR": str(folder)},
         stdout=subprocess.PIPE,
         text=True,
@@ -35,9 +40,9 @@ def start(example, folder):
     )
 
 
-def finding(example, folder):
+def finding(example, folder, *arguments):
     assert len((EXAMPLES / example).read_text().splitlines()) <= 60
-    with start(example, folder) as child:
+    with start(example, folder, *arguments) as child:
         try:
             told = child.stdout.read()
         except KeyboardInterrupt:
@@ -64,6 +69,25 @@ def test_etcd_loses_none(folder):
 
 def test_a_standby_of_postgresql_reads_stale(folder):
     assert re.match(r"(?s)Refuted.*get\(.* must return", finding("postgres.py", folder))
+
+
+@needs_namespaces
+@pytest.mark.parametrize(("argument", "pattern"), [("plain", r"Refuted.*get\(.* must return"), ("sync", "Upheld")])
+def test_zookeeper_reads_are_stale_without_sync(folder, argument, pattern):
+    assert re.match(rf"(?s){pattern}.*faults: \d partition", finding("zookeeper.py", folder, argument))
+
+
+@needs_namespaces
+@pytest.mark.parametrize(("argument", "pattern"), [("cut", LOST), ("calm", r"Upheld.*put: \d+ ok, 0 fail, 0 info")])
+def test_redis_cluster_loses_writes_only_in_a_partition(folder, argument, pattern):
+    assert re.match(f"(?s){pattern}", finding("redis_cluster.py", folder, argument))
+
+
+@needs_namespaces
+@pytest.mark.skipif(not shutil.which("mongod"), reason="mongod is not on the PATH")
+@pytest.mark.parametrize(("argument", "pattern"), [("w1", LOST), ("majority", "Upheld: sessions")])
+def test_mongodb_loses_writes_without_majority_concerns(folder, argument, pattern):
+    assert re.match(rf"(?s){pattern}.*faults: 1 partition", finding("mongodb.py", folder, argument))
 
 
 @pytest.mark.parametrize(("example", "number"), [("redis_sentinel.py", signal.SIGKILL), ("etcd.py", signal.SIGINT)])

@@ -1,22 +1,28 @@
-"""A crash note contains the file and line of the `raise`, so the digests of saved runs depend on these lines."""
+"""A crash note contains the location of the `raise`, so the digests of saved runs depend on these locations."""
 
 from pathlib import Path
 
 import pytest
 
 import upheld
+from upheld.harness.programs.protocol import Misbehaviour
+from upheld.harness.simulator.kernel import locate_error
 
 
 @pytest.mark.parametrize(
-    ("path", "line", "text"),
+    ("how", "location"),
     [
-        ("harness/programs/child.py", 133, 'raise Misbehaviour("node-exited"'),
-        ("harness/programs/node.py", 57, 'raise Misbehaviour("not-started"'),
-        ("harness/programs/node.py", 100, 'raise Misbehaviour("unknown-destination"'),
-        ("harness/programs/node.py", 109, 'raise Misbehaviour("malformed-reply"'),
-        ("harness/programs/protocol.py", 82, 'raise Misbehaviour("malformed-message"'),
-        ("harness/simulator/network.py", 62, "raise LookupError("),
+        ("node-exited", "child.py:133"),
+        ("not-started", "node.py:57"),
+        ("unknown-destination", "node.py:100"),
+        ("malformed-reply", "node.py:109"),
+        ("malformed-message", "protocol.py:82"),
     ],
 )
-def test_a_raise_that_saved_runs_refer_to_stays_on_its_line(path, line, text):
-    assert text in (Path(upheld.__file__).parent / path).read_text().splitlines()[line - 1]
+def test_a_protocol_violation_keeps_its_location(how, location):
+    assert locate_error(Misbehaviour(how, "")) == location
+
+
+def test_the_raise_for_an_unknown_address_stays_on_its_line():
+    lines = (Path(upheld.__file__).parent / "harness/simulator/network.py").read_text().splitlines()
+    assert "raise LookupError(" in lines[62 - 1]

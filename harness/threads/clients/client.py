@@ -25,9 +25,8 @@ from ....histories.open_operation import describe_exception, freeze_for_recordin
 from ....histories.recorder import record
 from ....histories.values import Value, to_json
 from ....specs.model import Call, Model, acknowledgements, get_with_initial, model_name
-from ....specs.objects import MultiRegister, model_named
+from ....specs.objects import MODELS, MultiRegister, model_named
 from ....specs.workloads import Workload, workload_for
-from ....specs.workloads.base import FILLED_SIZE_MAX
 from ...transactions import (
     asking_for_levels,
     is_about_isolation,
@@ -39,7 +38,13 @@ from ...transactions import (
 )
 from .call_thread import CallThread
 from .client_run import ClientRun, RecordingClient
-from .client_verdicts import contention_entry, final_reads_entry, qualify_verdict, unsuccessful_actions
+from .client_verdicts import (
+    capacity_entries,
+    contention_entry,
+    final_reads_entry,
+    qualify_verdict,
+    unsuccessful_actions,
+)
 from .update_results import set_aside_optional_results
 
 
@@ -94,12 +99,9 @@ def exercise(
     workload = workload_for(with_initial_value(model, initial), actions)
     entries = []
     if workload.initial_read is not None:
-        initial = _read_initial(invoke, workload, workload.initial_read, timeout)
+        initial = read_initial(invoke, workload, workload.initial_read, timeout)
         workload = workload_for(with_initial_value(model, initial), actions)
-        reason = f"taken from a first read: {to_json(initial)}"
-        entries.append(
-            CoverageEntry(kind="initial", name="value", treatment="interpreted", reason=reason, remedy="pass initial=")
-        )
+        entries.append(first_read_entry(initial))
     question = asking_for_levels(Question(model=workload.model, consistency=consistency, accept=accept))
     if is_about_isolation(question) and not isinstance(workload.model, MultiRegister):
         raise UsageError(f"{consistency} is a level for transactions; use the model list-append or rw-register")
@@ -127,7 +129,7 @@ def exercise(
         verdict = qualify_verdict(add_entries(verdict, entries, accept=accept), history, results, reads=reads)
     verdict = with_levels(verdict, assessment.to_json()["frontier"])
     notes = [f"not checked: {entry}" for entry in set_aside if entry.treatment == "accepted"]
-    return _with_hints(replace(verdict, notes=(*verdict.notes, *notes)), model, initial)
+    return with_keyword_hints(replace(verdict, notes=(*verdict.notes, *notes)), model, initial)
 
 
 def with_initial_value(model: Model[Any] | str, initial: Value | Missing) -> Model[Any]:
@@ -146,7 +148,7 @@ def with_initial_value(model: Model[Any] | str, initial: Value | Missing) -> Mod
     return started
 
 
-def _read_initial(invoke: Callable[[Call], Any], workload: Workload, read: Call, timeout_s: float) -> Value:
+def read_initial(invoke: Callable[[Call], Any], workload: Workload, read: Call, timeout_s: float) -> Value:
     """Ask the system for its initial value, or raise `UsageError`."""
     problem = f"`actions` has no {read.action}"
     if read.action in workload.actions:
@@ -166,6 +168,12 @@ def _read_initial(invoke: Callable[[Call], Any], workload: Workload, read: Call,
     )
 
 
+def first_read_entry(initial: Value) -> CoverageEntry:
+    """Return the coverage entry for an initial value that was read from the system."""
+    reason = f"taken from a first read: {to_json(initial)}"
+    return CoverageEntry(kind="initial", name="value", treatment="interpreted", reason=reason, remedy="pass initial=")
+
+
 def _run_entries(run: ClientRun, workload: Workload, clients: int, timeout_s: float) -> Iterator[CoverageEntry]:
     yield final_reads_entry(
         run.uncovered,
@@ -183,24 +191,17 @@ def _run_entries(run: ClientRun, workload: Workload, clients: int, timeout_s: fl
         )
     if clients < workload.clients_min:
         yield contention_entry(f"pass clients={workload.clients_min} or more")
-    if workload.size > FILLED_SIZE_MAX:
-        yield CoverageEntry(
-            kind="run",
-            name="capacity",
-            treatment="unchecked",
-            reason=f"the size of {workload.size:,} was not tested",
-            remedy=f"configure the system with a size of at most {FILLED_SIZE_MAX:,}",
-        )
+    yield from capacity_entries(workload.size)
 
 
-def _with_hints(verdict: Verdict, model: Model[Any] | str, initial: Value | Missing) -> Verdict:
+def with_keyword_hints(verdict: Verdict, model: Model[Any] | str, initial: Value | Missing) -> Verdict:
     """Name the keywords of `exercise` that the user may need, in place of options of the command line."""
     if isinstance(verdict, Undecided):
         reason = re.sub(
             r"--accept (.+)$", lambda match: f"accept={shlex.split(match[1])[0].split(',')}", verdict.reason
         )
-        return replace(verdict, reason=reason)
-    is_sized = isinstance(model, str) and getattr(model_named(model), "is_sized", False)
+        return replace(verdict, reason=reason.replace("--network namespaces", 'network="namespaces"'))
+    is_sized = isinstance(model, str) and getattr(MODELS.get(model), "is_sized", False)
     if isinstance(verdict, Refuted) and is_sized and isinstance(initial, Missing):
         return replace(verdict, notes=(*verdict.notes, f"no size was given for the {model}; pass it as initial="))
     return verdict

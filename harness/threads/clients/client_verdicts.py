@@ -15,14 +15,10 @@ from ....histories.coverage import CoverageEntry
 from ....histories.event import PHASES, Event, Kind, Operation
 from ....histories.history import History
 from ....histories.values import freeze, to_json
+from ....specs.workloads.base import FILLED_SIZE_MAX
 
 FINAL_READS: Final = "final-reads"
 """The name of the coverage entry for the acknowledged writes."""
-
-PROGRAMMING_ERRORS: Final = frozenset(
-    {"AssertionError", "AttributeError", "IndexError", "KeyError", "NameError", "NotImplementedError", "TypeError"}
-)
-"""Exceptions that point to the client function, and not to an injected fault."""
 
 SLICES: Final = 10
 """The number of equal time slices in which successful operations are counted."""
@@ -36,7 +32,9 @@ def format_result(result: Any) -> str:
         return repr(result)
 
 
-def qualify_verdict(verdict: Verdict, history: History, results: Collection[str], *, reads: bool) -> Verdict:
+def qualify_verdict(
+    verdict: Verdict, history: History, results: Collection[str], *, reads: bool, has_recovered: bool = False
+) -> Verdict:
     """Add success statistics to a verdict, and make it undecided if the run proves nothing. A refutation stays one.
 
     Args:
@@ -44,6 +42,7 @@ def qualify_verdict(verdict: Verdict, history: History, results: Collection[str]
         history: The client history, with times.
         results: The raw result of each successful operation, even if the history omits it.
         reads: Whether some operations return more than an acknowledgment.
+        has_recovered: Whether one node served all final reads. It then does not matter that others refused them later.
     """
     completions = [
         event for event in history if event.kind is not Kind.INVOKE and event.process not in {"nemesis", PHASES}
@@ -58,6 +57,8 @@ def qualify_verdict(verdict: Verdict, history: History, results: Collection[str]
     if isinstance(verdict, Undecided) and verdict.is_vacuous:
         error = next((event.error for event in completions if event.error is not None), None)
         verdict = replace(verdict, reason=verdict.reason + (f"; the first error: {error}" if error else ""))
+    while has_recovered and results and completions[-1].kind is not Kind.OK:
+        completions.pop()
     return _with_successes(verdict, history[0].time or 0, completions)
 
 
@@ -124,24 +125,31 @@ def contention_entry(remedy: str) -> CoverageEntry:
     return CoverageEntry(kind="run", name="contention", treatment="unchecked", reason=reason, remedy=remedy)
 
 
-def unsuccessful_actions(history: History, *, tries_min: int = 1) -> Iterator[CoverageEntry]:
-    """Yield an entry for each action that was tried and never succeeded.
+def capacity_entries(size: int) -> Iterator[CoverageEntry]:
+    """Yield an entry if the object is too large for its workload to fill."""
+    if size > FILLED_SIZE_MAX:
+        yield CoverageEntry(
+            kind="run",
+            name="capacity",
+            treatment="unchecked",
+            reason=f"the size of {size:,} was not tested",
+            remedy=f"configure the system with a size of at most {FILLED_SIZE_MAX:,}",
+        )
 
-    It is unchecked if the action was tried at least `tries_min` times, or only raised programming errors.
-    """
+
+def unsuccessful_actions(history: History) -> Iterator[CoverageEntry]:
+    """Yield an entry for each action that was tried and never succeeded."""
     by_action: defaultdict[str, list[Operation]] = defaultdict(list)
     for operation in history.operations:
         by_action[operation.action].append(operation)
     for action, operations in sorted(by_action.items()):
         if any(operation.outcome is Kind.OK for operation in operations):
             continue
-        errors = [str(operation.error or "no response") for operation in operations]
-        is_broken = len(errors) >= tries_min or all(error.partition(":")[0] in PROGRAMMING_ERRORS for error in errors)
         yield CoverageEntry(
             kind="action",
             name=action,
-            treatment="unchecked" if is_broken else "ignored",
-            reason=f"never succeeded; the first error: {errors[0]}",
+            treatment="unchecked",
+            reason=f"never succeeded; the first error: {operations[0].error or 'no response'}",
             count=len(operations),
-            remedy="fix the client function, or leave the action out of `actions`" if is_broken else "run for longer",
+            remedy="fix the client function, or leave the action out of `actions`",
         )

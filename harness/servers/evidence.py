@@ -1,0 +1,128 @@
+"""Coverage entries for the faults and the nodes of a run: did each fault take effect, and did each server stay up?"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Final
+
+import networkx as nx
+
+from ...histories.coverage import CoverageEntry, Treatment
+from ...histories.event import Kind, Operation
+from ..threads.clients.client_verdicts import format_seconds
+from .data_flow import DataFlow
+from .explain import format_call, format_fault
+from .faults import STOPPING, requested_name
+from .nemesis import InjectedFault
+from .network import affected_links
+from .node import LiveNode
+from .run import LiveRun
+
+FAKETIME_HINT: Final = (
+    "it runs under libfaketime, with which some programs hang or crash, such as those that use jemalloc; "
+    "try without clock faults"
+)
+
+_NAME_THE_NODE: Final = "if the client asked another node, return upheld.Answer(result, node) from it"
+_REACH_THE_SERVER: Final = "for a server in a container or on another host, use `hosts` and `via`"
+
+
+def fault_entries(
+    run: LiveRun, operations: Sequence[Operation], flow: DataFlow, required: Mapping[str, str]
+) -> Iterator[CoverageEntry]:
+    """Yield an entry for each kind of fault that was requested or injected.
+
+    Args:
+        run: The finished run.
+        operations: Its operations, in order of invocation.
+        flow: The values that they wrote and saw.
+        required: The kinds that must take effect, each with the reason why it could not be injected, or "".
+    """
+    network = run.targets.network
+    times = [each.invoked_ns or 0 for each in operations]
+    for kind in dict.fromkeys([*required, *(requested_name(each.fault) for each in run.faults)]):
+        own = [each for each in run.faults if requested_name(each.fault) == kind]
+        problems: list[tuple[str, str]] = []
+        for injected in own:
+            since_ns, until_ns = injected.in_force_ns
+            begun = operations[bisect_right(times, since_ns) : bisect_left(times, until_ns)]
+            during = [each for each in begun if each.outcome is Kind.OK and (each.completed_ns or 0) < until_ns]
+            if injected.is_contradicted:
+                problems.append((injected.detail, _REACH_THE_SERVER if injected.fault.fault in STOPPING else ""))
+            elif answer := _answer_while_stopped(injected, during, run.faults):
+                problems.append((answer, f"{_NAME_THE_NODE}; {_REACH_THE_SERVER}"))
+            elif crossing := _crossing(injected, during, flow, run.targets.nodes):
+                problems.append((crossing, f"{network.bypass_remedy}; {_NAME_THE_NODE}"))
+        fired = sum(each.fired for each in own)
+        if not fired:
+            cause = why_no_effect(own[-1]) if own else required[kind] or "the plan does not contain it"
+            problems.append((f"never took effect: {cause}", ""))
+        reason, remedy = problems[0] if problems else ("took effect", "")
+        treatment: Treatment = "unchecked" if problems else "checked"
+        yield CoverageEntry(kind="fault", name=kind, treatment=treatment, reason=reason, count=fired, remedy=remedy)
+    if network.bypasses:
+        reason = f"{network.bypasses[0]}, so network faults do not affect it"
+        yield CoverageEntry(
+            kind="run", name="bypass", treatment="unchecked", reason=reason, remedy=network.bypass_remedy
+        )
+
+
+def why_no_effect(injected: InjectedFault) -> str:
+    """Return why a fault did not fire."""
+    if injected.detail:
+        return injected.detail
+    if injected.fault.fault.startswith("clock"):
+        return "no server read the time through libfaketime; statically linked and Go programs never do"
+    return "no process of the server was reached" if injected.fault.fault in STOPPING else "no traffic was affected"
+
+
+def _answer_while_stopped(injected: InjectedFault, during: Sequence[Operation], faults: Sequence[InjectedFault]) -> str:
+    nodes = set(injected.fault.nodes if injected.fault.fault in STOPPING else ())
+    for other in faults if injected.fault.fault == "pause" else ():
+        is_overlapping = other.begin_ns < injected.end_ns and injected.begin_ns < other.end_ns
+        if is_overlapping and other.fault.fault in STOPPING - {"pause"}:  # it runs briefly to shut down or start
+            nodes -= set(other.fault.nodes)
+    for each in during:
+        if each.node in nodes:
+            state = "paused" if injected.fault.fault == "pause" else "down"
+            time = format_seconds(each.completed_ns or 0)
+            return f"{each.node} answered {format_call(each)} at {time}, while it should have been {state}"
+    return ""
+
+
+def _crossing(injected: InjectedFault, during: Sequence[Operation], flow: DataFlow, nodes: Collection[str]) -> str:
+    """Describe a value that was written and seen during a partition, on nodes between which no path was left."""
+    fault = injected.fault
+    if fault.fault != "partition" or fault.mode == "slow":
+        return ""
+    graph: nx.DiGraph[str] = nx.complete_graph(list(nodes), nx.DiGraph)
+    graph.remove_edges_from(affected_links(fault, nodes))
+    unreachable = {node: set(nodes) - nx.descendants(graph, node) - {node} for node in nodes}
+    for read in during:
+        for write in filter(None, map(flow.writers.get, flow.seen_by(read))):
+            is_during = injected.in_force_ns[0] < (write.invoked_ns or 0) < (read.completed_ns or 0)
+            if is_during and write.outcome is Kind.OK and read.node in unreachable.get(write.node or "", ()):
+                return (
+                    f"data crossed the {format_fault(fault)}: at {format_seconds(read.completed_ns or 0)}, "
+                    f"{format_call(read)} on {read.node} saw {format_call(write)} on {write.node}"
+                )
+    return ""
+
+
+def node_entries(run: LiveRun) -> Iterator[CoverageEntry]:
+    """Yield an entry for the servers that exited by themselves, and one for those that did not come back."""
+    nodes = list(run.targets.nodes.values())
+    for node in nodes:
+        node.is_running()
+    if exited := [node for node in nodes if any(not each.excused_by for each in node.exits)]:
+        yield _node_entry("exits", exited, "exited unexpectedly", "see the end of the log below")
+    closed = [run.targets.nodes[name] for name in run.closed_nodes]
+    if closed := [node for node in closed if not node.may_exit_after]:
+        yield _node_entry("restarts", closed, "accepted no connection after the faults", "raise `recovery`")
+
+
+def _node_entry(name: str, nodes: Sequence[LiveNode], event: str, remedy: str) -> CoverageEntry:
+    reason = f"{', '.join(node.server.name for node in nodes)} {event}"
+    remedy = f"{remedy}; {FAKETIME_HINT}" if nodes[0].clock else remedy
+    return CoverageEntry(kind="run", name=name, treatment="unchecked", reason=reason, remedy=remedy)
