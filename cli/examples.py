@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import ast
+from collections.abc import Iterator, Mapping
+from itertools import groupby
 from pathlib import Path
 from typing import Annotated, Final
 
@@ -30,13 +32,18 @@ def examples(
     for name, content in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_bytes(content)
-    output.show(
-        lambda: Rows(
-            ("file", "description"), [(str(folder / name), _first_docstring_line(text)) for name, text in files.items()]
-        )
-    )
+    output.show(lambda: Rows(("path", "content"), list(_describe(folder, files))))
     output.emit_json({"folder": str(folder.absolute()), "files": [name.as_posix() for name in files]})
     return Status.UPHELD
+
+
+def _describe(folder: Path, files: Mapping[Path, bytes]) -> Iterator[tuple[str, str]]:
+    """Yield each top-level file with its summary, and each subdirectory with the names of its files."""
+    for top, names in groupby(files, lambda name: Path(name.parts[0])):
+        if top in files:
+            yield str(folder / top), _first_docstring_line(files[top])
+        else:
+            yield f"{folder / top}/", ", ".join(str(name.relative_to(top)) for name in names)
 
 
 def _is_example(path: Path) -> bool:

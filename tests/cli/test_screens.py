@@ -149,7 +149,6 @@ def test_a_command_fits_the_terminal_and_breaks_no_word(
     shown = {width: screen(SCREENS[name], width) for width in WIDTHS}
     told = [f"{f' {width} columns ':=^{width}}\n{text}" for width, text in shown.items()]
     golden(f"screens/{name}.txt", "".join(told if shown[80] != shown[160] else [shown[80]]))
-    limited = [shown[160]] if name == "examples" else shown.values()  # a narrow list has two lines for each file
-    assert max(len(text.splitlines()) for text in limited) <= LINES_MAX
+    assert max(len(text.splitlines()) for text in shown.values()) <= LINES_MAX
     narrow, wide = ({word.strip(":,") for word in shown[width].split()} for width in WIDTHS)
     assert narrow <= wide | {"…", "not"}  # a word that is broken stands nowhere in the wide one
