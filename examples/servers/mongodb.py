@@ -16,8 +16,8 @@ times: dict[Any, Any] = {}
 
 @cache
 def connect(server: Server) -> MongoClient:
-    """Connect to one member, without retries."""
-    once = {"retryWrites": False, "retryReads": False, "heartbeatFrequencyMS": 500}
+    """Connect without retries. A connection that is opened during a rollback lacks sessions, so idle ones expire."""
+    once = {"retryWrites": False, "retryReads": False, "heartbeatFrequencyMS": 500, "maxIdleTimeMS": 50}
     return MongoClient(server.host, directConnection=True, timeoutMS=1000, **once, **CONCERNS)
 
 
@@ -50,7 +50,8 @@ def ask(call: Call, server: Server) -> Answer:
     return Answer(found and found["value"], server)
 
 
-checks = {"ready": lambda s: "primary" in hello(s), "leader": lambda s: hello(s)["isWritablePrimary"]}
+checks = {"leader": lambda s: hello(s)["isWritablePrimary"]}
+checks["ready"] = lambda s: "primary" in hello(s) and (hello(s)["secondary"] or hello(s)["isWritablePrimary"])
 cut = Fault(fault="partition", sides=(("leader",),), at_ns=2_000_000_000, undo_after_ns=8_000_000_000)
 with cluster(MONGOD, network="namespaces", port=27017, setup=setup, startup=90, **checks) as servers:
     connect.cache_clear()  # connections from before the replica set was formed do not support sessions

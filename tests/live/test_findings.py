@@ -87,7 +87,9 @@ def test_redis_cluster_loses_writes_only_in_a_partition(folder, argument, patter
 @pytest.mark.skipif(not shutil.which("mongod"), reason="mongod is not on the PATH")
 @pytest.mark.parametrize(("argument", "pattern"), [("w1", LOST), ("majority", "Upheld: sessions")])
 def test_mongodb_loses_writes_without_majority_concerns(folder, argument, pattern):
-    assert re.match(rf"(?s){pattern}.*faults: 1 partition", finding("mongodb.py", folder, argument))
+    output = finding("mongodb.py", folder, argument)
+    assert re.match(rf"(?s){pattern}.*faults: 1 partition", output)
+    assert "final reads did not succeed" not in output
 
 
 @pytest.mark.parametrize(("example", "number"), [("redis_sentinel.py", signal.SIGKILL), ("etcd.py", signal.SIGINT)])
