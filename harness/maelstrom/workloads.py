@@ -53,10 +53,11 @@ def _set(add: str, element: str, elements: str) -> MaelstromWorkload:
 
 
 def _check_counter(history: History, _: str | None) -> Verdict:
-    verdict, quiescence = FinalSums().check(history), Quiescence(history)
-    if isinstance(verdict, Refuted) and any(
-        each.action == "read" and not quiescence.is_final(each) for each in verdict.anomaly.operations
-    ):
+    verdict = FinalSums().check(history)
+    if not isinstance(verdict, Refuted):
+        return verdict
+    quiescence = Quiescence(history)
+    if any(each.action == "read" and not quiescence.is_final(each) for each in verdict.anomaly.operations):
         return replace(
             verdict, notes=(*verdict.notes, "Maelstrom checks only the final reads, and would not report this")
         )
