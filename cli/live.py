@@ -6,9 +6,9 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
-from ..histories.errors import UsageError, no_such
+from ..histories.errors import UsageError
 from .options import STORE, StoreOption, json_value
-from .output import Output
+from .output import Output, one_of
 from .parameters import Option
 from .status import Status, most_severe, status_of
 
@@ -125,8 +125,7 @@ def live(
     Question(model=resolve_model(model), consistency=consistency)  # fail before any server is started
     if not (servers.start or servers.attach):
         raise UsageError("pass --start with the command that starts a server, such as './server --port {port}'")
-    if sessions not in SESSIONS:
-        raise no_such("kind of session", sessions, SESSIONS)
+    one_of("--sessions", sessions, SESSIONS)
     words = [word.strip() for word in faults.split(",")]
     custom = {source: fault_name(load_object(source)) for source in words if ":" in source}
     faults = ",".join(custom.get(word, word) for word in words)

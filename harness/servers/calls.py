@@ -10,15 +10,7 @@ from concurrent.futures import Future, wait
 from functools import partial
 from typing import Any
 
-from ..threads.clients.call_thread import CallThread
-
-
-def in_background(function: Callable[..., Any], *arguments: Any) -> Future[Any]:
-    """Run one call in a new daemon thread."""
-    thread = CallThread()
-    future = thread.submit(partial(function, *arguments))
-    thread.close()
-    return future
+from ..threads.clients.call_thread import in_background
 
 
 def accepts_arguments(function: Callable[..., Any], count: int) -> bool:

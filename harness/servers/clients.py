@@ -7,27 +7,25 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import wait
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 from ...histories.errors import UsageError
-from ...histories.event import MISSING, Kind, Missing
-from ...histories.open_operation import freeze_for_recording
+from ...histories.event import Kind
+from ...histories.open_operation import OpenOperation
 from ...histories.recorder import SUCCESSOR, Recorder
-from ...histories.values import Value
 from ...impl.node import MS, SECOND
 from ...specs.model import Call, Model, is_pure
-from ...specs.workloads import Attempt, Client, Workload
-from ...specs.workloads.base import is_result_required
-from ..guards.user_code import is_stop
+from ...specs.workloads import Attempt, Workload
 from ..randomness import SeededRng, stream
 from ..threads.clients.call_thread import CallThread
-from ..threads.clients.client_verdicts import format_result
-from ..threads.clients.update_results import OptionalResults
+from ..threads.clients.recording import RecordingClient
 from .calls import accepts_arguments
 from .faults import FaultTargets
 from .node import Server
 
 __all__ = ["Answer"]
+
+T = TypeVar("T")
 
 OVERDUE_MAX_NS: Final = 250 * MS
 """How far a client may fall behind its schedule, so that a timeout is not followed by a burst."""
@@ -58,6 +56,11 @@ def takes_server(ask: Callable[..., Any]) -> bool:
     if not (accepts_arguments(ask, 2) or accepts_arguments(ask, 1)):
         raise UsageError("the client must be a function ask(call, server) that performs one operation")
     return accepts_arguments(ask, 2)
+
+
+def nodes_of_client(number: int, nodes: Sequence[T], clients: int) -> Sequence[T]:
+    """Return the nodes that a client asks: its own, or all if there are too few clients for each node to have one."""
+    return [nodes[number % len(nodes)]] if clients >= len(nodes) else nodes
 
 
 def is_read(call: Call, model: Model[Any], workload: Workload | None) -> bool:
@@ -96,21 +99,18 @@ class ClientContext:
         return not self.stopped.wait(max(0, time_ns - self.now_ns()) / SECOND)
 
 
-class LiveClient(Client):
+class LiveClient(RecordingClient):
     """One client. Each call goes to one of `servers`.
 
     Attributes:
         is_read_only: Whether it skips the workload's writes.
-        results: The result of each successful operation, as text.
-        optional: Converts the results that the model does not require.
         skips_after_ns: The time after which it skips all of the workload's calls, or None.
+        has_skipped: Whether it has skipped a call.
     """
 
     def __init__(self, context: ClientContext, number: int, servers: Sequence[Server], *, is_read_only: bool) -> None:
-        super().__init__(number, context.count, SeededRng(stream(context.seed, "exercise", str(number))).below)
-        self.servers, self.is_read_only = servers, is_read_only
-        self.results: list[str] = []
-        self.optional = OptionalResults(context.model)
+        super().__init__(context.model, context.recorder, number, context.count, context.seed)
+        self.servers, self.is_read_only, self.has_skipped = servers, is_read_only, False
         self.skips_after_ns: int | None = None
         self._context, self._process, self._thread = context, number, CallThread()
         self._takes_server, self._timing = (
@@ -140,6 +140,7 @@ class LiveClient(Client):
 
     def perform(self, call: Call) -> Attempt:
         if self._skips(call):
+            self.has_skipped = True
             return Attempt(call, Kind.FAIL)
         self.wait_for_turn()
         return self.send(call, self._timing.choice(self.servers))
@@ -163,40 +164,21 @@ class LiveClient(Client):
         Raises:
             UsageError: The result is not a JSON value or cannot be recorded.
         """
-        context = self._context
-        try:
-            with context.recorder.operation(
-                process=self._process,
-                action=call.action,
-                key=call.key,
-                argument=MISSING if call.argument is None else call.argument,
-                node=server.name if self._takes_server else None,
-            ) as operation:
-                try:
-                    result = self._call(Call(call.action, call.key, call.argument, operation.process), server)
-                except TimeoutError:
-                    operation.indeterminate = True  # even if TimeoutError was declared definite
-                    raise
-                if isinstance(result, Answer):
-                    operation.node, result = self._name_of(result.node), result.result
-                required: Value | Missing = MISSING
-                if is_result_required(context.model, call.action, result):
-                    operation.result = required = freeze_for_recording(result)
-                else:
-                    operation.result = self.optional.to_value(call.action, result)
-        except UsageError as error:
-            raise UsageError(f"the client's {call.action}: {error}") from error
-        except BaseException as error:  # the recorder has recorded the error
-            if is_stop(error):
-                raise
-            attempt = Attempt(call, operation.failure(error))
-            if attempt.outcome is Kind.INFO and not context.keeps_sessions:
-                self._process += SUCCESSOR  # otherwise the recorder does this, and names the session
-        else:
-            attempt = Attempt(call, Kind.OK, required)
-            self.results.append(format_result(result))
-        self.attempts.append(attempt)
+        node = server.name if self._takes_server else None
+        attempt = self.record(call, partial(self._ask, call, server), process=self._process, node=node)
+        if attempt.outcome is Kind.INFO and not self._context.keeps_sessions:
+            self._process += SUCCESSOR  # otherwise the recorder does this, and names the session
         return attempt
+
+    def _ask(self, call: Call, server: Server, operation: OpenOperation) -> Any:
+        try:
+            result = self._call(Call(call.action, call.key, call.argument, operation.process), server)
+        except TimeoutError:
+            operation.indeterminate = True  # even if TimeoutError was declared definite
+            raise
+        if isinstance(result, Answer):
+            operation.node, result = self._name_of(result.node), result.result
+        return result
 
     def _call(self, call: Call, server: Server) -> Any:
         context = self._context
@@ -221,4 +203,4 @@ class LiveClient(Client):
             addresses = (f"{server.host}:{port}" for port in targets.network.ports_of(server.name))
             if text == server.name or text.replace("localhost", "127.0.0.1") in addresses:
                 return server.name
-        raise UsageError(f"the node {node!r} of its Answer is not a server, its name or its `host:port`")
+        raise UsageError(f"the node {node!r} of the client's Answer is not a server, its name or its `host:port`")

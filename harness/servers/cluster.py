@@ -218,9 +218,10 @@ class ServerCluster:
         enabled, interval_ns = [name for name in names if name not in skipped], nanoseconds("interval", interval)
         drawn = draw_faults(plan, enabled, interval_ns, has_leader=bool(self._targets.leader), overlap=overlap)
         if draw is not None:
-            subject = Subject(make=lambda: None, model=started_model, actions=chosen, perform=ask)
-            calls = draw_operations(plan, subject, draw, clients=clients, readers=readers, rate=rate)
+            calls = draw_operations(plan, started_model, draw, clients=clients, readers=readers, rate=rate)
             plan = replace(plan, operations=tuple(calls))
+            chosen = tuple(sorted({*chosen, *(each.action for each in plan.operations)} & started_model.actions))
+            subject = Subject(make=lambda: None, model=started_model, actions=chosen, perform=ask)
             if (final_reads := plan_final_reads(plan, subject)) is not None:
                 plan, chosen = replace(plan, operations=(*plan.operations, *final_reads)), ()
         settings = LiveSettings(

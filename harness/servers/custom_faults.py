@@ -12,7 +12,7 @@ from typing import Any, TypeAlias
 from ...histories.errors import UsageError
 from ...histories.open_operation import describe_exception
 from .calls import UserCalls, accepts_arguments
-from .network import Effect, EndFault
+from .network import Effect
 from .node import Server
 
 FaultFunction: TypeAlias = Callable[..., Any]
@@ -27,34 +27,51 @@ def fault_name(function: FaultFunction) -> str:
     return name
 
 
-def begin_custom_fault(
-    function: FaultFunction, server: Server, servers: tuple[Server, ...], calls: UserCalls, timeout_s: float
-) -> EndFault:
-    """Run the function up to its `yield`. It had no effect if it yields or returns False, raises or takes too long."""
-    call = partial(calls.call_within, timeout_s=timeout_s)
-    finish: Callable[[], Any] | None = None
-    try:
-        result = call(function, server, *([] if accepts_arguments(function, 1) else [servers]))
-        if inspect.isgenerator(result) or inspect.isasyncgen(result):
-            finish = partial(_advance, result)
-            result = call(finish)
-        elif isinstance(result, AbstractContextManager):
-            finish, result = partial(result.__exit__, None, None, None), call(result.__enter__)
-        elif isinstance(result, AbstractAsyncContextManager):
-            finish, result = partial(result.__aexit__, None, None, None), call(result.__aenter__)
-    except Exception as error:  # noqa: BLE001  # a cluster under faults may refuse anything
-        failure = Effect(fired=False, detail=f"it raised {describe_exception(error)}")
-        return lambda: failure
+class CustomFault:
+    """One injection of a fault function, on one or more servers.
 
-    def end() -> Effect:
+    It counts if it started on some server, and raised or timed out on none. Yielding or returning False skips a server.
+
+    Attributes:
+        has_started: Whether it started on some server.
+    """
+
+    def __init__(
+        self, function: FaultFunction, servers: tuple[Server, ...], calls: UserCalls, timeout_s: float
+    ) -> None:
+        self.has_started = False
+        self._function, self._call = function, partial(calls.call_within, timeout_s=timeout_s)
+        self._more_arguments = [] if accepts_arguments(function, 1) else [servers]
+        self._endings: list[Callable[[], Any]] = []
+        self._failure: Effect | None = None
+
+    def begin(self, server: Server) -> None:
+        """Run the function up to its `yield`."""
         try:
-            if finish is not None:
-                call(finish)
-        except Exception as error:  # noqa: BLE001  # as above
-            return Effect(fired=True, detail=f"ending it raised {describe_exception(error)}", is_contradicted=True)
-        return Effect(fired=False, detail="it reported False") if result is False else Effect(fired=True)
+            result = begun = self._call(self._function, server, *self._more_arguments)
+            if inspect.isgenerator(begun) or inspect.isasyncgen(begun):
+                result = self._call(_advance, begun)
+                self._endings.append(partial(_advance, begun))
+            elif isinstance(begun, AbstractContextManager):
+                result = self._call(begun.__enter__)
+                self._endings.append(partial(begun.__exit__, None, None, None))
+            elif isinstance(begun, AbstractAsyncContextManager):
+                result = self._call(begun.__aenter__)
+                self._endings.append(partial(begun.__aexit__, None, None, None))
+        except Exception as error:  # noqa: BLE001  # a cluster under faults may refuse anything
+            self._failure = Effect(fired=False, detail=f"it raised {describe_exception(error)} for {server.name}")
+        else:
+            self.has_started |= result is not False
 
-    return end
+    def end(self) -> Effect:
+        """Run the rest of the function for each server."""
+        for ending in self._endings:
+            try:
+                self._call(ending)
+            except Exception as error:  # noqa: BLE001  # as above
+                detail = f"ending it raised {describe_exception(error)}"
+                self._failure = Effect(fired=True, detail=detail, is_contradicted=True)
+        return self._failure or Effect(self.has_started, "" if self.has_started else "it reported False")
 
 
 def _advance(steps: Generator[Any, Any, Any] | AsyncGenerator[Any, Any]) -> Any:

@@ -13,7 +13,7 @@ from ...histories.event import Kind, Operation
 from ..threads.clients.client_verdicts import format_seconds
 from .data_flow import DataFlow
 from .explain import format_call, format_fault
-from .faults import STOPPING, requested_name
+from .faults import STOPPING
 from .nemesis import InjectedFault
 from .network import affected_links
 from .node import LiveNode
@@ -41,8 +41,8 @@ def fault_entries(
     """
     network = run.targets.network
     times = [each.invoked_ns or 0 for each in operations]
-    for kind in dict.fromkeys([*required, *(requested_name(each.fault) for each in run.faults)]):
-        own = [each for each in run.faults if requested_name(each.fault) == kind]
+    for kind in dict.fromkeys([*required, *(each.name for each in run.faults)]):
+        own = [each for each in run.faults if each.name == kind]
         problems: list[tuple[str, str]] = []
         for injected in own:
             since_ns, until_ns = injected.in_force_ns

@@ -18,7 +18,7 @@ from ..plan import LEADER, Fault
 from ..randomness import SeededRng, stream
 from .calls import UserCalls
 from .clocks import libfaketime
-from .custom_faults import FaultFunction, begin_custom_fault, fault_name
+from .custom_faults import CustomFault, FaultFunction, fault_name
 from .disks import why_no_lazyfs
 from .file_faults import FILE_FAULTS, damage
 from .hosts import LocalHost
@@ -115,6 +115,14 @@ def requested_name(fault: Fault) -> str:
     return fault.mode if fault.fault == "partition" and fault.mode != "drop" else fault.fault
 
 
+def reported_name(planned: Fault) -> str:
+    """Return the name of a planned fault in verdicts. Unlike its kind, this sets `one-way` and `stop-all` apart."""
+    name = requested_name(planned)
+    if name == "partition" and planned.one_way:
+        return "one-way"
+    return "stop-all" if name == "crash" and not planned.nodes else name
+
+
 def _pause(targets: FaultTargets, fault: Fault) -> EndFault:
     nodes = [targets.nodes[name] for name in fault.nodes]
     stopped = [node.pause() for node in nodes]
@@ -159,7 +167,7 @@ def _damage(nodes: Sequence[LiveNode], fault: Fault, pattern: str) -> Effect:
     rng, done = SeededRng(stream(fault.at_ns or 0, fault.fault)), []
     for node in nodes:
         if description := damage(node, fault, pattern, rng):
-            node.excuse_exits(fault.fault)
+            node.may_exit_after = fault.fault
             done.append(description)
     return Effect(bool(done), "; ".join(done) or f"the server had written no file that matches {pattern!r}")
 
@@ -185,13 +193,13 @@ def _network(targets: FaultTargets, fault: Fault) -> EndFault:
 
 def _custom(targets: FaultTargets, fault: Fault) -> EndFault:
     for node in targets.nodes.values():
-        node.excuse_exits(fault.fault)
-    function = targets.custom[fault.fault]
-    ends = [
-        begin_custom_fault(function, targets.nodes[name].server, targets.servers, targets.calls, targets.timeout_s)
-        for name in fault.nodes
-    ]
-    return lambda: max([end() for end in ends], key=lambda effect: (effect.is_contradicted, effect.fired))
+        node.is_running()  # records an earlier exit, which this fault must not excuse
+    custom = CustomFault(targets.custom[fault.fault], targets.servers, targets.calls, targets.timeout_s)
+    for name in fault.nodes:
+        custom.begin(targets.nodes[name].server)
+    for node in targets.nodes.values() if custom.has_started else ():
+        node.may_exit_after = fault.fault
+    return custom.end
 
 
 # --- requirements

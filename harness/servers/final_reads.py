@@ -12,7 +12,7 @@ from ...histories.event import Kind
 from ...specs.model import Call
 from ...specs.workloads import Attempt, Client
 from ..randomness import SeededRng, stream
-from .calls import in_background
+from ..threads.clients.call_thread import in_background
 from .clients import RETRY_DELAY_S, ClientContext, LiveClient, is_read
 from .node import Server
 

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from ...histories.errors import MalformedHistory, UsageError, no_such
 from ...histories.open_operation import freeze_for_recording
 from ...impl.node import MS, SECOND, Rng
-from ...specs.model import Call, acknowledgements, get_validate, model_name
+from ...specs.model import Call, Model, acknowledgements, get_validate, model_name
 from ...specs.workloads import Workload, plannable_workload, workload_for
 from ...specs.workloads.containers import BlockingQueueWorkload
 from ...specs.workloads.locks import LockWorkload
@@ -26,7 +26,7 @@ from ..plan import LEADER, Fault, Plan, PlannedOperation
 from ..randomness import SeededRng, stream
 from ..threads.modeled.programs import final_reads
 from ..threads.modeled.subject import Subject
-from .clients import is_read
+from .clients import is_read, nodes_of_client
 from .faults import ACTIONS, FAULTS_BY_NAME
 
 
@@ -91,7 +91,7 @@ def _draw_fault(name: str, rng: SeededRng, nodes: Sequence[str], *, has_leader: 
 
 
 def draw_operations(
-    plan: Plan, subject: Subject, draw: Callable[[Rng, int], Call], *, clients: int, readers: int, rate: float
+    plan: Plan, model: Model[Any], draw: Callable[[Rng, int], Call], *, clients: int, readers: int, rate: float
 ) -> Iterator[PlannedOperation]:
     """Yield `rate` operations per second until the heal, with each client bound to a node.
 
@@ -104,11 +104,11 @@ def draw_operations(
         if not isinstance(drawn, Call):
             raise UsageError(f"`draw` returned {drawn!r}; it must return an upheld.Call")
         call = Call(drawn.action, freeze_for_recording(drawn.key), freeze_for_recording(drawn.argument))
-        if problem := _why_invalid(subject, call):
-            raise UsageError(f"`draw` returned a call that {model_name(subject.model)} rejects: {problem}")
-        client = rng.below(clients + readers * is_read(call, subject.model, None))
-        is_bound = (clients if client < clients else readers) >= len(nodes)
-        node = nodes[client % len(nodes)] if is_bound else rng.choice(nodes)
+        if problem := _why_invalid(model, call):
+            raise UsageError(f"`draw` returned a call that {model_name(model)} rejects: {problem}")
+        client = rng.below(clients + readers * is_read(call, model, None))
+        own = nodes_of_client(client, nodes, clients if client < clients else readers)
+        node = rng.choice(own) if len(own) > 1 else own[0]
         yield PlannedOperation(client, at_ns, call.action, call.key, call.argument, node)
 
 
@@ -131,15 +131,15 @@ def _final_reads(subject: Subject, workload: Workload | None, calls: Sequence[Ca
     if workload is not None:
         return planned_final_reads(workload, calls)
     writes = sum(call.action in acknowledgements(subject.model) for call in calls)
-    actions = tuple(each for each in subject.actions if not _why_invalid(subject, Call(each)))
+    actions = tuple(each for each in subject.actions if not _why_invalid(subject.model, Call(each)))
     reader = Subject(make=subject.make, model=subject.model, actions=actions, perform=subject.perform)
     keys: tuple[Any, ...] = tuple(dict.fromkeys(call.key for call in calls))
     return [Call(read.action, read.key, read.argument) for read in final_reads(reader, keys, writes + 1)]
 
 
-def _why_invalid(subject: Subject, call: Call) -> str:
+def _why_invalid(model: Model[Any], call: Call) -> str:
     try:
-        if (validate := get_validate(subject.model)) is not None:
+        if (validate := get_validate(model)) is not None:
             validate(call)
     except MalformedHistory as problem:
         return str(problem).rstrip(".")

@@ -11,7 +11,7 @@ from ...histories.event import Kind
 from ...histories.recorder import Recorder
 from ..plan import Fault
 from ..simulator.nemesis import fault_targets
-from .faults import FaultTargets
+from .faults import FaultTargets, reported_name
 from .network import EndFault
 
 
@@ -23,6 +23,7 @@ class InjectedFault:
         begin_ns, end_ns: The times at which upheld began to inject it, and had ended it.
         fired, detail, is_contradicted: Its `Effect`.
         in_force_ns: The times between which it was fully in force.
+        name: Its name in verdicts.
         log_sizes: The size of each node's log at `begin_ns`.
     """
 
@@ -33,6 +34,7 @@ class InjectedFault:
     detail: str = ""
     is_contradicted: bool = False
     in_force_ns: tuple[int, int] = (0, 0)
+    name: str = ""
     log_sizes: dict[str, int] = field(default_factory=dict)
 
 
@@ -71,7 +73,7 @@ class Nemesis:
     def _begin(self, planned: Fault, heal_ns: int) -> None:
         fault, number = self._targets.resolve_targets(planned), len(self.faults)
         sizes = {server.name: server.log.stat().st_size for server in self._targets.servers}
-        injected = InjectedFault(fault, self._now_ns(), self._now_ns(), log_sizes=sizes)
+        injected = InjectedFault(fault, self._now_ns(), self._now_ns(), name=reported_name(planned), log_sizes=sizes)
         self.faults.append(injected)
         if injected.begin_ns > heal_ns:
             injected.detail = "it came too late, because an earlier fault or the search for the leader took too long"

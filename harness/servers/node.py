@@ -133,11 +133,6 @@ class LiveNode:
         if not self._pauses and self.processes is not None:
             self.processes.resume()
 
-    def excuse_exits(self, fault: str) -> None:
-        """Allow the server to exit from now on, because of this fault."""
-        self.is_running()
-        self.may_exit_after = fault
-
     def pids(self) -> list[int]:
         """Return the IDs of the server's processes on this machine. This method is thread-safe."""
         processes = self.processes

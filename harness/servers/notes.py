@@ -13,7 +13,6 @@ from ...histories.event import Kind, Operation
 from .data_flow import DataFlow
 from .evidence import why_no_effect
 from .explain import format_call, format_fault
-from .faults import requested_name
 from .processes import log_tail
 from .run import LiveRun
 
@@ -62,9 +61,8 @@ def lost_writes_note(lost: Sequence[Operation], acknowledged: int) -> str:
 
 def fault_notes(run: LiveRun, left_out: Mapping[str, str]) -> Iterator[str]:
     """Yield the faults that took effect, those that were skipped, and those that had none."""
-    counts = Counter(requested_name(each.fault) for each in run.faults if each.fired)
+    counts = Counter(each.name for each in run.faults if each.fired)
     yield f"faults: {', '.join(f'{count} {name}' for name, count in counts.items()) or 'none'}"
-    fired = {each.fault.fault for each in run.faults if each.fired}
     details = [f"{format_fault(each.fault)}: {each.detail}" for each in run.faults if each.fired and each.detail]
     yield from details[:DETAILS_MAX]
     if len(details) > DETAILS_MAX:
@@ -73,13 +71,9 @@ def fault_notes(run: LiveRun, left_out: Mapping[str, str]) -> Iterator[str]:
         yield f"skipped: {', '.join(kind for kind in left_out if left_out[kind] == reason)} ({reason})"
     missed = [each for each in run.faults if not each.fired]
     yield from {
-        each.fault.fault: f"{each.fault.fault} had no effect: {why_no_effect(each)}"
-        for each in missed
-        if each.fault.fault not in fired
+        each.name: f"{each.name} had no effect: {why_no_effect(each)}" for each in missed if each.name not in counts
     }.values()
-    if others := [
-        f"{format_fault(each.fault)} ({why_no_effect(each)})" for each in missed if each.fault.fault in fired
-    ]:
+    if others := [f"{format_fault(each.fault)} ({why_no_effect(each)})" for each in missed if each.name in counts]:
         yield f"without effect: {'; '.join(dict.fromkeys(others))}"
     if kinds := ", ".join(dict.fromkeys(run.targets.leaderless)):
         yield f"no server claimed to be leader, so n1 was the target of {kinds}"

@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import FIRST_EXCEPTION, Future, wait
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 from ...histories.event import PHASES, Kind
 from ...histories.history import Header
@@ -19,17 +19,15 @@ from ...impl.node import SECOND
 from ...specs.model import Call, Model, is_pure
 from ...specs.workloads import Attempt, Workload
 from ..plan import Plan, PlannedOperation
-from ..threads.clients.client_run import BLOCKED_AFTER_S, IDLE_STEPS_MAX
-from .calls import in_background
-from .clients import OVERDUE_MAX_NS, RETRY_DELAY_S, ClientContext, LiveClient
+from ..threads.clients.call_thread import in_background
+from ..threads.clients.client_run import IDLE_STEPS_MAX
+from .clients import OVERDUE_MAX_NS, RETRY_DELAY_S, ClientContext, LiveClient, nodes_of_client
 from .faults import FaultTargets, requested_name
 from .final_reads import FinalReader
 from .nemesis import Nemesis
 from .node import LiveNode, Server
+from .opening import OpeningResult, run_opening
 from .plans import settings_of
-
-OPENING_MAX_NS: Final = 10 * SECOND
-"""The time after which the rest of the opening is skipped."""
 
 
 class LiveRun:
@@ -38,6 +36,7 @@ class LiveRun:
     Attributes:
         targets, plan, path: The servers, the plan, and the history file.
         workload: Makes the calls that the plan does not list. None if the plan lists all of them.
+        opening: The result of the opening, or None if there was none.
         faults: The injected faults, in order of their start.
         reader: Makes the final reads.
         uncovered: The number of acknowledged writes that the workload's final reads did not cover.
@@ -59,6 +58,7 @@ class LiveRun:
         self.targets, self.plan, self.path, self.workload = targets, plan, path, workload
         self.uncovered, self.closed_nodes = 0, list[str]()
         self._settings, self._origin_ns, self._start_ns = settings_of(plan), time.monotonic_ns(), 0
+        self.opening: OpeningResult | None = None
         self._client_futures: list[Future[Any]] = []
         self._latest_write: tuple[Call, LiveClient] | None = None
         self._active = self._settings.clients + self._settings.readers
@@ -84,8 +84,7 @@ class LiveRun:
     def _new_client(self, number: int) -> LiveClient:
         settings, servers = self._settings, self.targets.servers
         is_read_only = settings.clients <= number < self._active
-        is_bound = (settings.readers if is_read_only else settings.clients) >= len(servers)
-        own = [servers[number % len(servers)]] if is_bound else servers
+        own = nodes_of_client(number, servers, settings.readers if is_read_only else settings.clients)
         return LiveClient(self._context, number, own, is_read_only=is_read_only)
 
     @property
@@ -107,7 +106,7 @@ class LiveRun:
         driving, phases = None if self.plan.operations else self.workload, self.plan.phases
         try:
             if driving:
-                self._open(driving)
+                self.opening = run_opening(driving, self._clients[: self._settings.clients])
                 after_opening()
             self._start_ns = self._now_ns()
             self._phase("storm")
@@ -154,22 +153,6 @@ class LiveRun:
         self._context.recorder.event(PHASES, Kind.INFO, name)
 
     # --- clients
-
-    def _open(self, workload: Workload) -> None:
-        writers = self._clients[: self._settings.clients]
-        for client in writers:
-            client.skips_after_ns = OPENING_MAX_NS
-        latest: dict[LiveClient, Future[Any]] = {}
-        for turn in workload.opening(len(writers)):
-            client = writers[turn.client % len(writers)]
-            if client in latest:
-                latest[client].result()
-            latest[client] = in_background(turn.act, client)
-            wait([latest[client]], BLOCKED_AFTER_S if turn.may_block else None)
-        for future in latest.values():
-            future.result()
-        for client in writers:
-            client.skips_after_ns = None
 
     def _run_steps(self, client: LiveClient, workload: Workload) -> None:
         client.pace(round(SECOND * self._active / self._settings.rate), self._heal_ns)

@@ -23,7 +23,7 @@ from ...histories.values import identity
 from ...specs.model import Call, Model, acknowledgements, is_pure, model_name
 from ...specs.objects import MultiRegister
 from ...specs.objects.cell import present
-from ...specs.workloads import WORKLOADS, declared_workload, workload_for
+from ...specs.workloads import WORKLOADS, Workload, declared_workload, workload_for
 from ..campaigns.store import write_atomically
 from ..modules import display_path
 from ..threads.clients.client_verdicts import (
@@ -47,7 +47,7 @@ from ..transactions import (
 from .data_flow import DataFlow
 from .evidence import fault_entries, node_entries
 from .explain import explain_with_faults, format_fault
-from .faults import requested_name
+from .faults import reported_name, requested_name
 from .generation import fault_names
 from .notes import client_notes, fault_notes, indeterminacy_notes, lost_writes_note, server_notes
 from .plans import settings_of
@@ -123,9 +123,10 @@ def check_run(
 def _required_faults(run: LiveRun, left_out: Mapping[str, str]) -> dict[str, str]:
     """Return the kinds of fault that must take effect. Those that a profile implies may be skipped, but not all."""
     names = fault_names(run.plan.profile, run.targets.custom)
-    explicit = [run.targets.lookup(name) for name, is_explicit in names.items() if is_explicit]
-    required = [requested_name(fault) for fault in (*explicit, *run.plan.faults)]
-    return {name: left_out.get(name, "") for name in required or left_out}
+    explicit = ("crash" if name == "kill" else name for name, is_explicit in names.items() if is_explicit)
+    required = {name: run.targets.lookup(name) for name in explicit}
+    required |= {reported_name(fault): fault for fault in run.plan.faults}
+    return {name: left_out.get(requested_name(fault), "") for name, fault in required.items()} or dict(left_out)
 
 
 def _workload_entries(run: LiveRun, *, is_isolation: bool) -> Iterator[CoverageEntry]:
@@ -135,7 +136,25 @@ def _workload_entries(run: LiveRun, *, is_isolation: bool) -> Iterator[CoverageE
     if needs_two and (len(planned) or settings_of(run.plan).clients) == 1:
         yield contention_entry("set `clients` to 2 or more")
     if run.workload is not None:
+        yield from _opening_entries(run, run.workload)
         yield from capacity_entries(run.workload.size)
+
+
+def _opening_entries(run: LiveRun, workload: Workload) -> Iterator[CoverageEntry]:
+    """Yield the entries for an incomplete opening. The later phases test all that it does, except for a capacity."""
+    if run.opening is None:
+        return
+    writes = sum(each.is_ok and each.call.action in workload.write_actions for each in run.opening.attempts)
+    if run.opening.is_cut_off:
+        cause, remedy = "the clients' turns before the faults took too long", "configure a smaller size"
+        yield CoverageEntry(kind="run", name="opening", treatment="ignored", reason=f"was cut off, because {cause}")
+    elif workload.write_actions and writes < workload.size:
+        cause, remedy = "too few of the writes that fill the object succeeded", "let the client ask the leader"
+    else:
+        return
+    if workload.size:
+        reason = f"the size of {workload.size:,} was not tested, because {cause}"
+        yield CoverageEntry(kind="run", name="capacity", treatment="unchecked", reason=reason, remedy=remedy)
 
 
 def _final_reads_entry(run: LiveRun, history: History, model: Model[Any]) -> CoverageEntry:

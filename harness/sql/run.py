@@ -14,7 +14,7 @@ from ...histories.values import Value
 from ...specs.model import Call
 from ...specs.objects import model_named
 from ...specs.workloads import workload_for
-from ..threads.clients.client_run import ClientRun, RecordingClient
+from ..threads.clients.client_run import ClientRun, ThreadClient
 from ..threads.clients.client_verdicts import final_reads_entry
 from .client import Aborted, SqlClient, Unreachable
 from .plan import SqlPlan
@@ -40,7 +40,7 @@ def record_run(client: SqlClient, plan: SqlPlan, database: DatabaseInfo, path: P
     workload = workload_for(model_named(plan.workload), None)
     note = f"{database.vendor} {database.version} at {database.isolation}"
     with record(path, header=Header(model=plan.workload, seed=plan.seed, note=note), definite=(Aborted,)) as recorder:
-        pool = [RecordingClient(perform, workload, recorder, n, plan.clients, plan.seed) for n in range(plan.clients)]
+        pool = [ThreadClient(perform, workload, recorder, n, plan.clients, plan.seed) for n in range(plan.clients)]
         run = ClientRun(workload, pool, plan.timeout_s)
         run.perform(ceil(plan.transactions / plan.clients))
     entries = [final_reads_entry(run.uncovered, have_failed=run.have_reads_failed, remedy="keep the database running")]

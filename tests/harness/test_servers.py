@@ -147,7 +147,7 @@ def test_so_does_a_run_that_makes_no_sense():
         "Invalid enum value 'node'": {"sessions": "node"},
         "must be a named function": {"faults": [lambda _: None]},
         "must be a function": {"ask": lambda: None},
-        "the client's get: cannot be recorded": {"ask": lambda _: object()},
+        "which is not a JSON value; convert it first": {"ask": lambda _: object()},
     }
     with cluster(KV, nodes=1) as servers:
         for told, how in wrong.items():

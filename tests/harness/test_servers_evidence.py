@@ -186,3 +186,71 @@ def test_server_that_hangs_under_libfaketime_is_pointed_out(tmp_path, monkeypatc
         cluster("sleep 60", nodes=1, clocks=True, startup=0.1),
     ):
         pass
+
+
+@pytest.mark.parametrize(
+    ("faults", "missed"),
+    [
+        ([Fault(fault="stop-all", at_ns=0), Fault(fault="kill", nodes=("n1",), at_ns=1)], "crash"),
+        ([Fault(fault="kill", nodes=("n1",), at_ns=0), Fault(fault="stop-all", at_ns=1)], "stop-all"),
+    ],
+)
+def test_kill_of_a_dead_node_is_not_covered_by_another_kind_of_kill(faults, missed):
+    with cluster(PROBE, nodes=1) as servers:
+        verdict = servers.exercise(make("kv"), "kv", faults=faults, **BRIEFLY)
+    assert (type(verdict), unchecked(verdict)) == (Undecided, [missed])
+
+
+def test_one_way_partition_has_its_own_entry():
+    with cluster([*PROBE, "{peers}"], nodes=2) as servers:
+        verdict = servers.exercise(make("kv"), "kv", faults="partition,one-way", **BRIEFLY)
+    assert unchecked(verdict) == ["partition", "one-way"]
+
+
+@pytest.mark.parametrize(("options", "expected"), [({}, []), ({"initial": 500}, ["capacity"])])
+def test_opening_that_is_cut_off_leaves_only_a_capacity_unchecked(options, expected, monkeypatch):
+    monkeypatch.setattr("upheld.harness.servers.opening.OPENING_MAX_NS", 0)
+    name = "bounded-queue" if options else "queue"
+    with cluster(PROBE, nodes=1) as servers:
+        verdict = servers.exercise(roomy_queue(), name, **BRIEFLY | {"actions": ["enqueue", "dequeue"]}, **options)
+    assert unchecked(verdict) == expected
+    assert "opening" in [each.name for each in verdict.coverage.entries]
+
+
+def test_capacity_is_unchecked_if_the_writes_that_test_it_are_refused():
+    queue = roomy_queue()
+
+    def only_n2(call, server):
+        if server.name != "n2":
+            raise ConnectionRefusedError
+        return queue(call)
+
+    with cluster(PROBE, nodes=2) as servers:
+        options = BRIEFLY | {"actions": ["enqueue", "dequeue"], "initial": 100}
+        verdict = servers.exercise(only_n2, "bounded-queue", **options)
+    assert (type(verdict), unchecked(verdict)) == (Undecided, ["capacity"])
+
+
+def roomy_queue():
+    """A queue that accepts every element."""
+    store = make("queue")
+    return lambda call: store(call) or (True if call.action == "enqueue" else None)
+
+
+def test_drawn_writes_outside_the_actions_must_be_read():
+    class Total:
+        actions = frozenset({"add", "ping"})
+
+        def initial(self):
+            return 0
+
+        def step(self, state, call):
+            return [(state + 1, "added") if call.action == "add" else (state, "pong")]
+
+    def client(call):
+        return Total().step(0, call)[0][1]
+
+    with cluster(PROBE, nodes=1) as servers:
+        options = BRIEFLY | {"actions": ["ping"], "draw": lambda _, number: Call(["add", "ping"][number % 2])}
+        verdict = servers.exercise(client, Total(), **options)
+    assert (type(verdict), unchecked(verdict)) == (Undecided, ["final-reads"])

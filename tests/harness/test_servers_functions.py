@@ -112,6 +112,30 @@ def test_custom_fault_that_fails_does_not_count_and_one_that_stops_a_server_is_a
     assert "n2 exited after remove, which is allowed, with status 143" in str(verdict)
 
 
+def test_custom_fault_that_did_not_start_excuses_no_exit():
+    def declined(server):
+        server.run("kill $(cat pid)")
+        return False
+
+    with cluster([*REPLICA, "{n1.address}"], nodes=2, custom_faults=[declined]) as servers:
+        verdict = servers.exercise(ask, "kv", faults=[Fault(fault="declined", nodes=("n2",), at_ns=0)], **BRIEFLY)
+    assert unchecked(verdict) == ["exits", "declined"]
+
+
+def test_custom_fault_on_several_nodes_may_skip_some_but_not_fail():
+    def skips(server):
+        return server.name == "n1"
+
+    def fails(server):
+        return {"n1": True}[server.name]
+
+    with cluster(PROBE, nodes=2, custom_faults=[skips, fails]) as servers:
+        faults = [Fault(fault=name, at_ns=0) for name in ("skips", "fails")]
+        verdict = servers.exercise(make("kv"), "kv", faults=faults, **BRIEFLY)
+    assert (type(verdict), unchecked(verdict)) == (Undecided, ["fails"])
+    assert "it raised KeyError: 'n2' for n2" in verdict.reason
+
+
 def test_overlapping_faults_are_drawn_on_request():
     plan = Plan(system="live", phases=Phases(heal_ns=8_000 * MS))
     faults = draw_faults(plan, ["pause", "kill", "partition"], 4_000 * MS, has_leader=False, overlap=2)

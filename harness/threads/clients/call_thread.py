@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
+from functools import partial
 from queue import SimpleQueue
 from typing import Any
 
@@ -33,3 +34,11 @@ class CallThread:
                 future.set_result(function())
             except BaseException as error:  # noqa: BLE001  # re-raised by `Future.result`
                 future.set_exception(error)
+
+
+def in_background(function: Callable[..., Any], *arguments: Any) -> Future[Any]:
+    """Run one call in a new daemon thread."""
+    thread = CallThread()
+    future = thread.submit(partial(function, *arguments))
+    thread.close()
+    return future

@@ -36,8 +36,8 @@ from ...transactions import (
     with_levels,
     with_transaction_counts,
 )
-from .call_thread import CallThread
-from .client_run import ClientRun, RecordingClient
+from .call_thread import in_background
+from .client_run import ClientRun, ThreadClient
 from .client_verdicts import (
     capacity_entries,
     contention_entry,
@@ -109,7 +109,7 @@ def exercise(
         file = path or Path(folder) / "history.jsonl"
         header = Header(model=model if isinstance(model, str) else None, seed=seed, initial=initial)
         with record(file, header=header, definite=definite, fsync="close" if path else "never") as recorder:
-            pool = [RecordingClient(invoke, workload, recorder, number, clients, seed) for number in range(clients)]
+            pool = [ThreadClient(invoke, workload, recorder, number, clients, seed) for number in range(clients)]
             run = ClientRun(workload, pool, timeout)
             run.perform(operations)
         history = read_history(file)
@@ -152,9 +152,7 @@ def read_initial(invoke: Callable[[Call], Any], workload: Workload, read: Call, 
     """Ask the system for its initial value, or raise `UsageError`."""
     problem = f"`actions` has no {read.action}"
     if read.action in workload.actions:
-        thread = CallThread()
-        future = thread.submit(lambda: invoke(Call(read.action, read.key, read.argument, 0)))
-        thread.close()
+        future = in_background(invoke, Call(read.action, read.key, read.argument, 0))
         try:
             value: Value = freeze_for_recording(future.result(timeout_s))
         except Exception as error:  # noqa: BLE001  # the user's function may raise anything

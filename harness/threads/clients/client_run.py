@@ -8,18 +8,12 @@ from concurrent.futures import FIRST_EXCEPTION, Future, wait
 from functools import partial
 from typing import Any, Final
 
-from ....histories.errors import UsageError
-from ....histories.event import MISSING, Kind, Missing
+from ....histories.open_operation import OpenOperation
 from ....histories.recorder import Recorder
-from ....histories.values import Value, freeze
 from ....specs.model import Call
 from ....specs.workloads import Attempt, Client, Workload
-from ....specs.workloads.base import is_result_required
-from ...guards.user_code import is_stop
-from ...randomness import SeededRng, stream
 from .call_thread import CallThread
-from .client_verdicts import format_result
-from .update_results import OptionalResults
+from .recording import RecordingClient
 
 BLOCKED_AFTER_S: Final = 0.3
 """The time after which a turn that may block is taken to be blocked, and the next turn starts."""
@@ -37,12 +31,10 @@ class _StoppedError(Exception):
     """Ends the work of a client that was given up."""
 
 
-class RecordingClient(Client):
+class ThreadClient(RecordingClient):
     """A client that calls the user's function on its own thread.
 
     Attributes:
-        results: The result of each successful operation, as text.
-        optional: Converts the results that the model does not require.
         open_call: The call in progress and the time at which it began, or None.
         is_stopped: Whether the client must make no more calls.
         has_given_up: Whether a call failed in all of its tries.
@@ -57,11 +49,9 @@ class RecordingClient(Client):
         clients: int,
         seed: int,
     ) -> None:
-        super().__init__(number, clients, SeededRng(stream(seed, "exercise", str(number))).below)
-        self._invoke, self._workload, self._recorder = invoke, workload, recorder
+        super().__init__(workload.model, recorder, number, clients, seed)
+        self._invoke, self._workload = invoke, workload
         self.thread = CallThread()
-        self.results: list[str] = []
-        self.optional = OptionalResults(workload.model)
         self.open_call: tuple[Call, float] | None = None
         self.is_stopped = self.has_given_up = False
 
@@ -73,29 +63,15 @@ class RecordingClient(Client):
         """
         if self.is_stopped:
             raise _StoppedError
-        argument = MISSING if call.argument is None else call.argument
+        return self.record(call, partial(self._call, call), process=self.number)
+
+    def _call(self, call: Call, operation: OpenOperation) -> Any:
+        process = operation.process if self._workload.by_process else self.number
+        self.open_call = call, time.monotonic()
         try:
-            with self._recorder.operation(
-                process=self.number, action=call.action, key=call.key, argument=argument
-            ) as operation:
-                process = operation.process if self._workload.by_process else self.number
-                self.open_call = call, time.monotonic()
-                result = self._invoke(Call(call.action, call.key, call.argument, process))
-                required = self._required_value(call.action, result)
-                operation.result = self.optional.to_value(call.action, result) if required is MISSING else required
-        except UsageError:
-            raise
-        except BaseException as error:  # the recorder has recorded the error
-            if is_stop(error):
-                raise
-            attempt = Attempt(call, operation.failure(error))
-        else:
-            attempt = Attempt(call, Kind.OK, required)
-            self.results.append(format_result(result))
+            return self._invoke(Call(call.action, call.key, call.argument, process))
         finally:
             self.open_call = None
-        self.attempts.append(attempt)
-        return attempt
 
     def insist(self, call: Call) -> Attempt:
         attempt = self.perform(call)
@@ -106,15 +82,6 @@ class RecordingClient(Client):
             attempt = self.perform(call)
         self.has_given_up |= not attempt.is_ok
         return attempt
-
-    def _required_value(self, action: str, result: Any) -> Value | Missing:
-        """Convert a result to a value, or return MISSING if the model does not require it."""
-        if not is_result_required(self._workload.model, action, result):
-            return MISSING
-        try:
-            return freeze(result)
-        except Exception as error:
-            raise UsageError(f"{action} returned {result!r}, which is not a JSON value; convert it first") from error
 
 
 class ClientRun:
@@ -128,7 +95,7 @@ class ClientRun:
         have_reads_failed: Whether a final read failed or could not be made.
     """
 
-    def __init__(self, workload: Workload, clients: list[RecordingClient], timeout_s: float) -> None:
+    def __init__(self, workload: Workload, clients: list[ThreadClient], timeout_s: float) -> None:
         self._workload, self._clients, self._timeout_s = workload, clients, timeout_s
         self.stuck: list[Call] = []
         self.uncovered, self.have_reads_failed = 0, False
@@ -146,7 +113,7 @@ class ClientRun:
                 client.thread.close()
 
     def _open(self) -> None:
-        started: dict[Future[Any], RecordingClient] = {}
+        started: dict[Future[Any], ThreadClient] = {}
         for turn in self._workload.opening(len(self._clients)):
             current = self._start(turn.act, self._clients[turn.client % len(self._clients)])
             started |= current
@@ -174,13 +141,13 @@ class ClientRun:
             if not reader.is_stopped:
                 self.uncovered, self.have_reads_failed = future.result(), reader.has_given_up
 
-    def _running(self) -> list[RecordingClient]:
+    def _running(self) -> list[ThreadClient]:
         return [client for client in self._clients if not client.is_stopped]
 
-    def _start(self, act: Callable[[Client], Any], *clients: RecordingClient) -> dict[Future[Any], RecordingClient]:
+    def _start(self, act: Callable[[Client], Any], *clients: ThreadClient) -> dict[Future[Any], ThreadClient]:
         return {client.thread.submit(partial(act, client)): client for client in clients}
 
-    def _wait(self, started: Mapping[Future[Any], RecordingClient]) -> None:
+    def _wait(self, started: Mapping[Future[Any], ThreadClient]) -> None:
         """Wait until each client has finished or is stopped, and raise the first error of a client's thread."""
         pending = set(started)
         while pending := {future for future in pending if not started[future].is_stopped}:

@@ -1,0 +1,69 @@
+"""What the clients of `exercise` and of real servers share: recording a call with its outcome and result."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from ....histories.errors import UsageError
+from ....histories.event import MISSING, Kind, Missing
+from ....histories.open_operation import OpenOperation
+from ....histories.recorder import Recorder
+from ....histories.values import Value, freeze
+from ....specs.model import Call, Model
+from ....specs.workloads import Attempt, Client
+from ....specs.workloads.base import is_result_required
+from ...guards.user_code import is_stop
+from ...randomness import SeededRng, stream
+from .client_verdicts import format_result
+from .update_results import OptionalResults
+
+
+class RecordingClient(Client):
+    """A client that records its calls in a history.
+
+    Attributes:
+        results: The result of each successful operation, as text.
+        optional: Converts the results that the model does not require.
+    """
+
+    def __init__(self, model: Model[Any], recorder: Recorder, number: int, clients: int, seed: int) -> None:
+        super().__init__(number, clients, SeededRng(stream(seed, "exercise", str(number))).below)
+        self.results: list[str] = []
+        self.optional = OptionalResults(model)
+        self._model, self._recorder = model, recorder
+
+    def record(
+        self, call: Call, invoke: Callable[[OpenOperation], Any], *, process: int, node: str | None = None
+    ) -> Attempt:
+        """Record one try of the call. `invoke` performs it and returns its result.
+
+        Raises:
+            UsageError: The result is not a JSON value, or cannot be recorded.
+        """
+        argument = MISSING if call.argument is None else call.argument
+        try:
+            with self._recorder.operation(
+                process=process, action=call.action, key=call.key, argument=argument, node=node
+            ) as operation:
+                result = invoke(operation)
+                required = self._required_value(call.action, result)
+                operation.result = self.optional.to_value(call.action, result) if required is MISSING else required
+        except BaseException as error:  # the recorder has recorded the error
+            if isinstance(error, UsageError) or is_stop(error):
+                raise
+            attempt = Attempt(call, operation.failure(error))
+        else:
+            attempt = Attempt(call, Kind.OK, required)
+            self.results.append(format_result(result))
+        self.attempts.append(attempt)
+        return attempt
+
+    def _required_value(self, action: str, result: Any) -> Value | Missing:
+        """Convert a result to a value, or return MISSING if the model does not require it."""
+        if not is_result_required(self._model, action, result):
+            return MISSING
+        try:
+            return freeze(result)
+        except Exception as error:
+            raise UsageError(f"{action} returned {result!r}, which is not a JSON value; convert it first") from error
