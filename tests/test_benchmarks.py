@@ -30,6 +30,7 @@ PRINTS = {
 
 @pytest.mark.skipif(native.core is None, reason="they measure the native core")
 @pytest.mark.parametrize("line", PRINTS)
+@pytest.mark.slow
 def test_it_prints_its_table(line) -> None:
     script, *arguments = line.split()
     beside = {name: value for name, value in os.environ.items() if name != "PYTHONSAFEPATH"}  # they import each other

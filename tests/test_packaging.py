@@ -70,6 +70,7 @@ def test_every_folder_with_modules_is_a_package_of_its_own() -> None:
     assert [path for path in modules() if not path.with_name("__init__.py").exists()] == []
 
 
+@pytest.mark.slow
 def test_inside_the_package_every_import_is_relative() -> None:
     assert [(path, name) for path in modules() for name in imported(path) if name.split(".")[0] == "upheld"] == []
 

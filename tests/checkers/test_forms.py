@@ -101,6 +101,7 @@ def mixed(operations: list[Operation], random: Random) -> History:
 
 
 @pytest.mark.parametrize("seed", range(4))
+@pytest.mark.slow
 def test_the_form_of_a_request_or_an_answer_makes_no_difference(seed: int) -> None:
     random, found = Random(seed), Counter[str]()
     for _ in range(75):

@@ -36,6 +36,7 @@ from upheld.specs.objects import AppendList
     ],
     ids=lambda part: part.name if isinstance(part, System) else str(part),
 )
+@pytest.mark.slow
 def test_a_system_is_of_the_class_that_it_shows(system: System, variant: str, kept: str) -> None:
     verdict = CapExperiment(system)(variant)
     assert isinstance(verdict, Upheld)

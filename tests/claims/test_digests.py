@@ -61,6 +61,7 @@ def test_the_modules_that_are_named_by_strings_exist() -> None:
     assert all(PACKAGE_PATH.joinpath(*name.split(".")[1:]).is_dir() for name in digests.UNRELATED)
 
 
+@pytest.mark.slow
 def test_stored_results_depend_on_their_system_and_its_checkers_only(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

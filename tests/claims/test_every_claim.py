@@ -32,6 +32,7 @@ def groups_of(variant: str) -> list[RunGroup]:
 
 
 @pytest.mark.parametrize("group", groups_of("reference"), ids=lambda group: group.name)
+@pytest.mark.slow
 def test_references_keep_what_is_said_about_them(group: RunGroup) -> None:
     firm = [asked for asked in group.properties if REGISTRY.claim(asked.claim).kind != "sometimes"]
     refuted: Counter[str] = Counter()
@@ -47,6 +48,7 @@ def test_references_keep_what_is_said_about_them(group: RunGroup) -> None:
 
 
 @pytest.mark.parametrize("variant", ["reference", "as-written", "as-meant"])
+@pytest.mark.slow
 def test_every_note_has_the_facts_that_are_listed(variant: str) -> None:
     for group in {group.system.name: group for group in groups_of(variant)}.values():
         for seed in range(3):
@@ -70,6 +72,7 @@ EXAMINED = [
 
 
 @pytest.mark.parametrize(("claim", "examine", "killer"), EXAMINED, ids=[f"{each[0].id}-{each[2]}" for each in EXAMINED])
+@pytest.mark.slow
 def test_an_examination_finds_what_it_must(claim: Claim, examine: Callable[..., Verdict], killer: str) -> None:
     assert isinstance(examine("reference", (killer,)), Refuted), claim.id
     assert isinstance(examine("reference", ()), Upheld), claim.id

@@ -44,6 +44,7 @@ def run_of(name: str, workload: str, seed: int) -> Run:
 @pytest.mark.parametrize("seeds", [QUICK_SEEDS, pytest.param(range(1_000), marks=pytest.mark.long)], ids=len)
 @pytest.mark.parametrize("workload", ["rw-register", "list-append"])
 @pytest.mark.parametrize("system", REFUTED)
+@pytest.mark.slow
 def test_the_refuted_levels(system: str, workload: str, seeds: Sequence[int]) -> None:
     refuted, vacuous = set(), 0
     for seed in seeds:

@@ -75,6 +75,7 @@ def test_the_file_is_the_same_whoever_works_the_seeds_off(
     assert len(lines(path)) == campaign["runs"] + 1
 
 
+@pytest.mark.slow
 def test_what_is_gone_on_with_gives_the_same_file_and_the_same_rows(
     campaign: dict[str, Any], expected: bytes, registry: Registry, tmp_path: Path
 ) -> None:
@@ -188,6 +189,7 @@ def test_a_system_that_runs_differently_now_is_not_gone_on_with(registry: Regist
         keep_going(registry, "counter", results=path, runs=5)
 
 
+@pytest.mark.slow
 def test_seeds_that_end_their_worker_are_named_and_nothing_else_is_lost(registry: Registry, tmp_path: Path) -> None:
     path = tmp_path / "results.jsonl"
     workers = Local(2, memory_max=512 * MB)

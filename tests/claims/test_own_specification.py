@@ -134,6 +134,7 @@ def line_of(part: str) -> int:
         pytest.param({"step": "[]", "increment": 0}, 3, id="fields but no step"),
     ],
 )
+@pytest.mark.slow
 def test_the_verdict(call: Call, command: str, parts: dict[str, Any], status: int) -> None:
     result = call(command, **parts)
     assert result.status == status, result.out + result.err

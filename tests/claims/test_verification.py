@@ -108,6 +108,7 @@ def test_a_derived_claim_is_replayed_as_the_one_that_refuted_it(rows: dict[tuple
     assert row.replay is not None
 
 
+@pytest.mark.slow
 def test_the_result_does_not_depend_on_the_number_of_processes(counters: Registry) -> None:
     def worked_off_by(engine: Executor) -> list[ClaimResult]:
         claims = counters.select(["counter.counts"])

@@ -189,6 +189,7 @@ def test_what_a_claim_must_refute_are_mutants_of_its_reference_and_one_run_can(c
     assert claim in refutable_claims(open_registry(), system, "reference")
 
 
+@pytest.mark.slow
 def test_the_minimal_failure_of_each_mutant_and_variant_is_kept_with_its_history(
     registry: Registry, corpus: tuple[Path, list[Path], list[Path]]
 ) -> None:

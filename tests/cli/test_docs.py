@@ -110,6 +110,7 @@ def no_detours() -> None:
     "page",
     [pytest.param(page, id=page.name, marks=[pytest.mark.long] * (page.name in LONG_PAGES)) for page in PAGES],
 )
+@pytest.mark.slow
 def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any]) -> None:
     if "pip install aiohttp" in page.read_text():
         pytest.importorskip("aiohttp")

@@ -79,6 +79,7 @@ def children(process: int) -> list[int]:
 
 @pytest.mark.skipif(not Path("/proc/self/task").exists(), reason="needs /proc")
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL], ids=lambda number: number.name)
+@pytest.mark.slow
 def test_no_worker_outlives_its_parent(start: Callable[..., Any], tmp_path: Path, number: signal.Signals) -> None:
     process = start("run", "raft-kv", "--runs", 1_000_000, "--jobs", 2, "--quiet", cwd=tmp_path)
     until(lambda: len(children(process.pid)) == 2)

@@ -43,6 +43,7 @@ def search_of(result):
         pytest.param("raft-kv", "vote-not-persisted", "raft.election_safety", 6, marks=LONG),
     ],
 )
+@pytest.mark.slow
 def test_a_mutant_fails_in_its_shortest_schedule_and_again_in_the_replay(upheld, system, mutant, claim, steps, how):
     result = upheld("exhaust", system, "--mutant", mutant, "--claim", claim, how, "--json")
     assert (result.status, len(search_of(result)["schedule"])) == (1, steps)
@@ -130,6 +131,7 @@ def test_misuse_is_told_in_a_sentence(upheld, line, said):
 
 
 @pytest.mark.parametrize("changed", ["cell.py", "constants"])
+@pytest.mark.slow
 def test_verify_shows_a_search_until_any_file_of_the_system_changes(upheld, cell, changed):
     constants = Path(f"limits_{changed[:4]}.py")
     constants.write_text("LIMIT = 1\n")

@@ -103,6 +103,7 @@ def test_a_verdict_has_the_promised_fields(told: Callable[[str], dict[str, Any]]
 
 
 @pytest.mark.parametrize("name", ["verify", "run", "replay"])
+@pytest.mark.slow
 def test_a_row_has_the_promised_fields(name: str, told: Callable[[str], dict[str, Any]]) -> None:
     for row in told(name)["claims"]:
         assert row.keys() >= ROW
@@ -126,6 +127,7 @@ def test_the_same_input_gives_the_same_object_but_for_the_timing(told: Callable[
     assert first == second
 
 
+@pytest.mark.slow
 def test_the_matrix_of_mutants_names_the_claims_that_refute_each(upheld: Callable[..., Any]) -> None:
     rows = json.loads(upheld("list", "mutants", "--matrix", "--json").out)["mutants"]
     assert {

@@ -53,6 +53,7 @@ def project(upheld: Upheld, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> 
         pytest.param(("run", "cell.py", *SIMULATE), "imports the file second/cell.py", marks=pytest.mark.long),
     ],
 )
+@pytest.mark.slow
 def test_a_run_replays_after_a_move(
     upheld: Upheld, project: Path, monkeypatch: pytest.MonkeyPatch, command: tuple[Any, ...], notice: str
 ) -> None:

@@ -113,6 +113,7 @@ def test_unrelated_lines_are_folded():
     ],
     ids=["threads", "tasks"],
 )
+@pytest.mark.slow
 def test_a_regression_test_fails_until_the_race_is_fixed(code, edit, fix, model, upheld):
     write_code(code)
     source = stress("hits.py:Hits", model, store=Path("runs")).as_test()

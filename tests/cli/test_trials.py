@@ -99,6 +99,7 @@ class TestReplay:
         assert "═ crash" in result.out
         assert "┏ " in result.out
 
+    @pytest.mark.slow
     def test_from_the_line_that_was_printed_gives_the_same_digest_in_another_folder(
         self, refuted: dict[str, Any], start: Callable[..., Any], tmp_path_factory: pytest.TempPathFactory
     ) -> None:
@@ -110,6 +111,7 @@ class TestReplay:
         assert process.returncode == 1
         assert told["digest"] == told["expected"] == refuted["digest"]
 
+    @pytest.mark.slow
     def test_says_when_a_failure_no_longer_occurs(
         self, upheld: Callable[..., Any], start: Callable[..., Any], tmp_path: Path
     ) -> None:

@@ -121,6 +121,7 @@ def test_ordered_links_do_not_wait_for_the_faults_that_they_rule_out(upheld):
     assert (refused.status, "ordered_links" in refused.err) == (2, True)
 
 
+@pytest.mark.slow
 def test_both_remedies_for_a_fault_without_effect_work(upheld):
     command = described("budget=Budget(faults=frozenset({'delay', 'disk-slow'}))")
     result = upheld(*command, "--json")

@@ -115,6 +115,7 @@ def _at_times(histories: Iterable[Any], *, of_all: int) -> Iterator[Small]:
 
 
 @shards
+@pytest.mark.slow
 def test_checkers_and_definitions_agree_on_every_small_history(shard: int, record_property: Record) -> None:
     """In the long run all of up to 5 operations, those of up to 4 at all times, those of up to 4 with pending writes."""
     count, broken = 0, Broken()
@@ -180,6 +181,7 @@ def _is_least(name: str, ops: Small, verdict: Upheld) -> bool:
 
 
 @shards
+@pytest.mark.slow
 def test_checkers_and_definitions_agree_on_a_great_many_histories(shard: int, record_property: Record) -> None:
     random = Random(f"many {shard}")
     histories = (enumerated.random_history(random) for _ in range(MANY_HISTORIES // SHARDS))

@@ -58,6 +58,7 @@ def history_of(steps: list[tuple[str, object]]) -> History:
 
 
 @pytest.mark.parametrize(("model", "steps"), [(CasRegister(), cas_steps), (Queue(), queue_steps)], ids=["cas", "queue"])
+@pytest.mark.slow
 def test_every_must_is_forced(model, steps) -> None:
     rng, confirmed = random.Random(7), Counter[str]()
     for _ in range(200):

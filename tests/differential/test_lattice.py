@@ -20,6 +20,7 @@ HISTORIES: Final = 4_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else
 
 
 @pytest.mark.parametrize("outside", ["nothing", "start", "anything"])
+@pytest.mark.slow
 def test_asking_every_checker_says_what_follows_from_those_that_are_needed(outside: Outside) -> None:
     seen: Counter[str] = Counter()
     for seed in range(HISTORIES):

@@ -34,6 +34,7 @@ def shown(seen: list[SessionView]) -> list[object]:
 
 
 @pytest.mark.parametrize(("is_causal", "by_key"), [(True, False), (False, False), (False, True)])
+@pytest.mark.slow
 def test_both_find_the_same(monkeypatch: pytest.MonkeyPatch, *, is_causal: bool, by_key: bool) -> None:
     told = pasts(is_causal=is_causal)
     mine = [list(views(past, is_causal=is_causal, by_key=by_key)) for past in told]

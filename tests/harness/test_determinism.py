@@ -47,6 +47,7 @@ FRESH = "the run differs in a fresh process with another hash seed and user"
         pytest.param("WEAK", OUTLIVED, id="counts what has not been collected"),
     ],
 )
+@pytest.mark.slow
 def test_what_no_fence_sees_is_found_by_repetition_and_the_first_difference_is_named(stray: str, said: str) -> None:
     with pytest.raises(NondeterministicRun) as caught:
         check_determinism(PLAN, f"strays:{stray}")
@@ -77,6 +78,7 @@ def test_a_deterministic_system_passes_with_a_plan_of_any_faults() -> None:
         (("-OO",), "6"),
     ],
 )
+@pytest.mark.slow
 def test_the_digest_does_not_depend_on_the_process_its_string_hashes_or_its_options(
     options: tuple[str, ...], hash_seed: str
 ) -> None:
@@ -99,6 +101,7 @@ def test_the_digest_does_not_depend_on_the_process_its_string_hashes_or_its_opti
 
 
 @pytest.mark.parametrize("hash_seed", ["0", "1", "2", "3", "random"])
+@pytest.mark.slow
 def test_a_dependence_on_string_hashes_is_found_whichever_hashes_this_process_has(hash_seed: str) -> None:
     script = (
         "from upheld.harness.campaigns.determinism import check_determinism\n"

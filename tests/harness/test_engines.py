@@ -49,6 +49,7 @@ def by_seed(done: list[SeedResult]) -> dict[tuple[str, int], object]:
 
 
 @every_engine
+@pytest.mark.slow
 def test_every_seed_of_every_job_is_done_once(works: ModuleType, name: str) -> None:
     with started(engines.create_executor(name, jobs=2)) as engine:
         engine.submit(Job("squares", works.square, range(50)))
@@ -108,6 +109,7 @@ def test_a_worker_that_ends_while_it_answers_is_nobodys_fault(works: ModuleType,
     assert results == {("torn", n): n for n in range(10)} | {("torn", 5): "sent"}
 
 
+@pytest.mark.slow
 def test_workers_that_end_between_seeds_again_and_again_are_a_fault_of_the_engine(works: ModuleType) -> None:
     with started(Local(1)) as engine:
         engine.submit(Job("mute", works.cannot_be_sent, range(3)))
@@ -116,6 +118,7 @@ def test_workers_that_end_between_seeds_again_and_again_are_a_fault_of_the_engin
 
 
 @processes
+@pytest.mark.slow
 def test_a_seed_that_needs_more_memory_than_there_is_is_named_and_no_other_is_lost(
     works: ModuleType, name: str
 ) -> None:
@@ -127,6 +130,7 @@ def test_a_seed_that_needs_more_memory_than_there_is_is_named_and_no_other_is_lo
 
 
 @processes
+@pytest.mark.slow
 def test_a_worker_that_is_killed_from_outside_costs_no_seed(works: ModuleType, name: str) -> None:
     with started(engines.create_executor(name, jobs=2)) as engine:
         engine.submit(Job("disturbed", partial(works.tells_pid, 0.02), range(60)))
@@ -141,6 +145,7 @@ def test_a_worker_that_is_killed_from_outside_costs_no_seed(works: ModuleType, n
 
 
 @needs_dask
+@pytest.mark.slow
 def test_a_block_that_ends_its_workers_is_halved_down_to_the_seed_that_does_it(works: ModuleType) -> None:
     with started(engines.create_executor("dask", jobs=2)) as engine:
         engine.submit(Job("deadly", partial(works.killed_by, 2), range(4)))
@@ -179,6 +184,7 @@ def test_a_cluster_that_stumbles_over_anything_else_is_not_hushed_up() -> None:
 
 
 @needs_dask
+@pytest.mark.slow
 def test_an_answer_that_was_lost_with_its_worker_is_found_again(
     works: ModuleType, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -245,6 +251,7 @@ def test_work_that_takes_longer_than_a_run_is_waited_for(works: ModuleType) -> N
 
 @processes
 @pytest.mark.parametrize("error", [ValueError, NondeterministicRun])
+@pytest.mark.slow
 def test_what_a_work_raises_is_raised_here_and_names_the_seed(
     works: ModuleType, error: type[Exception], name: str
 ) -> None:
@@ -267,6 +274,7 @@ def test_workers_have_a_pinned_hash_seed_and_may_print(
     assert "this must not go to standard output" in printed.err
 
 
+@pytest.mark.slow
 def test_workers_go_when_their_parent_is_killed(works: ModuleType, tmp_path: object) -> None:
     program = (
         "from upheld.harness.campaigns.executors import Job, Local; import engine_works, functools\n"
@@ -283,6 +291,7 @@ def test_workers_go_when_their_parent_is_killed(works: ModuleType, tmp_path: obj
 
 
 @processes
+@pytest.mark.slow
 def test_control_c_ends_it_and_its_workers_without_a_word(name: str) -> None:
     program = (
         "from upheld.harness.campaigns.executors import Job, create_executor; import engine_works, functools\n"

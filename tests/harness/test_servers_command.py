@@ -22,6 +22,7 @@ from upheld.harness.servers.world import ServersResult
 LIVE = ["live", "--start", shlex.join(KV), "--client", f"{EXAMPLES}/kv.py:ask", "--nodes", "2"]
 
 
+@pytest.mark.slow
 def test_a_run_is_kept_shown_and_done_again(upheld):
     first = json.loads(upheld(*LIVE, "--faults", "pause", "--seconds", 1, "--settle", 0, "--timeout", 30, "--json").out)
     assert (first["verdict"], first["evidence"]["faults"]) == ("upheld", {"pause": 1})
@@ -50,6 +51,7 @@ def test_bad_input_gets_one_line(upheld, wrong):
 
 
 @pytest.mark.parametrize(("number", "status"), [(signal.SIGINT, 130), (signal.SIGKILL, -9)])
+@pytest.mark.slow
 def test_no_process_or_port_outlives_it_and_the_history_does(tmp_path, number, status):
     command = [sys.executable, "-m", "upheld", *LIVE, "--faults", "pause", "--interval", "2", "--store", tmp_path]
     with subprocess.Popen(command, start_new_session=True) as child:
@@ -87,6 +89,7 @@ def test_what_it_prints_of_a_lost_write(upheld, golden, monkeypatch, width):
     golden(f"live-{width}.txt", result.out)
 
 
+@pytest.mark.slow
 def test_several_runs_with_a_custom_fault_are_summarized_replayed_and_reported(upheld, tmp_path):
     file = tmp_path / "faults.py"
     file.write_text("def mark(server):\n    with server.log.open('a') as log:\n        log.write('<marked>')\n")

@@ -21,6 +21,7 @@ def temporary_folders(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(("kind", "state"), [("pause", "paused"), ("kill", "down")])
+@pytest.mark.slow
 def test_node_that_answers_during_its_fault_is_undecided_unless_the_client_names_another(kind, state):
     def run(client):
         with cluster(PROBE, nodes=2) as servers:
@@ -48,6 +49,7 @@ def test_fault_does_not_count_if_another_process_serves_the_port():
 
 
 @pytest.mark.parametrize("transport", ["tcp", "udp"])
+@pytest.mark.slow
 def test_data_that_goes_around_a_partition_is_undecided_and_names_the_option(transport):
     with cluster([*REPLICA, "{host}:{n1.port}", transport, "{peers}"], nodes=2) as servers:
         fault = Fault(fault="partition", sides=(("n1",),), at_ns=0)
@@ -65,6 +67,7 @@ def test_data_that_takes_the_remaining_path_is_not_a_bypass():
 
 
 @pytest.mark.parametrize(("accept", "expected"), [((), Undecided), (["exits"], Upheld)])
+@pytest.mark.slow
 def test_server_that_cannot_restart_is_undecided_with_its_log(accept, expected):
     script = (
         f'[ -e pid ] && printf "cannot \\033[2Jstart\\nagain\\n" && exit 3; exec {" ".join(REPLICA)} {{n1.address}}'
@@ -98,6 +101,7 @@ def test_cas_that_always_returns_false_has_succeeded():
 
 
 @pytest.mark.parametrize("name", ["kv", "queue"])
+@pytest.mark.slow
 def test_cluster_in_which_only_one_node_answers_is_healthy(name):
     store = make(name)
 
@@ -130,6 +134,7 @@ def test_new_process_is_a_new_session_by_default(sessions, expected):
 
 
 @pytest.mark.parametrize(("name", "write"), [("kv", "put"), ("set", "add"), ("queue", "enqueue")])
+@pytest.mark.slow
 def test_lost_writes_are_counted(name, write):
     class LosesThree(LosesOne):
         def execute(self, shard, call, before, after, result):

@@ -83,6 +83,7 @@ def fault_functions(log):
 
 
 @pytest.mark.parametrize("name", fault_functions([]))
+@pytest.mark.slow
 def test_custom_fault_is_drawn_and_recorded(name, tmp_path):
     log = []
     with cluster(PROBE, nodes=1, folder=tmp_path / "run") as servers:

@@ -49,6 +49,7 @@ def attached(tmp_path):
             os.kill(int((folder / "pid").read_text()), signal.SIGKILL)
 
 
+@pytest.mark.slow
 def test_servers_are_started_paused_killed_and_removed():
     def command(server):
         (server.folder / "config").write_text(server.name)
@@ -74,6 +75,7 @@ def test_firewall_of_this_machine_is_never_changed():
         assert "whose firewall it never changes" in servers.can("partition")
 
 
+@pytest.mark.slow
 def test_attached_server_is_left_running_and_its_data_is_noticed(attached):
     with cluster(**attached) as servers:
         kill = Fault(fault="kill", at_ns=100 * MS, undo_after_ns=100 * MS)
@@ -86,6 +88,7 @@ def test_attached_server_is_left_running_and_its_data_is_noticed(attached):
 
 
 @pytest.mark.parametrize("fault", ["pause", "kill"])
+@pytest.mark.slow
 def test_host_undoes_a_fault_when_upheld_falls_silent(attached, fault, monkeypatch):
     monkeypatch.setattr(remote, "LEASE_S", 2)
     monkeypatch.setattr(remote.RemoteHost, "_send_heartbeats", lambda _: None)

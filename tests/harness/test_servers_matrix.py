@@ -28,6 +28,7 @@ def sample(cases, stride):
 
 
 @pytest.mark.parametrize("name", sample([(name,) for name in MODELS], 5))
+@pytest.mark.slow
 def test_correct_store_is_upheld(name, tmp_path):
     verdict = run(name, make(name), tmp_path)
     assert isinstance(verdict, Upheld), verdict
@@ -35,6 +36,7 @@ def test_correct_store_is_upheld(name, tmp_path):
 
 
 @pytest.mark.parametrize(("name", "fault"), sample(PAIRS, 23))
+@pytest.mark.slow
 def test_faulty_store_is_refuted(name, fault, tmp_path, monkeypatch):
     store = make(name, FAULTY[fault])
     workload = type(workload_for(store.model))

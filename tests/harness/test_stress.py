@@ -36,6 +36,7 @@ BROKEN = [
 
 
 @pytest.mark.parametrize(("factory", "model", "kind", "operations"), BROKEN)
+@pytest.mark.slow
 def test_what_is_wrong_is_found_made_small_and_shown_again(
     factory: Callable[[], Any], model: str, kind: str, operations: int, tmp_path: Path
 ) -> None:
@@ -82,6 +83,7 @@ RIGHT = [
 
 
 @pytest.mark.parametrize(("factory", "model", "runs"), RIGHT)
+@pytest.mark.slow
 def test_nothing_is_wrong_with_what_is_right(factory: Callable[[], Any], model: str, runs: int) -> None:
     verdict = stress(factory, model, runs=runs).verdict
     assert isinstance(verdict, Upheld)
@@ -95,6 +97,7 @@ def test_a_thread_that_waits_for_what_nobody_sees_holds_up_no_other_and_is_told(
     assert "os.read(self._out, 1)" in verdict.notes[0]
 
 
+@pytest.mark.slow
 def test_the_same_seed_finds_the_same(tmp_path: Path) -> None:
     plans = {stress(objects.HastyQueue, "queue", seed=seed, store=tmp_path).folder for seed in (3, 3)}
     assert len(plans) == 1

@@ -109,6 +109,7 @@ class AsyncNumbers(Guard):
 
 
 @pytest.mark.parametrize("factory", [Numbers, AsyncNumbers])
+@pytest.mark.slow
 def test_next_is_called_and_other_protocols_are_listed(factory):
     verdict = stress(factory).verdict
     assert isinstance(verdict, Refuted)

@@ -15,6 +15,7 @@ races = import_module("races")
 
 
 @pytest.mark.parametrize("name", races.PAIRS)
+@pytest.mark.slow
 def test_a_race_is_found_and_is_not_found_where_there_is_none(name: str) -> None:
     wrong, right, model = races.PAIRS[name]
     assert isinstance(stress(wrong, model).verdict, Refuted)
@@ -24,6 +25,7 @@ def test_a_race_is_found_and_is_not_found_where_there_is_none(name: str) -> None
 
 
 @pytest.mark.parametrize("name", races.RIGHT)
+@pytest.mark.slow
 def test_whoever_waits_as_one_should_is_upheld(name: str) -> None:
     factory, model = races.RIGHT[name]
     verdict = stress(factory, model, runs=100).verdict

@@ -82,6 +82,7 @@ def has_sequential_order(calls):
     return False
 
 
+@pytest.mark.slow
 def test_a_run_is_refuted_exactly_if_no_permutation_has_its_results():
     def draw(rng, *_):
         return tuple(ThreadOperation(at % 3, rng.choice(("push", "push", "pop", "size"))) for at in range(6))
@@ -153,6 +154,7 @@ class RefusingTable(Table):
         super().__delitem__(key)
 
 
+@pytest.mark.slow
 def test_with_a_model_an_exception_is_allowed_where_a_sequential_run_raises_it():
     verdict = stress(Table, "kv", runs=50).verdict
     assert isinstance(verdict, Upheld)

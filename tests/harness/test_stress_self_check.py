@@ -182,6 +182,7 @@ class Stopwatch:
         (LockOrder, "hang", 3),  # under the GIL, a thread stops between the locks only to wait for a third
     ],
 )
+@pytest.mark.slow
 def test_a_race_is_found_shrunk_and_replayed(factory, kind, size, tmp_path):
     result = stress(factory, store=tmp_path)
     assert isinstance(result.verdict, Refuted)
@@ -196,6 +197,7 @@ def test_a_race_is_found_shrunk_and_replayed(factory, kind, size, tmp_path):
     "factory",
     [*map(locked, (StructuredTickets, Registry, ExpiringMap)), Mailbox, SpinLocked, Reentrant, Joining, Stopwatch],
 )
+@pytest.mark.slow
 def test_a_correct_object_is_upheld(factory):
     verdict = stress(factory, runs=40).verdict
     assert isinstance(verdict, Upheld), verdict
@@ -214,6 +216,7 @@ def test_a_nondeterministic_object_is_undecided_unless_its_results_are_ignored(s
     assert isinstance(stress(Tokens, ignore_results=["issue"], runs=10).verdict, Upheld)
 
 
+@pytest.mark.slow
 def test_ignoring_results_does_not_ignore_exceptions():
     assert isinstance(stress(ExpiringMap, ignore_results="all").verdict, Refuted)
 

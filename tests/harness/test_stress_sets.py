@@ -76,6 +76,7 @@ class UnlockedAdd(LockedMultiset):
         (UnlockedAdd, "multiset", Refuted),
     ],
 )
+@pytest.mark.slow
 def test_a_set_is_checked_with_shared_elements(factory, model, expected):
     verdict = stress(factory, model, runs=100).verdict
     assert isinstance(verdict, expected), verdict

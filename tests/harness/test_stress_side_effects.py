@@ -87,6 +87,7 @@ CHANGES = (
 )
 
 
+@pytest.mark.slow
 def test_project_is_not_changed(folders):
     def state():
         return {each: each.lstat().st_ctime_ns for each in folders["project"].iterdir()}

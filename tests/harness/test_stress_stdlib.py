@@ -29,6 +29,7 @@ def name(factory):
 
 
 @pytest.mark.parametrize("factory", SAFE[::2], ids=name)
+@pytest.mark.slow
 def test_a_few_runs_find_nothing(factory):
     verdict = stress(factory, runs=20, accept="all").verdict
     assert isinstance(verdict, Upheld), verdict

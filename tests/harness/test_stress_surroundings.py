@@ -16,6 +16,7 @@ lasting = import_module("lasting")
 
 
 @pytest.mark.parametrize("what", lasting.RIGHT)
+@pytest.mark.slow
 def test_an_object_begins_anew_whatever_outlives_it(what: str) -> None:
     before = dict(vars(lasting))
     verdict = stress(lasting.RIGHT[what], "counter", runs=50).verdict

@@ -100,6 +100,7 @@ class FailsInCallback(LostUpdate):
         (FailsInCallback, "background-exception"),
     ],
 )
+@pytest.mark.slow
 def test_a_bug_is_found_and_replayed(factory, kind, model, tmp_path):
     result = stress(factory, model, store=tmp_path)
     assert isinstance(result.verdict, Refuted)
@@ -111,6 +112,7 @@ def test_a_bug_is_found_and_replayed(factory, kind, model, tmp_path):
 
 @pytest.mark.parametrize("model", [None, pytest.param("counter", marks=pytest.mark.long)])
 @pytest.mark.parametrize("factory", [Locked, LockedAroundSleep, LockedAroundExecutor, Polling, ReliesOnOrder])
+@pytest.mark.slow
 def test_a_correct_object_is_upheld(factory, model):
     verdict = stress(factory, model, runs=40, operations=2).verdict
     assert isinstance(verdict, Upheld), verdict
@@ -137,6 +139,7 @@ class DropsItem:
     fetch = get
 
 
+@pytest.mark.slow
 def test_a_cancelled_consumer_must_not_lose_its_item(tmp_path):
     result = stress(DropsItem, methods="put,get", runs=100, store=tmp_path)
     assert "a cancelled get must have no effect" in result.verdict.notes[-1]

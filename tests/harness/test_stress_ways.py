@@ -18,11 +18,13 @@ ways = import_module("ways")
 
 
 @pytest.mark.parametrize("way", ways.LOSING)
+@pytest.mark.slow
 def test_a_lost_addition_is_found_by_whatever_way_the_object_comes_to_it(way: str) -> None:
     make: Callable[[], Any] = ways.LOSING[way]
     assert isinstance(stress(make, "counter", runs=100).verdict, Refuted)
 
 
+@pytest.mark.slow
 def test_what_the_standard_library_gives_to_a_class_is_a_part_of_it() -> None:
     found = stress(ways.Pile, "stack", runs=100)
     assert isinstance(found.verdict, Refuted)

@@ -183,6 +183,7 @@ def test_invalid_level_is_rejected_before_any_call(run, model, asked):
 
 @MODELS
 @LEVELS
+@pytest.mark.slow
 def test_stress(model, level, asked, anomalies):
     runs = 3000 if anomalies else 15
     result = stress(lambda: Store(level), model, consistency=asked, definite=[AbortedError], runs=runs)

@@ -63,6 +63,7 @@ def until_nobody_works(engine: Any, then: Any = lambda: None) -> tuple[list[Seed
     return done, said
 
 
+@pytest.mark.slow
 def test_a_cluster_that_never_has_a_worker_is_not_waited_for(cluster: Any) -> None:
     cluster.scale(0)
     done, said = until_nobody_works(dask(cluster.scheduler_address, no_worker_s=0.5))
@@ -91,6 +92,7 @@ def test_a_scheduler_that_is_gone_is_not_waited_for(distributed: Any, monkeypatc
     assert said == "the scheduler of the cluster is gone"
 
 
+@pytest.mark.slow
 def test_a_cluster_of_our_own_replaces_its_workers_however_long_it_takes(distributed: Any) -> None:
     with importlib.import_module("dask").config.set({"distributed.deploy.lost-worker-timeout": "1ms"}):
         ours = create_executor("dask", jobs=1)
@@ -104,6 +106,7 @@ def test_a_cluster_of_our_own_replaces_its_workers_however_long_it_takes(distrib
     assert len(seen) == 2
 
 
+@pytest.mark.slow
 def test_a_process_that_answers_no_more_and_does_not_end_is_ended(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("upheld.harness.campaigns.executors.worker.ENDING_S", 0.1)
     local = Local(1)

@@ -79,6 +79,7 @@ def no_registered_worlds(monkeypatch):
 
 
 @pytest.mark.parametrize("name", COMMANDS)
+@pytest.mark.slow
 def test_each_world_replays_its_saved_run_with_and_without_a_manifest(upheld, name):
     Path("echo.py").write_text(WRONG_ECHO)
     status = upheld(*COMMANDS[name]).status

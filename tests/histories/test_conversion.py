@@ -97,6 +97,7 @@ def outcome(convert: Callable[[], Conversion], target: Path) -> object:
 
 
 @pytest.mark.parametrize(("of", "to"), [*zip(FORMATS, [*FORMATS[1:], FORMATS[0]], strict=True)])
+@pytest.mark.slow
 def test_ten_times_as_many_events_need_no_more_memory(tmp_path: Path, of: str, to: str) -> None:
     def peak(operations: int) -> int:
         source = tmp_path / "source"

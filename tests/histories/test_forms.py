@@ -249,6 +249,7 @@ def test_a_list_of_events_may_be_a_field_of_an_object(tmp_path: Path, name: str,
     assert read_history(file(tmp_path, json.dumps(told, indent=indent))) == HISTORY
 
 
+@pytest.mark.slow
 def test_a_list_in_an_object_may_begin_late_and_be_long(tmp_path: Path) -> None:
     told = {"settings": ["x" * 99] * 999, "history": EVENTS * 20_000}
     assert len(read_history(file(tmp_path, json.dumps(told)))) == 80_000

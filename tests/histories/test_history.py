@@ -285,6 +285,7 @@ print(peak() - before, sum(getattr(history.columns, name).nbytes for name in ("i
 """
 
 
+@pytest.mark.slow
 def test_a_million_events_take_less_than_200_megabytes() -> None:
     done = subprocess.run([sys.executable, "-c", BIG], capture_output=True, text=True, check=True)
     peak, columns = map(int, done.stdout.split())
@@ -292,6 +293,7 @@ def test_a_million_events_take_less_than_200_megabytes() -> None:
     assert peak < 200e6
 
 
+@pytest.mark.slow
 def test_a_million_events_are_paired_in_seconds() -> None:
     builder = HistoryBuilder()
     for n in range(500_000):

@@ -196,6 +196,7 @@ ODD_LINES = (
         [DEFAULT_LIMITS, DEFAULT_LIMITS, Limits(line_bytes_max=100), Limits(events_max=2), Limits(depth_max=1)]
     ),
 )
+@pytest.mark.slow
 def test_lines_read_at_once_say_what_they_say_one_by_one(
     tmp_path_factory: pytest.TempPathFactory,
     codec: Writer,
@@ -247,6 +248,7 @@ def test_a_plain_line_of_the_notation_says_what_it_says_among_others(begin: str,
     between=st.lists(st.sampled_from([b",\n", b",\n", b",\n", b",", b"\n,\n", b", \n"]), min_size=8, max_size=8),
     piece_bytes=st.integers(20, 200),
 )
+@pytest.mark.slow
 def test_an_array_read_many_lines_at_once_says_what_it_says_one_by_one(
     tmp_path_factory: pytest.TempPathFactory,
     codec: Codec,

@@ -60,6 +60,7 @@ def test_the_notation_reads_what_it_renders(told: list[Event]) -> None:
 
 
 @given(pairable(), headers)
+@pytest.mark.slow
 def test_a_file_reads_as_the_history_that_was_written(
     tmp_path_factory: pytest.TempPathFactory, told: list[Event], header: Header
 ) -> None:
@@ -107,6 +108,7 @@ def meaning(history: History) -> list[object]:
 
 
 @pytest.mark.parametrize("name", ["json", "edn", "jepsen-json", "short"])
+@pytest.mark.slow
 def test_the_whole_corpus_survives_every_format(tmp_path: Path, name: str) -> None:
     for path in sorted(CORPUS.glob("*/*/*.jsonl")):
         history = read_history(path)

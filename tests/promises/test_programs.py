@@ -27,11 +27,13 @@ def run(folder: Path, *arguments: object) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize("program", sorted(set(PROGRAMS.glob("*.py")) - {SUITE}), ids=lambda path: path.stem)
+@pytest.mark.slow
 def test_a_program_still_works(program: Path, tmp_path: Path) -> None:
     done = run(tmp_path, program.name)
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.slow
 def test_a_suite_of_tests_still_works(tmp_path: Path) -> None:
     options = ("--upheld-runs=40", "--upheld-seed=1", "--upheld-store=kept")
     done = run(tmp_path, "-m", "pytest", "-p", "no:randomly", *PLUGIN, *options, "-rA", SUITE.name)

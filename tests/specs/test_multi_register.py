@@ -167,6 +167,7 @@ def some_history(random: Random) -> History:
     return History.of_events(events)
 
 
+@pytest.mark.slow
 def test_the_verdict_is_that_of_the_definition() -> None:
     random, seen = Random(1), Counter[bool]()
     for _ in range(600):

@@ -118,6 +118,7 @@ def by_definition(history: History, name: str) -> str:
 
 
 @pytest.mark.parametrize("name", ["mutex", "owned-mutex", "reentrant-mutex"])
+@pytest.mark.slow
 def test_a_lock_is_its_definition(name: str) -> None:
     random, found = Random(name), set()
     for _ in range(250):

@@ -56,6 +56,7 @@ REFINING = [name for name in PROTOCOL_MODULES if hasattr(specification(name).bui
 
 
 @pytest.mark.parametrize("name", REFINING)
+@pytest.mark.slow
 def test_a_protocol_refines_what_it_says_it_does(name: str) -> None:
     explored = explore(with_refinement_check(rules_of(specification(name).build())))
     assert explored.broken == ""

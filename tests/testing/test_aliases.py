@@ -18,6 +18,7 @@ class AlwaysUpheld:
         return Upheld()
 
 
+@pytest.mark.slow
 def test_the_former_keywords_of_the_contract_tests_are_accepted() -> None:
     former = {"asked": calls(Register()), "model": Register()}
     laws.check_judge(**former, judge=AlwaysUpheld())  # type: ignore[arg-type,call-arg]

@@ -245,6 +245,7 @@ ELEMENTS = st.tuples(st.sampled_from(("add", "remove")), st.sampled_from("ab"))
 
 
 @pytest.mark.parametrize("of", [GSet, TwoPhaseSet, OrSet])
+@pytest.mark.slow
 def test_our_sets_merge_in_any_order(of: type[DataType]) -> None:
     check_crdt(of(), updated, ELEMENTS, of.join)
 

@@ -267,6 +267,7 @@ def test_verdict(machine: type, verdict: type, text: str, tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize("machine", [Racy, pytest.param(RacyTasks, marks=pytest.mark.long)])
+@pytest.mark.slow
 def test_failure_is_shrunk_saved_and_replayed(machine: type, tmp_path: Path) -> None:
     message = failure_of(machine, tmp_path)
     assert set(re.findall(r"amount=(\d+)", message)) == {"1"}
@@ -276,6 +277,7 @@ def test_failure_is_shrunk_saved_and_replayed(machine: type, tmp_path: Path) -> 
     assert [each.action for each in result.plan.operations] == ["create", "add", "add", "check_invariants"]
 
 
+@pytest.mark.slow
 def test_correct_machines_pass(tmp_path: Path) -> None:
     assert not failure_of(Guarded, tmp_path, 10, sequential=["divide"])
     assert isinstance(stress(Handles, runs=40).verdict, Upheld)

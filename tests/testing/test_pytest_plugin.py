@@ -137,6 +137,7 @@ def section(report: str) -> Callable[[str], str]:
     return find
 
 
+@pytest.mark.slow
 def test_what_is_true_passes_and_all_else_does_not(report: str) -> None:
     outcomes = sorted(re.findall(r"^(PASSED|FAILED) test_cell\.py::([\w:]+)", report, re.MULTILINE))
     assert outcomes == [

@@ -65,6 +65,7 @@ SMALLEST = {
 
 
 @pytest.mark.parametrize("name", SMALLEST)
+@pytest.mark.slow
 def test_the_smallest_history_that_is_not_linearizable_has_two_operations(name: str) -> None:
     model = MODELS[name]()
     found = find(histories(model), lambda history: is_refuted(history, model), settings=QUICKLY)

@@ -75,6 +75,7 @@ def refuted(broken: Broken, names: Sequence[str]) -> set[str]:
 
 
 @pytest.mark.parametrize("name", BROKEN)
+@pytest.mark.slow
 def test_it_is_caught_by_its_checker_and_by_no_weaker_one(name: str) -> None:
     assert MODELS[name].checker, f"nobody decides {name}"
     assert refuted(BROKEN[name], [name, *sorted(weaker(name))]) == {name}

@@ -21,6 +21,7 @@ def test_a_node_that_keeps_everything_in_lin_kv_is_upheld(workload, maelstrom, p
 
 
 @pytest.mark.parametrize("workload", ["g-set", "pn-counter", "lin-kv", "txn-rw-register", "kafka"])
+@pytest.mark.slow
 def test_on_lww_kv_the_same_node_is_refuted(workload, maelstrom, program):
     told = maelstrom(workload, f"{program('node.py')} {workload} lww-kv careless")
     assert (told["verdict"], told["repeats"]) == ("refuted", True)
@@ -58,6 +59,7 @@ def test_the_history_of_transactions_is_saved_for_elle(maelstrom, program):
         ),
     ],
 )
+@pytest.mark.slow
 def test_a_wrong_node_is_refuted_by_a_minimal_plan_that_replays(
     workload, node, options, anomaly, size, replays, maelstrom, program, replayed
 ):

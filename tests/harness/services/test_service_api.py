@@ -85,11 +85,13 @@ def test_plans_scale_to_the_recovery_time():
     assert 10 * SECOND <= phases.quiet_ns - phases.heal_ns <= 16 * SECOND
 
 
+@pytest.mark.slow
 def test_a_service_that_stays_dead_is_undecided(check):
     with pytest.raises(pytest.fail.Exception, match=r"(?s)undecided.*final read succeeded on no node"):
         check(f"{FILE}:DEAD", runs=1)
 
 
+@pytest.mark.slow
 def test_a_node_that_hangs_is_undecided_and_the_run_is_saved(upheld):
     result = upheld("run", f"{FILE}:HUNG_STANDBY", "--engine", "inline", "--seed", "1", "--runs", "1")
     assert result.status == 3
@@ -120,6 +122,7 @@ def test_a_follower_may_decline_all_reads(check):
     check(f"{FILE}:STANDBY", runs=4)
 
 
+@pytest.mark.slow
 def test_a_node_that_cannot_restart_is_refuted(upheld):
     result = upheld("run", f"{FILE}:UNSYNCED", "--engine", "inline")
     assert result.status == 1

@@ -53,6 +53,7 @@ def saved(tmp_path_factory):
     return (folder / "runs" / "latest").resolve()
 
 
+@pytest.mark.slow
 def test_show_lists_the_account_in_order(upheld, saved):
     expected = [
         'calls put("x", 1)',
@@ -104,6 +105,7 @@ def test_other_worlds_refuse_the_debugger(upheld):
     assert "not a run of a Python service" in upheld("replay", "plan.json", "--debug").err
 
 
+@pytest.mark.slow
 def test_the_debugger_shows_the_state_and_keeps_the_digest(saved, tmp_path):
     script = "p DATA\nimport fractions, time; time.sleep(1)\nb Handler.answer\nn\nc\np body\ns\nr\nc\n"
     result = command(tmp_path, "replay", saved, "--debug", "--json", script=script)
