@@ -102,7 +102,10 @@ def live(
     initial: Annotated[str | None, Option(metavar="JSON", help="Initial value or size of the object.")] = None,
     rate: Annotated[float, Option(metavar="N", help="Total operations per second.")] = 100,
     timeout: Annotated[float, Option(metavar="S", help="Seconds until an operation times out.")] = 1,
-    settle: Annotated[float, Option(metavar="S", help="Seconds between healing and the final reads.")] = 1,
+    settle: Annotated[
+        float | None,
+        Option(metavar="S", help="Seconds from healing to the final reads. Default: 1, or --recovery if eventual."),
+    ] = None,
     recovery: Annotated[float, Option(metavar="S", help="Seconds to keep retrying the final reads.")] = 15,
     accept: Annotated[
         str | None, Option(metavar="A,B", help="Unchecked parts that must not make the verdict undecided, or all.")

@@ -143,6 +143,7 @@ def with_client_hints(verdict: Verdict, history: History) -> Verdict:
     errors = Counter(
         str(each.error).partition(":")[0] for each in transactions if each.outcome is Kind.INFO and each.error
     )
+    del errors["TimeoutError"]  # a timeout is never definite
     if 100 * errors.total() > INDETERMINATE_PERCENT_MAX * len(transactions):
         ((name, count),) = errors.most_common(1)
         notes.append(

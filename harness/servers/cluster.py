@@ -12,6 +12,7 @@ from typing import Any, Final, Literal
 import msgspec
 from msgspec.structs import replace
 
+from ...checkers.assessment import Question
 from ...checkers.verdict import Verdict
 from ...histories.errors import UsageError, no_such
 from ...histories.event import MISSING
@@ -32,6 +33,7 @@ from .node import LiveNode, Server
 from .plans import CLIENTS_MAX, SYSTEM, LiveSettings, convert, nanoseconds
 from .processes import describe_log_tail
 from .runner import ServerPlan, ServerRunner
+from .verdicts import is_eventual
 
 __all__ = ["REFUSED", "ServerCluster"]
 
@@ -39,6 +41,7 @@ REFUSED: Final = (ConnectionRefusedError,)
 """The default definite failures: the request was never sent, so it had no effect."""
 
 OVERLAP_MAX: Final = 10
+SETTLE_S: Final = 1.0
 
 
 class ServerCluster:
@@ -144,7 +147,7 @@ class ServerCluster:
         clients: int | None = None,
         rate: float = 100.0,
         timeout: float = 1.0,
-        settle: float = 1.0,
+        settle: float | None = None,
         recovery: float = 15.0,
         consistency: str | None = None,
         definite: tuple[type[BaseException], ...] = REFUSED,
@@ -171,7 +174,7 @@ class ServerCluster:
             clients: The number of clients. Default: two per node.
             rate: Total operations per second.
             timeout: Seconds after which an operation is recorded as `info`, even if `ask` has not returned.
-            settle: Seconds between healing and the final reads.
+            settle: Seconds between healing and the final reads. Default: 1, or `recovery` for eventual consistency.
             recovery: Seconds to keep retrying the final reads.
             consistency: The consistency models or isolation levels that must hold. Default: linearizability, which for
                 transactions is strict serializability.
@@ -205,6 +208,9 @@ class ServerCluster:
         skipped |= {name: self.can(name) for name in names if self._targets.lookup(name).fault not in ACTIONS}
         skipped = {name: reason for name, reason in skipped.items() if reason}
         heal_ns = nanoseconds("seconds", seconds)
+        recovery_ns = nanoseconds("recovery", recovery, least_ns=0)
+        if settle is None:
+            settle = max(SETTLE_S, recovery) if is_eventual(Question(consistency=consistency)) else SETTLE_S
         final_ns = heal_ns + nanoseconds("settle", settle, least_ns=0)
         plan = Plan(
             system=SYSTEM,
@@ -213,7 +219,7 @@ class ServerCluster:
             seed=seed,
             nodes=len(self.servers),
             client_timeout_ns=nanoseconds("timeout", timeout),
-            phases=Phases(heal_ns, heal_ns, final_ns, final_ns + nanoseconds("recovery", recovery, least_ns=0)),
+            phases=Phases(heal_ns, heal_ns, final_ns, final_ns + recovery_ns),
         )
         enabled, interval_ns = [name for name in names if name not in skipped], nanoseconds("interval", interval)
         drawn = draw_faults(plan, enabled, interval_ns, has_leader=bool(self._targets.leader), overlap=overlap)

@@ -63,6 +63,24 @@ class DataFlow:
         return [] if self.indeterminate_removals else self.missing_writes(final_ns)
 
     @property
+    def acknowledged_writes(self) -> int:
+        """The number of successful operations that wrote a value."""
+        return sum(each.outcome is Kind.OK and any(_written(each)) for each in self._operations)
+
+    def disagreeing_reads(self, final_ns: int) -> list[Operation]:
+        """Return one final read for each call that returned different values on different nodes."""
+        first: dict[Any, frozenset[Item]] = {}
+        disagreeing: dict[Any, Operation] = {}
+        for read in self._final_reads(final_ns) if self._workload not in _REMOVING else ():
+            call, seen = identity((read.action, read.key, present(read.argument))), frozenset(self.seen_by(read))
+            if first.setdefault(call, seen) != seen:
+                disagreeing[call] = read
+        return list(disagreeing.values())
+
+    def _final_reads(self, final_ns: int) -> list[Operation]:
+        return [each for each in self._operations if each.outcome is Kind.OK and (each.invoked_ns or 0) >= final_ns]
+
+    @property
     def indeterminate_removals(self) -> int:
         """The number of removals from a queue or stack that may have taken an element without returning it."""
         removals = (each for each in self._operations if each.action in _READS - {"peek"})
@@ -70,7 +88,7 @@ class DataFlow:
 
     def missing_writes(self, final_ns: int) -> list[Operation]:
         """Return the lost writes, together with those that an indeterminate removal may have taken."""
-        finals = [each for each in self._operations if each.outcome is Kind.OK and (each.invoked_ns or 0) >= final_ns]
+        finals = self._final_reads(final_ns)
         reads = self._operations if self._workload in _REMOVING else finals
         shown = {item for each in reads if each.action != "peek" for item in self.seen_by(each)}
         missing = {item: each for item, each in self.writers.items() if each.outcome is Kind.OK and item not in shown}

@@ -30,9 +30,8 @@ def explain_with_faults(
     timeline = list(_timeline(shown, faults)) if operations and (faults or is_spread) else []
     lines_max = LINES_MAX - len(timeline)
     if len(lines) > lines_max and not is_whole:
-        lines[lines_max - 1 :] = [
-            f"  and {len(lines) - lines_max + 1} more lines; run `upheld check` on the history to see them"
-        ]
+        hidden = len(lines) - lines_max + 1  # from the middle, since the violating operation comes last
+        lines[2 : 2 + hidden] = [f"  ... {hidden} more lines; `upheld check` on the history shows them"]
     return (*lines, *timeline)
 
 
@@ -45,9 +44,10 @@ def _timeline(operations: Sequence[Operation], faults: Sequence[InjectedFault]) 
     overlapping = [injected for injected in earlier if injected.end_ns >= first_ns] or earlier[-1:]
     lines = [(_start_ns(injected), _format_injected_fault(injected)) for injected in overlapping[:FAULTS_SHOWN_MAX]]
     if omitted := overlapping[FAULTS_SHOWN_MAX:]:
-        lines.append(
-            (_start_ns(omitted[0]), "; then ".join(dict.fromkeys(format_fault(injected.fault) for injected in omitted)))
-        )
+        names = "; ".join(dict.fromkeys(format_fault(injected.fault) for injected in omitted))
+        until = format_seconds(max(injected.end_ns for injected in omitted))
+        summary = f"{len(omitted)} more faults ({names}), until {until}"
+        lines.append((_start_ns(omitted[0]), summary if omitted[1:] else _format_injected_fault(omitted[0])))
     lines += [(_time_ns(each), _format_operation(each)) for each in operations]
     for time_ns, line in sorted(lines):
         yield f"at {format_seconds(time_ns)}: {line}"

@@ -32,6 +32,15 @@ def client_notes(operations: Sequence[Operation], coverage: Coverage) -> Iterato
         yield f"{count:,} error{'s' * (count > 1)} like {examples[shape]}"
 
 
+def disagreement_notes(flow: DataFlow, final_ns: int) -> Iterator[str]:
+    """Yield a note if the replicas have not converged, which most weak consistency models allow."""
+    if reads := flow.disagreeing_reads(final_ns):
+        yield (
+            f"the nodes disagree on {len(reads):,} of the final reads, such as {format_call(reads[0])}; "
+            "the consistency model `eventual` requires them to agree"
+        )
+
+
 def indeterminacy_notes(operations: Sequence[Operation], flow: DataFlow, final_ns: int) -> Iterator[str]:
     """Yield what indeterminate operations may hide in a run without a refutation."""
     if flow.indeterminate_removals and (missing := flow.missing_writes(final_ns)):
@@ -47,15 +56,17 @@ def indeterminacy_notes(operations: Sequence[Operation], flow: DataFlow, final_n
             "sent, raise ConnectionRefusedError for them, or add their exception to `definite`"
         )
     elif len(errors) > INDETERMINATE_SHARE_MAX * len(operations):
-        yield (
-            f"{len(errors) / len(operations):.0%} of the operations are indeterminate, which can hide a violation; "
-            "add each exception that means that nothing happened to `definite`"
+        are_timeouts = 2 * sum(error.startswith("TimeoutError") for error in errors) > len(errors)
+        remedy = (
+            "raise `timeout`" if are_timeouts else "add each exception that means that nothing happened to `definite`"
         )
+        yield f"{len(errors) / len(operations):.0%} of the operations are indeterminate, which can hide a violation; {remedy}"
 
 
-def lost_writes_note(lost: Sequence[Operation], acknowledged: int) -> str:
+def lost_writes_note(lost: Sequence[Operation], acknowledged: int, *, is_allowed: bool) -> str:
     """Return the number of lost writes, with the first one."""
     count = f"{len(lost):,} of {acknowledged:,} acknowledged writes {'were' if len(lost) > 1 else 'was'} lost"
+    count += ", which the chosen model allows" * is_allowed
     return f"{count}: no final read shows {'them, starting with ' * (len(lost) > 1)}{format_call(lost[0])}"
 
 

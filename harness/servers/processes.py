@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -26,6 +27,7 @@ PAUSE_TIMEOUT_S: Final = 2.0
 LOG_LINES: Final = 5
 LOG_WIDTH_MAX: Final = 200
 
+_ERROR_LINE: Final = re.compile(r"^(panic|fatal error):|panicked at|^Exception in thread|\b(ERROR|FATAL|PANIC)\b")
 _HALTED: Final = frozenset({psutil.STATUS_STOPPED, psutil.STATUS_TRACING_STOP, psutil.STATUS_ZOMBIE})
 
 
@@ -142,14 +144,17 @@ class ProcessTree:
 
 
 def log_tail(log: Path) -> list[str]:
-    """Return the last lines of a log, in a form that is safe to print."""
+    """Return the last lines of a log, after its last error if that came earlier, in a form that is safe to print."""
     with log.open("rb") as file:
         file.seek(max(0, log.stat().st_size - 16_384))
         lines = file.read().decode(errors="replace").expandtabs(4).splitlines()
-    return [escape(line.rstrip()[:LOG_WIDTH_MAX]) for line in lines if line.strip()][-LOG_LINES:]
+    lines = [escape(line.rstrip()[:LOG_WIDTH_MAX]) for line in lines if line.strip()]
+    error, tail = next(filter(_ERROR_LINE.search, reversed(lines)), ""), lines[-LOG_LINES:]
+    return [error, "...", *tail[2:]] if error and error not in tail else tail
 
 
 def describe_log_tail(log: Path) -> str:
     """Return a phrase with the log's path and last line, for use in an error message."""
     lines = log_tail(log)
-    return f"{log} ends with {lines[-1]!r}" if lines else "it printed nothing"
+    cause = "".join(f", after {line!r}" for line in list(filter(_ERROR_LINE.search, lines[:-1]))[-1:])
+    return f"{log} ends with {lines[-1]!r}{cause}" if lines else "it printed nothing"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
@@ -12,7 +13,7 @@ import msgspec
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
-from ...checkers.verdict import Refuted, Upheld, Verdict, describe
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe
 from ...histories.coverage import CoverageEntry
 from ...histories.event import PHASES, Kind
 from ...histories.files import read_history
@@ -31,6 +32,7 @@ from ..threads.clients.client_verdicts import (
     capacity_entries,
     contention_entry,
     final_reads_entry,
+    format_seconds,
     qualify_verdict,
     unsuccessful_actions,
 )
@@ -49,7 +51,7 @@ from .evidence import fault_entries, node_entries
 from .explain import explain_with_faults, format_fault
 from .faults import reported_name, requested_name
 from .generation import fault_names
-from .notes import client_notes, fault_notes, indeterminacy_notes, lost_writes_note, server_notes
+from .notes import client_notes, disagreement_notes, fault_notes, indeterminacy_notes, lost_writes_note, server_notes
 from .plans import settings_of
 from .run import LiveRun
 
@@ -102,12 +104,18 @@ def check_run(
     if isinstance(verdict, Refuted):
         explanation = explain_with_faults(verdict.anomaly, run.faults, is_whole=verdict.checker == "isolation")
         verdict = replace(verdict, anomaly=replace(verdict.anomaly, explanation=explanation))
-        if is_read and (lost := flow.lost_writes(final_ns)):
-            acknowledged = {each.invocation for each in flow.writers.values() if each.outcome is Kind.OK}
-            notes.insert(0, lost_writes_note(lost, len(acknowledged)))
-            evidence["lost_writes"] = len(lost)
+        if is_eventual(question):
+            settle = format_seconds(run.plan.phases.final_ns - run.plan.phases.quiet_ns)
+            notes.append(f"the replicas had {settle} to converge; if they need longer, raise `settle`")
     else:
-        notes += indeterminacy_notes(operations, flow, final_ns)
+        notes += [*disagreement_notes(flow, final_ns), *indeterminacy_notes(operations, flow, final_ns)]
+    if is_read and (lost := flow.lost_writes(final_ns)):
+        notes.insert(0, lost_writes_note(lost, flow.acknowledged_writes, is_allowed=isinstance(verdict, Upheld)))
+        evidence["lost_writes"] = len(lost)
+    if isinstance(verdict, Undecided) and "--steps" in verdict.reason:
+        options = ["--consistency", question.consistency] if question.consistency else []
+        command = shlex.join(["upheld", "check", display_path(run.path), *options])
+        notes.insert(0, f"to search this history for longer: {command} --steps N")
     notes += [*client_notes(operations, verdict.coverage), *fault_notes(run, left_out), *server_notes(run)]
     notes.append("this run used real time: the same plan may give another result")
     if not isinstance(verdict, Upheld):
@@ -118,6 +126,11 @@ def check_run(
     write_atomically(folder / "trace.jsonl", b"".join(trace.write(Trace())))
     write_atomically(folder / "verdicts.json", msgspec.json.format(msgspec.json.encode(verdicts)) + b"\n")
     return verdict
+
+
+def is_eventual(question: Question) -> bool:
+    """Return whether the question requires the replicas to have converged by the final reads."""
+    return any(name.startswith("eventual.") for name in question.ids)
 
 
 def _required_faults(run: LiveRun, left_out: Mapping[str, str]) -> dict[str, str]:

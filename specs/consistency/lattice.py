@@ -12,7 +12,7 @@ from typing import Final, Literal, TypeAlias
 
 import msgspec
 
-from ...histories.errors import no_such
+from ...histories.errors import UsageError, no_such
 from .elle_names import isolation_level_named
 from .models import MODELS, Consistency
 
@@ -36,6 +36,8 @@ def consistency(name: str) -> Consistency:
         return MODELS[name]
     if level := isolation_level_named(name):
         return MODELS[level]
+    if name == "convergence":  # the name of the checker of eventual consistency
+        raise UsageError("there is no consistency model 'convergence'; did you mean eventual or causal.convergence?")
     raise no_such("consistency model", name, MODELS)
 
 

@@ -8,8 +8,9 @@ import pytest
 from model_stores import LosesOne, Store, make
 from probing import MS, PROBE, REPLICA, ask, unchecked
 
-from upheld import Answer, Call, Fault, Refuted, Undecided, Upheld, UsageError, cluster, parse
+from upheld import Answer, Call, Fault, Refuted, Undecided, Upheld, UsageError, cluster, parse, read_history
 from upheld.harness.servers.data_flow import DataFlow
+from upheld.harness.servers.processes import log_tail
 from upheld.specs.objects import model_named
 
 BRIEFLY = {"seconds": 0.6, "settle": 0, "timeout": 30, "actions": ["get", "put"]}
@@ -259,3 +260,36 @@ def test_drawn_writes_outside_the_actions_must_be_read():
         options = BRIEFLY | {"actions": ["ping"], "draw": lambda _, number: Call(["add", "ping"][number % 2])}
         verdict = servers.exercise(client, Total(), **options)
     assert (type(verdict), unchecked(verdict)) == (Undecided, ["final-reads"])
+
+
+@pytest.mark.slow
+def test_eventual_consistency_waits_for_recovery_before_the_final_reads(tmp_path):
+    stores, options = {"n1": make("kv"), "n2": make("kv")}, BRIEFLY | {"settle": None, "recovery": 1.5}
+    with cluster(PROBE, nodes=2, folder=tmp_path / "run") as servers:
+        verdict = servers.exercise(lambda call, to: stores[to.name](call), "kv", consistency="eventual", **options)
+    phases = {each.action: each.time for each in read_history(tmp_path / "run/history.jsonl").of("phases")}
+    assert phases["final"] - phases["quiet"] >= 1_500 * MS
+    assert isinstance(verdict, Refuted)
+    assert "the replicas had 1.500 s to converge" in str(verdict)
+
+
+def test_upheld_weak_model_mentions_replicas_that_disagree():
+    stores = {"n1": make("kv"), "n2": make("kv")}
+    with cluster(PROBE, nodes=2) as servers:
+        verdict = servers.exercise(lambda call, to: stores[to.name](call), "kv", consistency="causal", **BRIEFLY)
+    assert isinstance(verdict, Upheld)
+    assert "the nodes disagree on" in str(verdict)
+
+
+def test_upheld_weak_model_mentions_lost_writes():
+    stores = [make("kv"), make("kv")]
+    options = BRIEFLY | {"draw": lambda _, number: Call("put", f"k{number}", number)}
+    with cluster(PROBE, nodes=1) as servers:
+        verdict = servers.exercise(lambda call: stores[call.process](call), "kv", consistency="causal", **options)
+    assert isinstance(verdict, Upheld)
+    assert "lost, which the chosen model allows" in str(verdict)
+
+
+def test_log_excerpt_has_the_error_before_a_stack_trace(tmp_path):
+    (log := tmp_path / "log").write_text("started\npanic: out of range\n" + "frame\n" * 20)
+    assert log_tail(log) == ["panic: out of range", "...", "frame", "frame", "frame"]

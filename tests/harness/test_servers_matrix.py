@@ -33,6 +33,8 @@ def test_correct_store_is_upheld(name, tmp_path):
     verdict = run(name, make(name), tmp_path)
     assert isinstance(verdict, Upheld), verdict
     assert [entry.treatment for entry in verdict.coverage if entry.name == "final-reads"] == ["checked"]
+    assert "lost_writes" not in verdict.evidence
+    assert "disagree" not in str(verdict)
 
 
 @pytest.mark.parametrize(("name", "fault"), sample(PAIRS, 23))

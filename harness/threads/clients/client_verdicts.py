@@ -69,7 +69,7 @@ def _why_vacuous(results: Collection[str], completions: Sequence[Event], *, read
     if reads and len(set(results)) == 1:
         return (
             f"every operation returned {next(iter(results))}, {len(results)} times; "
-            "does the function return the system's response?"
+            "either the system kept nothing, or the function does not return its response"
         )
     return ""
 
