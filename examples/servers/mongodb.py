@@ -55,6 +55,5 @@ checks["ready"] = lambda s: "primary" in hello(s) and (hello(s)["secondary"] or 
 cut = Fault(fault="partition", sides=(("leader",),), at_ns=2_000_000_000, undo_after_ns=8_000_000_000)
 with cluster(MONGOD, network="namespaces", port=27017, setup=setup, startup=90, **checks) as servers:
     connect.cache_clear()  # connections from before the replica set was formed do not support sessions
-    print(
-        servers.exercise(ask, "kv", actions=["get", "put"], seconds=14, faults=[cut], settle=6, consistency="session")
-    )
+    level = "session" if IS_SAFE else "linearizable"  # a session need not notice that another has lost its writes
+    print(servers.exercise(ask, "kv", actions=["get", "put"], seconds=14, faults=[cut], settle=6, consistency=level))
