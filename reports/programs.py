@@ -73,6 +73,9 @@ def _notes(result: MaelstromResult) -> Iterator[str]:
         )
     elif result.repeats is False:
         yield "the same plan gave a different run: the program is nondeterministic, so a replay may differ"
+    for word in checked.program.command:
+        if word.startswith(("\N{EN DASH}", "\N{EM DASH}")):
+            yield f"{word!r} starts with a long dash and was passed to the node; if it is an option, retype it with --"
     if result.hit_start_limit:
         yield f"shrinking stopped after {result.starts:,} process starts; raise --shrink-starts to continue"
 
@@ -98,9 +101,9 @@ def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> Render
         lines += [f"  {line}" for line in checked.log_tail]
         if len(lines) > EXPLANATION_LINES_MAX and checked.verdict.checker != "isolation":  # a cycle needs every edge
             lines = [
-                *lines[: EXPLANATION_LINES_MAX - 2],
+                *lines[: EXPLANATION_LINES_MAX - 4],
                 f"  ... and {len(lines) - EXPLANATION_LINES_MAX + 1} more lines",
-                lines[-1],
+                *lines[-3:],  # the violating operation and the summary
             ]
         verdict = {**verdict, "anomaly": {"story": [truncate(line, WIDTH_MAX) for line in lines]}}
     sizes = ((run.plan.nodes, "node"), (len(run.evidence.history.operations), "operation"), (run.messages, "message"))
@@ -123,6 +126,8 @@ def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> Render
         parts.append(indented([f"faults: {fault_list}"]))
     if figures := format_figures(verdict):
         parts.append(indented(figures))
+    if result.original_folder:
+        parts.append(unwrapped(f"before shrinking: {display_path(result.original_folder)}", "dim"))
     if checked.anomaly and not run.plan.expect.anomaly:
         parts += [Text("replay it:" if result.repeats else "run its plan again:"), command_line(verdict["replay"])]
     return Group(*parts, unwrapped(f"history and logs: {display_path(result.folder)}", "dim"))

@@ -95,12 +95,17 @@ class _TimeModeChooser:
     def run(self, plan: Plan) -> ProgramRun:
         assert plan.program is not None
         mode = self.modes[0]
-        self.progress(f"seed {plan.seed}, in {'real' if mode == 'real' else 'virtual'} time")
+        self.progress(title := f"seed {plan.seed}, in {'real' if mode == 'real' else 'virtual'} time")
         program = replace(plan.program, time=mode)
         plan = replace(plan, program=program)
         try:
             with self.store.stream(plan) as history:
-                world = MaelstromWorld(trace=self.trace, prefers_cooperative=not self.is_forced, history=history)
+                world = MaelstromWorld(
+                    trace=self.trace,
+                    prefers_cooperative=not self.is_forced,
+                    history=history,
+                    progress=lambda text: self.progress(f"{title}: {text}"),
+                )
                 checked = world.run(plan)
         except UsageError as error:
             clear_running(self.store)
@@ -161,6 +166,7 @@ class _Shrinker:
             checked=final,
             folder=MaelstromWorld.save(final, store.root, _name(final)),
             repeats=repeats,
+            original_folder=None if self._latest is original else self._result.folder,
             starts=self._starts,
             hit_start_limit=shrinks and self._starts >= self._starts_max,
         )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -77,6 +78,7 @@ def run_program(
     trace: Literal["notes", "full"] = "notes",
     prefers_cooperative: bool = False,
     history: HistoryBuilder | None = None,
+    progress: Callable[[str], None] | None = None,
 ) -> ProgramRun:
     """Run a plan up to the first protocol violation and check it. The options are passed to `run_plan` and the host.
 
@@ -86,6 +88,7 @@ def run_program(
     """
     workload, settings = workload_named(plan.workload), read_settings(plan)
     system, host = build_system(plan, prefers_cooperative=prefers_cooperative)
+    host.progress = progress
     run = run_plan(
         plan,
         system,

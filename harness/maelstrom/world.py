@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
@@ -33,6 +34,7 @@ class MaelstromResult:
         rejected_modes: The reason why each preferred time mode did not work.
         starts: The number of processes started while shrinking.
         hit_start_limit: Whether shrinking stopped at the limit on process starts.
+        original_folder: The folder of the failure before shrinking, or None if it was not shrunk.
     """
 
     checked: ProgramRun
@@ -42,6 +44,7 @@ class MaelstromResult:
     rejected_modes: tuple[str, ...] = ()
     starts: int = 0
     hit_start_limit: bool = False
+    original_folder: Path | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -54,6 +57,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
     trace: Literal["notes", "full"] = "notes"
     prefers_cooperative: bool = False
     history: HistoryBuilder | None = None
+    progress: Callable[[str], None] | None = None
 
     def why_unsupported(self, fault: str, /) -> str:
         if fault in FAULTS and fault not in self.faults:
@@ -63,7 +67,13 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
     def run(self, plan: Plan, /) -> ProgramRun:
         # The simulator reports unknown kinds, with suggestions.
         self.check_faults(sorted(fault.fault for fault in plan.faults if fault.fault in FAULTS))
-        return run_program(plan, trace=self.trace, prefers_cooperative=self.prefers_cooperative, history=self.history)
+        return run_program(
+            plan,
+            trace=self.trace,
+            prefers_cooperative=self.prefers_cooperative,
+            history=self.history,
+            progress=self.progress,
+        )
 
     @classmethod
     def save(cls, checked: ProgramRun, store: Path, name: str, /) -> Path:

@@ -14,7 +14,7 @@ from tempfile import TemporaryDirectory, TemporaryFile
 from typing import IO, Any, Final
 
 from ...histories.errors import UsageError
-from ...impl.node import Context
+from ...impl.node import SECOND, Context
 from ..faults import clocks
 from ..plan import Plan, Program
 from .child import Launch
@@ -27,6 +27,9 @@ from .preload_time import PreloadTime
 from .real_time import Pace, RealTime
 from .roster import Roster
 from .time_control import CooperativeTime, TimeController
+
+PROGRESS_MESSAGES: Final = 1_000
+"""The number of delivered messages between two reports of progress."""
 
 VIRTUAL: Final[dict[str, type[TimeController]]] = {
     "says": CooperativeTime,
@@ -46,6 +49,7 @@ class ProgramHost:
     Attributes:
         starts: The number of processes started.
         logs: Each node's standard error in the last run.
+        progress: Receives a phrase about how far the run has come, or None.
     """
 
     def __init__(
@@ -57,6 +61,7 @@ class ProgramHost:
     ) -> None:
         self._prefers_cooperative = prefers_cooperative
         self.starts = 0
+        self.progress: Callable[[str], None] | None = None
         self.logs: dict[str, bytes] = {}
         self._greetings, self._roster = greetings, roster
         self._controllers: dict[str, TimeController] = {}
@@ -69,7 +74,7 @@ class ProgramHost:
         Raises:
             UsageError: The program does not exist, or the plan has clock faults that its time mode does not support.
         """
-        self._program = _program_of(plan)
+        self._program, self._now, self._deliveries = _program_of(plan), now, 0
         self._command, self._pace = resolve_command(self._program), Pace(now)
         self._virtual = VIRTUAL | {"says": GoTime} if find_package(self._program) else VIRTUAL
         with ExitStack() as stack:
@@ -101,7 +106,12 @@ class ProgramHost:
             seed=context.rng.below(2**53),
             revision=program.revision,
         )
-        return ProgramNode(context, controller, launch, self._greetings(context), self._roster)
+        return ProgramNode(context, controller, launch, self._greetings(context), self._roster, self._on_delivery)
+
+    def _on_delivery(self) -> None:
+        self._deliveries += 1
+        if self.progress and not self._deliveries % PROGRESS_MESSAGES:
+            self.progress(f"{self._deliveries:,} messages in the first {self._now() / SECOND:.1f} s")
 
     def crash(self, node: str) -> None:
         if controller := self._controllers.pop(node, None):

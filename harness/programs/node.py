@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, Final
 
@@ -29,9 +29,10 @@ class ProgramNode:
         launch: Launch,
         greetings: Iterable[Mapping[str, Any]],
         roster: Roster,
+        on_delivery: Callable[[], None],
     ) -> None:
         self._id, self._controller, self._launch = context.id, controller, launch
-        self._roster = roster
+        self._roster, self._on_delivery = roster, on_delivery
         self._greetings = deque([{"type": "init", "node_id": context.id, "node_ids": context.peers}, *greetings])
         self._greeted = 0
         self._advice = "does it flush its output?"
@@ -90,6 +91,7 @@ class ProgramNode:
 
     def _deliver(self, sender: NodeId, body: Body, out: Outbox) -> None:
         roster = self._roster
+        self._on_delivery()
         self._step(self._controller.line(roster.to_program(body.src or sender), self._id, body, roster.next_id()), out)
 
     def _step(self, line: bytes, out: Outbox) -> None:

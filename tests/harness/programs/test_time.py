@@ -2,7 +2,14 @@
 
 from __future__ import annotations
 
+import shlex
+
 import pytest
+
+from upheld.harness.campaigns.store import Store
+from upheld.harness.maelstrom.campaign import run_campaign
+from upheld.harness.maelstrom.plans import Setup
+from upheld.harness.plan import Program
 
 
 @pytest.mark.parametrize(
@@ -94,3 +101,15 @@ def test_polling_thread_gives_way(poll, maelstrom, program, replayed, tmp_path):
     result = maelstrom("echo", program(tmp_path / "polling.py"), options)
     assert result["verdict"] == "upheld"
     assert replayed(result) == result["digest"]
+
+
+def test_progress_shows_how_far_a_flood_of_messages_has_come(script, tmp_path):
+    program, lines = Program(tuple(shlex.split(script("out = message"))), "preload", events_max=1_500), []
+    setup = Setup(workload="echo", program=program, nodes=1)
+    run_campaign(setup, ["preload"], Store(tmp_path), starts_max=0, progress=lines.append)
+    assert "in virtual time: 1,000 messages in the first" in lines[-1]
+
+
+def test_option_that_was_pasted_with_a_long_dash_is_pointed_out(maelstrom, script):
+    result = maelstrom("echo", script("pass"), "--time-limit 1 \N{EN DASH}-nemesis partition")
+    assert "starts with a long dash" in result["notes"][-1]
