@@ -13,7 +13,7 @@ from ..convergence.observed import first_sightings
 from ..grouping import group_by
 from .invariant import completion_position
 
-__all__ = ["Timeline", "first_adds", "summarize", "timelines"]
+__all__ = ["Timeline", "first_adds", "last_reads_without", "summarize", "timelines"]
 
 
 class Timeline(NamedTuple):
@@ -68,36 +68,29 @@ def timelines(adds: Sequence[Operation], all_reads: Sequence[CollectionRead]) ->
     """Yield the timeline of each added element at each node."""
     by_node = group_by(all_reads, lambda read: read.operation.node)
     first_seen = first_sightings(all_reads)
-    positions = {node: _read_positions(reads) for node, reads in by_node.items()}
+    lacking = {node: last_reads_without(reads) for node, reads in by_node.items()}
     for element, add in first_adds(adds).items():
         seen = first_seen.get(element)
         witnesses = [each for each in (add if add.outcome is Kind.OK else None, seen) if each is not None]
         if witnesses:
             known_since = min(witnesses, key=completion_position)
             for node, reads in by_node.items():
-                absent, present = _last_absent(reads, positions[node].get(element, []), known_since)
-                yield Timeline(add, known_since, absent, present, seen)
+                last = reads[-1]
+                present = last.operation if element in last.shown else None
+                absent = last.operation if present is None else lacking[node].get(element)
+                is_missed = absent is not None and known_since.precedes(absent)
+                yield Timeline(add, known_since, absent if is_missed else None, present, seen)
 
 
-def _read_positions(reads: Sequence[CollectionRead]) -> dict[Hashable, list[int]]:
-    """Return for each element the positions of the reads that returned it."""
-    rows: dict[Hashable, list[int]] = {}
-    for row, read in enumerate(reads):
-        for element in read.shown:
-            rows.setdefault(element, []).append(row)
-    return rows
-
-
-def _last_absent(
-    reads: Sequence[CollectionRead], rows: Sequence[int], known_since: Operation
-) -> tuple[Operation | None, Operation | None]:
-    """Return the last read after `known_since` that lacks the element, and the last read after that one that has it."""
-    row, at = len(reads) - 1, len(rows) - 1
-    while at >= 0 and rows[at] == row:
-        row, at = row - 1, at - 1
-    present = reads[-1].operation if row < len(reads) - 1 else None
-    absent = reads[row].operation if row >= 0 and known_since.precedes(reads[row].operation) else None
-    return absent, present
+def last_reads_without(reads: Sequence[CollectionRead]) -> dict[Hashable, Operation]:
+    """Return, for each element of the last read that an earlier read lacks, the latest such read."""
+    lacking: dict[Hashable, Operation] = {}
+    always_present = reads[-1].shown if reads else frozenset()
+    for read in reversed(reads):
+        if missing := always_present - read.shown:
+            lacking |= dict.fromkeys(missing, read.operation)
+            always_present -= missing
+    return lacking
 
 
 def first_adds(adds: Sequence[Operation]) -> dict[Hashable, Operation]:

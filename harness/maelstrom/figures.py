@@ -6,6 +6,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from typing import Any, Final
 
 from ...checkers.convergence.collection import successful_reads
+from ...checkers.invariants.set_timelines import last_reads_without
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity
@@ -43,11 +44,7 @@ def stable_latencies_ms(history: History, add: str) -> Iterator[int]:
     for read in sorted(reads, key=lambda each: _completed_ns(each.operation)):
         known_ns |= dict.fromkeys(read.shown.difference(known_ns), _completed_ns(read.operation))
     stable = reads[-1].shown if reads else frozenset()
-    stable_ns: dict[Hashable, int] = {}
-    always_present = stable
-    for read in reversed(reads):
-        stable_ns |= dict.fromkeys(always_present - read.shown, (read.operation.invoked_ns or 0) + 1)
-        always_present &= read.shown
+    stable_ns = {element: (read.invoked_ns or 0) + 1 for element, read in last_reads_without(reads).items()}
     for operation in history.operations:
         if operation.action == add and (element := identity(operation.argument)) in stable:
             since_ns = known_ns[element]

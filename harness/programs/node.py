@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -41,9 +40,12 @@ class ProgramNode:
     def on_start(self, out: Outbox, /) -> None:
         """Start the process."""
         self._controller.is_strict = self._roster.is_strict
-        with self._report_violations(out):
+        try:
             self._controller.start(self._launch)
             self._greet(out)
+        except Misbehaviour as error:
+            self._report(error, out)
+            raise
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
         """Pass the message to the process."""
@@ -51,29 +53,33 @@ class ProgramNode:
         if sender.startswith("c") and (self._greetings or not self._roster.have_all_answered(self._greeted)):
             self._held_requests.append((sender, message))
             return
-        with self._report_violations(out):
+        try:
             self._deliver(sender, message, out)
+        except Misbehaviour as error:
+            self._report(error, out)
+            raise
 
     def on_timer(self, name: str, out: Outbox, /) -> None:
         """Wake the process, send the next greeting, or report that it did not start."""
-        with self._report_violations(out):
-            if name == "wake":
-                self._step(self._controller.alarm(self._id), out)
-            elif name == "greet":
-                self._greet(out)
-            else:
-                text = f"did not answer {self._greetings[0]['type']} within {GREETING_NS // SECOND} s: {self._advice}"
-                raise Misbehaviour("not-started", text)
-
-    @contextmanager
-    def _report_violations(self, out: Outbox) -> Iterator[None]:
         try:
-            yield
+            self._handle_timer(name, out)
         except Misbehaviour as error:
-            if error.how == "node-exited" and not self._greeted and self._greetings:
-                self._controller.try_with_clocks(self._launch, self._roster.greeter, self._id, self._next_greeting())
-            out.note("misbehaved", error.how if self._greeted else "not-started", f"{self._id} {error}")
+            self._report(error, out)
             raise
+
+    def _handle_timer(self, name: str, out: Outbox) -> None:
+        if name == "wake":
+            self._step(self._controller.alarm(self._id), out)
+        elif name == "greet":
+            self._greet(out)
+        else:
+            text = f"did not answer {self._greetings[0]['type']} within {GREETING_NS // SECOND} s: {self._advice}"
+            raise Misbehaviour("not-started", text)
+
+    def _report(self, error: Misbehaviour, out: Outbox) -> None:
+        if error.how == "node-exited" and not self._greeted and self._greetings:
+            self._controller.try_with_clocks(self._launch, self._roster.greeter, self._id, self._next_greeting())
+        out.note("misbehaved", error.how if self._greeted else "not-started", f"{self._id} {error}")
 
     def _greet(self, out: Outbox) -> None:
         """Send the next greeting, or else the next held request: one per step, since any may be the last."""
