@@ -57,7 +57,7 @@ class Child:
         self._stdout, self.output = self.pair(*reversed(os.pipe()))
         os.set_blocking(self.input, False)
         os.set_blocking(self.output, False)
-        self.unsent, self._unread = bytearray(), list[bytes]()
+        self.unsent, self._unread = bytearray(), bytearray()
         self._poll = select.poll()
         self.watch(self.output)
         self._process: subprocess.Popen[bytes] | None = None
@@ -159,12 +159,11 @@ class Child:
             return []
         if not chunk:
             raise Misbehaviour("node-exited", self._describe_exit())
-        self._unread.append(chunk)
+        self._unread += chunk
         if b"\n" not in chunk:
             return []
-        lines = b"".join(self._unread).split(b"\n")
-        self._unread = [lines.pop()]
-        return list(filter(bytes.strip, lines))
+        *lines, self._unread = self._unread.split(b"\n")
+        return [bytes(line) for line in lines if line.strip()]
 
     def _describe_exit(self) -> str:
         assert self._process is not None
