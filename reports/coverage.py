@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import msgspec
 
-from ..histories.coverage import Coverage, Treatment
+from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from ..histories.field_names import may_hold_data
 from ..histories.tally import ignored_field
 from .text import Prose, counted, indented, truncate
@@ -31,8 +31,8 @@ _PROMINENT: Final = ("unchecked", "accepted")
 
 PROMINENT_ENTRIES_MAX: Final = 5
 
-UNUSED_WIDTH_MAX: Final = 60
-"""The width of the list of fields that no check uses. They are named so that a user can notice one that matters."""
+IGNORED_WIDTH_MAX: Final = 60
+"""The width of the list of ignored entries. They are named so that a user can notice one that matters."""
 
 
 def _coverage(verdict: Mapping[str, Any]) -> Coverage:
@@ -53,7 +53,7 @@ def summarize_coverage(verdict: Mapping[str, Any], hint: str = "") -> list[str]:
 
     Args:
         verdict: The verdict as JSON.
-        hint: Where the other entries can be seen.
+        hint: Where the other entries can be seen. Without a hint, the summary names ignored entries of any kind.
     """
     coverage = _coverage(verdict)
     prominent = [each for each in coverage if each.treatment in _PROMINENT and str(each) not in verdict["reason"]]
@@ -61,15 +61,19 @@ def summarize_coverage(verdict: Mapping[str, Any], hint: str = "") -> list[str]:
     untried = [each for each in coverage if (each.kind, each.reason) == ("fault", "not tried")]
     lines += [f"faults not tried: {', '.join(each.name for each in untried)}"] if untried else []
     counts = Counter(entry.treatment for entry in coverage if entry not in untried)
-    unused = [
-        each.name for each in coverage if each.reason == ignored_field(each.name).reason and may_hold_data(each.name)
-    ]
-    names = {"ignored": f" ({truncate(', '.join(unused), UNUSED_WIDTH_MAX)})"} if unused else {}
+    ignored = [each for each in coverage if each.treatment == "ignored" and each not in untried]
+    named = [each for each in ignored if _is_unused_data(each)] or ([] if hint else ignored)
+    listed = truncate(", ".join(each.name for each in named), IGNORED_WIDTH_MAX)
+    names = {"ignored": f" ({listed})"} if named else {}
     parts = [_COUNTED[each](counts[each]) + names.get(each, "") for each in _COUNTED if counts[each]]
     total = sum(msgspec.structs.astuple(coverage.totals))
     totals = f"{counted(total, 'operation')} ({coverage.totals})" if total else ""
     others = f"{', '.join(parts)}{hint and f' ({hint})'}" if parts else ""
     return [*lines, f"coverage: {'; '.join(filter(None, (totals, others)))}"] if totals or others else lines
+
+
+def _is_unused_data(entry: CoverageEntry) -> bool:
+    return entry.reason == ignored_field(entry.name).reason and may_hold_data(entry.name)
 
 
 def list_coverage(verdict: Mapping[str, Any]) -> list[tuple[str, list[str]]]:
