@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -162,6 +163,14 @@ def test_the_holder_of_a_lock_is_named(model: str) -> None:
     assert (
         explanation[-2] == "Process 4 acquired the lock in operation 1, and still held it when operation 2 completed."
     )
+
+
+@pytest.mark.parametrize("rounds", [0, 3, 150])
+def test_a_former_holder_is_listed_only_with_its_release(rounds):
+    between = "2 acquire; 2 release; " * rounds
+    rows = rows_of(explain(history_of(f"3 acquire; 3 release -> ?; {between}4 acquire; 5 acquire"), model="mutex"))
+    acquirers, releasers = (Counter(row.split()[2] for row in rows if call in row) for call in ("acquire(", "release("))
+    assert acquirers - releasers == {"4": 1, "5": 1}
 
 
 def test_a_former_holder_is_not_listed_if_any_process_may_release() -> None:

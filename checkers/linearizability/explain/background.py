@@ -1,7 +1,7 @@
 """Operations that a counterexample does not need, but a reader does.
 
 These are the writes of the values that it shows being read, the put that evicted a key from a cache or the operations
-before a miss, and the acquire by the holder of a lock.
+before a miss, the acquire by the holder of a lock, and the releases by its former holders.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from ..prepare import SignatureTable
 from ..search.backend import Backend
 from ..transitions import START
 from .forced import Forced
-from .locks import Holding, find_holding
+from .locks import Holding, find_holding, find_releases
 from .prefix import Part
 from .shrink import Counterexample
 
@@ -71,6 +71,7 @@ def find_background(
         *before_miss,
         None if eviction is None else eviction.put,
         None if holding is None else holding.since,
+        *(() if holding is None else find_releases(example, signatures)),
     )
     parts = {part.operation.invocation: part for part in wanted if part and part.operation.invocation not in listed}
     return Background([*parts.values()], len(writes) > WRITES_MAX, eviction, holding, before_miss)

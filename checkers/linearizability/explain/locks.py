@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from math import inf
 from typing import NamedTuple
 
@@ -49,6 +49,19 @@ def find_holding(example: Counterexample, signatures: SignatureTable) -> Holding
     releases = sum(part.operation.action == "release" for part in parts)
     acquires = len(parts) - releases
     return Holding(since, acquires, releases) if since is not None or acquires > releases else None
+
+
+def find_releases(example: Counterexample, signatures: SignatureTable) -> Iterator[Part]:
+    """Yield the release that follows each listed acquire in its process, which would otherwise seem to hold the lock."""
+    listed = {part.operation.invocation for part in example.selected}
+    held: dict[Hashable, list[int]] = {}
+    for part in example.parts:
+        if example.prefix.includes(part) and not signatures.pure[part.signature]:
+            acquires = held.setdefault(part.operation.process, [])
+            if part.operation.action == "acquire":
+                acquires.append(part.operation.invocation)
+            elif acquires and acquires.pop() in listed:
+                yield part
 
 
 def _unreleased(parts: Sequence[Part], lock: Mutex, signatures: SignatureTable) -> list[Part]:
