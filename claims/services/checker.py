@@ -10,6 +10,7 @@ from typing import Final
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
+from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.services.folders import KEPT_WHOLE
 from ...harness.threads.clients.update_results import set_aside_optional_results
@@ -21,7 +22,7 @@ from ...histories.values import identity
 from ...specs.workloads import Workload
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
-from .recovery import find_crash_loop, phase_start_ns, why_silent
+from .recovery import find_crash_loop, why_silent
 
 FAILED_WRITES_MIN: Final = 3
 
@@ -101,7 +102,7 @@ def _call_of(operation: Operation) -> object:
 
 def _split_at(history: History, phase: str) -> tuple[list[Operation], list[Operation]]:
     """Return the operations that were invoked before a phase began, and the others."""
-    began_ns = phase_start_ns(history, phase)
+    began_ns = Timeline(Evidence(history)).begin_ns(phase)
     parts: tuple[list[Operation], list[Operation]] = [], []
     for each in history.operations:
         parts[began_ns is not None and (each.invoked_ns or 0) >= began_ns].append(each)

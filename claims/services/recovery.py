@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Final
 
+from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
@@ -24,13 +25,9 @@ NO_ANSWER: Final = re.compile(
 """Matches the errors of a request that no server answered, as opposed to one that a follower declined."""
 
 
-def phase_start_ns(history: History, phase: str) -> int | None:
-    return next((each.time for each in history if each.process == "phases" and each.action == phase), None)
-
-
 def find_crash_loop(evidence: Evidence) -> Anomaly | None:
     """Return an anomaly if a node crashed at every attempt to restart, until after the recovery period."""
-    heal_ns, quiet_ns = (phase_start_ns(evidence.history, phase) for phase in ("heal", "quiet"))
+    heal_ns, quiet_ns = map(Timeline(evidence).begin_ns, ("heal", "quiet"))
     if heal_ns is None or quiet_ns is None:
         return None
     for node in evidence.trace.nodes:

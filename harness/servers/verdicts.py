@@ -13,9 +13,11 @@ import msgspec
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
+from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe
 from ...histories.coverage import CoverageEntry
-from ...histories.event import PHASES, Kind
+from ...histories.event import Kind
+from ...histories.evidence import Evidence
 from ...histories.files import read_history
 from ...histories.formats import trace
 from ...histories.history import History
@@ -100,7 +102,7 @@ def check_run(
     }
     # The client function says what a missing value is, so there is no other reading of a null result.
     notes = [note for note in verdict.notes if "--nil-read" not in note]
-    final_ns = next(event.time or 0 for event in history.of(PHASES) if event.action == "final")
+    final_ns = Timeline(Evidence(history)).begin_ns("final") or 0
     if isinstance(verdict, Refuted):
         explanation = explain_with_faults(verdict.anomaly, run.faults, is_whole=verdict.checker == "isolation")
         verdict = replace(verdict, anomaly=replace(verdict.anomaly, explanation=explanation))
