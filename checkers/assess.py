@@ -21,6 +21,7 @@ from ..histories.history import History
 from ..specs import objects
 from ..specs.consistency.lattice import Contradiction, family, weaker
 from ..specs.model import Model
+from ..usercode.time_limits import TimeUp, time_limit
 from .assessment import Assessment, Question
 from .assumptions import allow_for_omissions
 from .consistency import LINEARIZABLE, ConsistencyCheck
@@ -39,7 +40,6 @@ from .linearizability import Linearizable
 from .linearizability.conditions import check_condition
 from .linearizability.portfolio import implied_invariant, invariant_may_be_shorter, quick_step_limit
 from .reads_from.relation import Outside
-from .time_limit import TimeUp, time_limit
 from .verdict import Refuted, Undecided, Upheld, Verdict, undecided_on
 
 if TYPE_CHECKING:

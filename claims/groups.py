@@ -12,10 +12,10 @@ from ..checkers.verdict import Verdict
 from ..harness.campaigns.checking import require_verdict
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import Property, RunGroup
-from ..harness.guards.user_code import blaming
 from ..harness.plan import Plan, read_plan
 from ..harness.simulator.checks import check_definition
 from ..harness.system import System
+from ..usercode.blame import blaming
 from .claim import Claim, Examination, Trials
 from .registry import Registry, load
 from .stored_kills import vagueness

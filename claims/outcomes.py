@@ -18,9 +18,9 @@ from msgspec.structs import replace
 from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, verdict_name
 from ..harness.campaigns.campaign import Campaign, ClaimTally
 from ..harness.campaigns.checking import require_verdict
-from ..harness.guards.user_code import blaming
 from ..harness.plan import Plan
 from ..harness.system import AS_STATED
+from ..usercode.blame import blaming
 from .claim import Claim, Derived, Examination
 from .failure_rate import failure_rate_bound
 from .registry import Registry, variant_to_run

@@ -14,17 +14,10 @@ from functools import cached_property
 from importlib.metadata import EntryPoint, entry_points
 from typing import Final
 
-from ..harness.modules import (
-    display_path,
-    import_plugin,
-    is_module,
-    names_service,
-    names_suite,
-    origin_of_file,
-    split_origin,
-)
+from ..harness.modules import import_plugin, names_module, names_service, names_suite, origin_of_file, split_origin
 from ..harness.system import AS_STATED, System
 from ..histories.errors import UsageError, no_such
+from ..usercode.ownership import display_path
 from .cap.classes import cap_claims
 from .claim import Claim, Derived, Trials
 from .services.finding import default_service, service_origins
@@ -254,7 +247,7 @@ def open_registry(names: Iterable[str] = ()) -> Registry:
             message = f"skipping the plug-in {point.name}: {problem}"
             registry = Registry(registry.modules, (*registry.problems, message))
     origins = [origin_of_file(name) or name for name in names if not registry.knows(name)]
-    origins = [each for origin in origins if is_module(origin) for each in service_origins(origin) or [origin]]
+    origins = [each for origin in origins if names_module(origin) for each in service_origins(origin) or [origin]]
     user_modules = [load(origin) for origin in dict.fromkeys(origins) if not registry.knows(origin)]
     return Registry((*registry.modules, *user_modules), registry.problems)
 

@@ -8,9 +8,10 @@ from dataclasses import dataclass
 from typing import Final
 
 from ..harness.campaigns.campaign import Campaign, RunCount
-from ..harness.modules import display_path, names_service
+from ..harness.modules import names_service
 from ..harness.simulator.node_errors import NodeError
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
+from ..usercode.ownership import display_path
 from .action_coverage import action_entries, field_entries
 from .claim import Claim, Trials
 from .registry import Registry

@@ -14,9 +14,9 @@ from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.checking import MAPPING_ADVICE
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import RunGroup
-from ..harness.guards.user_code import blaming
 from ..histories.errors import UsageError
 from ..histories.evidence import Evidence
+from ..usercode.blame import blaming
 from .claim import Claim, Trials
 from .groups import claim_at
 from .registry import Registry

@@ -21,7 +21,7 @@ from ..harness.campaigns.runner import Runner, SelectFailures
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
 from ..harness.faults import kinds_of
-from ..harness.modules import display_path, names_service, names_suite
+from ..harness.modules import names_service, names_suite
 from ..harness.ordered_links import DISORDERING_FAULTS
 from ..harness.plan import read_plan
 from ..harness.simulator.run import Run, run_plan
@@ -31,6 +31,7 @@ from ..histories.coverage import Coverage
 from ..histories.errors import UpheldError, UsageError
 from ..histories.files import read_history
 from ..histories.history import History
+from ..usercode.ownership import display_path
 from .claim import Claim, Examination, Trials
 from .groups import corpus_groups, examine, run_groups
 from .outcomes import SEEDS_PER_RUN, Outcomes, result_of_replay

@@ -10,14 +10,14 @@ from msgspec.structs import replace
 
 from ..checkers.verdict import describe
 from ..harness.campaigns.store import Store
-from ..harness.locations import locate_module
-from ..harness.modules import origin_of_file
+from ..harness.modules import origin_of_file, split_origin
 from ..harness.plan import Plan, module_of, read_plan
 from ..harness.services.plans.faults import SUPPORTED
 from ..harness.services.versions import version_changes
 from ..harness.simulator.run import Run, Simulator
 from ..harness.world import ReplayOptions, World
 from ..histories.errors import UsageError
+from ..usercode.locations import locate_module
 from . import verification
 from .registry import BUILT_IN, Registry, open_registry
 from .verification import ReplayResult
@@ -27,7 +27,7 @@ def open_plan_registry(path: Path, options: ReplayOptions) -> Registry:
     """Return a registry that includes the system of the plan at `path`, and warn about broken plug-ins."""
     module = "" if options.modules else module_of(path)
     if module and module not in BUILT_IN:
-        options.announce(imports=[locate_module(module, path.parent)])
+        options.announce(imports=[locate_module(split_origin(module)[0], path.parent)])
     registry = open_registry(options.modules or filter(None, [module]))
     for problem in registry.problems:
         options.warn(problem)

@@ -117,9 +117,9 @@ def _run() -> int:
 
 def _report_exception(error: BaseException) -> int:
     """Report an unexpected exception as caused by the user's code, by the environment or by upheld; return the status."""
-    from ..harness.guards.user_code import as_usage_error, find_user_line
+    from ..usercode.blame import as_usage_error, locate
 
-    if usage_error := as_usage_error(error) if find_user_line(error) else vars(error).get("usage_error"):
+    if usage_error := as_usage_error(error) if locate(error) else vars(error).get("usage_error"):
         print_error(str(usage_error))
     elif isinstance(error, OSError):  # a problem in the environment, such as a full disk
         print_error(f"{error.filename}: {error.strerror}" if error.filename else error.strerror or str(error))

@@ -146,13 +146,13 @@ def _without_prefixes(names: list[str]) -> list[str]:
 def _check_names(names: list[str]) -> None:
     """Raise a UsageError for a name that is neither registered nor a module."""
     from ..claims.registry import open_registry
-    from ..harness.modules import is_module
+    from ..harness.modules import names_module
     from ..histories.errors import no_such
 
     registry = open_registry(names)
     for name in names:
         if not (
-            registry.knows(name) or is_module(name) or any(each.startswith(f"{name}.") for each in registry.claims)
+            registry.knows(name) or names_module(name) or any(each.startswith(f"{name}.") for each in registry.claims)
         ):
             raise no_such("system or module", name, registry.systems)
 

@@ -119,11 +119,12 @@ def live(
     machines, and with --attach they are already running. The logs, plan and history are saved in the store.
     """
     from ..checkers.assessment import Question
-    from ..harness.locations import relative_word
-    from ..harness.modules import load_object, resolve_model
+    from ..harness.modules import resolve_model
     from ..harness.servers.custom_faults import fault_name
     from ..harness.servers.generation import fault_names
     from ..harness.servers.world import ClusterConfig, run_on_new_cluster
+    from ..usercode.loading import load_object
+    from ..usercode.locations import relative_word
 
     Question(model=resolve_model(model), consistency=consistency)  # fail before any server is started
     if not (servers.start or servers.attach):

@@ -18,7 +18,8 @@ def parse_model_option(name: str | None) -> Model[Any] | str | None:
     from ..specs.objects.registry import MODELS
 
     if name is not None and (":" in name or name.endswith(".py")):
-        from ..harness.modules import load_object, resolve_model
+        from ..harness.modules import resolve_model
+        from ..usercode.loading import load_object
 
         # Without a colon, `load_object` raises an error that explains the syntax.
         return resolve_model(name if ":" in name else load_object(name))
@@ -33,18 +34,16 @@ def report_model_errors(model: Model[Any] | str | None) -> Iterator[None]:
     except Exception as error:
         if isinstance(error, UpheldError) or isinstance(model, str | None):
             raise
-        from traceback import walk_tb
-
         from ..checkers.linearizability import transitions
-        from ..harness.modules import display_path
+        from ..usercode.blame import format_exception, locate
+        from ..usercode.ownership import display_path
 
-        frames, description = [*walk_tb(error.__traceback__)], f"{type(error).__name__}: {error}"
-        for frame, line in reversed(frames):
-            if frame.f_locals.get("self") is model:
-                raise UsageError(
-                    f"{display_path(frame.f_code.co_filename)}, line {line}: the model raised {description}"
-                ) from error
-        if any(frame.f_globals is vars(transitions) for frame, _ in frames):
+        description = format_exception(error)
+        if found := locate(error, type(model).__module__):
+            raise UsageError(
+                f"{display_path(found.file)}, line {found.line}: the model raised {description}"
+            ) from error
+        if locate(error, transitions.__name__):
             rule = "`step` must yield (state, result) pairs, and states must be hashable"
             raise UsageError(f"the model {type(model).__name__} cannot be used ({description}); {rule}") from error
         raise

@@ -49,9 +49,9 @@ def report(
     start_quickly()
     from ..checkers.assessment import Question
     from ..claims.registry import open_registry
-    from ..harness.modules import display_path
     from ..reports.page.write import report_on
     from ..reports.text import unwrapped
+    from ..usercode.ownership import display_path
 
     question = Question(
         model=parse_model_option(model),

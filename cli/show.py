@@ -196,10 +196,10 @@ def _render(report_input: ReportInput, view: View, account: list[Entry]) -> Rend
     from rich.console import Group
     from rich.text import Text
 
-    from ..harness.modules import display_path
     from ..reports.text import indented, subject, tally, unwrapped
     from ..reports.timeline import HistoryTimeline
     from ..reports.verdicts import render_frontier, render_verdict
+    from ..usercode.ownership import display_path
 
     plan = report_input.plan
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}" if plan else ""

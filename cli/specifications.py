@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from traceback import extract_tb
 from typing import TYPE_CHECKING, Any
 
 from ..histories.errors import UpheldError, UsageError
@@ -17,11 +15,11 @@ if TYPE_CHECKING:
 
 def load_specification(name: str) -> Specification:
     """Return the built-in specification `name`, or the `SPEC` of a file or module. Raise `UsageError` if there is none."""
-    from ..harness.modules import is_module, origin_of_file
     from ..specs.protocols import Specification
     from ..specs.protocols.registry import PROTOCOL_MODULES, specification
+    from ..usercode.loading import is_module
 
-    if name in PROTOCOL_MODULES or not is_module(origin_of_file(name) or name):
+    if name in PROTOCOL_MODULES or not is_module(name):
         return specification(name)
     spec = load_export(name, "SPEC")
     if not isinstance(spec, Specification):
@@ -36,13 +34,13 @@ def load_mapping(name: str) -> TraceMapping:
     from inspect import getattr_static, isfunction
 
     from ..checkers.traces.mapping import missing_members
-    from ..harness.modules import is_module, origin_of_file
     from ..histories.errors import no_such
     from ..specs.maps import MAPPING_MODULES
+    from ..usercode.loading import is_module
 
     if name in MAPPING_MODULES:
         name = MAPPING_MODULES[name]
-    elif not ("." in name or "/" in name or is_module(origin_of_file(name) or name)):
+    elif not ("." in name or "/" in name or is_module(name)):
         raise UsageError(f"{no_such('built-in mapping', name, MAPPING_MODULES)} (for your own, pass --map FILE.py)")
     mapping: TraceMapping = load_export(name, "MAP")
     if isinstance(mapping, type) and isfunction(getattr_static(mapping, "steps", None)):
@@ -54,14 +52,9 @@ def load_mapping(name: str) -> TraceMapping:
 
 def load_export(name: str, attribute: str) -> Any:
     """Import a file or module and return its `attribute`. Raise `UsageError` if either step fails."""
-    from ..harness.modules import import_origin, origin_of_file
+    from ..usercode.loading import load_module
 
-    try:
-        module = import_origin(origin_of_file(name) or name)
-    except UpheldError as error:
-        raise UsageError(f"{name}: {error}") from error
-    except Exception as error:  # a user's module may raise anything
-        raise UsageError(f"{name}: cannot be imported: {type(error).__name__}: {error}") from error
+    module = load_module(name)
     if not hasattr(module, attribute):
         raise UsageError(f"{name}: exports no {attribute}")
     return getattr(module, attribute)
@@ -100,9 +93,11 @@ def report_user_errors(user_class: type[Any], *, always: bool = False) -> Iterat
 
 def _error_location(user_class: type[Any], error: Exception) -> str:
     """Return the location of the error in the class's file, or else the name of the class."""
-    source_file = inspect.getsourcefile(user_class)
-    frames = [frame for frame in extract_tb(error.__traceback__) if frame.filename == source_file]
-    return f"{source_file}, line {frames[-1].lineno}, in {frames[-1].name}" if frames else user_class.__name__
+    from ..usercode.blame import locate
+    from ..usercode.ownership import display_path
+
+    found = locate(error, user_class.__module__)
+    return f"{display_path(found.file)}, line {found.line}, in {found.function}" if found else user_class.__name__
 
 
 def _hint(error: Exception) -> str:

@@ -125,7 +125,7 @@ def _parse_argument(assignment: str) -> tuple[str, Any]:
     import ast
     import json
 
-    from ..harness.modules import load_object
+    from ..usercode.loading import load_object
 
     name, _, text = assignment.partition("=")
     if name and text.startswith("["):

@@ -26,8 +26,8 @@ if TYPE_CHECKING:
 def print_verdict(output: Output, path: Path, verdict: Verdict) -> Status:
     """Print a plain verdict. This is the printer for worlds that are not in `PRINTERS`."""
     from ..checkers.verdict import describe, verdict_name
-    from ..harness.modules import display_path
     from ..reports.verdicts import render_verdict
+    from ..usercode.ownership import display_path
 
     fields = describe(verdict)
     output.show(lambda: render_verdict(display_path(path), fields))

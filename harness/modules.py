@@ -1,4 +1,4 @@
-"""Loading of user modules by origin: a file path or dotted name that identifies the module in any process.
+"""Loading of systems by origin: a file path or dotted name that identifies a module in any process.
 
 An origin may end in `@SUITE` or `:Name@SUITE`. It then stands for the system and the claims that a conformance suite
 builds around the implementation in that module. One that ends in `:NAME` stands for those of the service with that name.
@@ -7,10 +7,7 @@ builds around the implementation in that module. One that ends in `:NAME` stands
 from __future__ import annotations
 
 import importlib
-import importlib.util
 import re
-import sys
-from hashlib import blake2b
 from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
@@ -18,6 +15,8 @@ from typing import Any, Final
 from ..histories.errors import UsageError
 from ..specs.model import Model
 from ..specs.objects import model_named
+from ..usercode.loading import import_code, is_module, load_object, reporting_import_errors, resolve_origin
+from ..usercode.locations import relative_file
 
 SUITE_SUFFIX: Final = re.compile(r"(:[^\W\d][\w.]*)?@[a-z][a-z0-9-]*\Z")
 SERVICE_SUFFIX: Final = re.compile(r"(?<=\w):[^\W\d]\w*\Z")
@@ -40,10 +39,21 @@ def names_service(origin: str) -> bool:
     return bool(SERVICE_SUFFIX.search(origin))
 
 
+def names_module(origin: str) -> bool:
+    """Apply `is_module` to the file or module of an origin."""
+    return is_module(split_origin(origin)[0])
+
+
 def origin_of_file(name: str, folder: Path = Path()) -> str:
     """Return the origin with an absolute path if `name` is a Python file, relative to `folder`, and "" otherwise."""
     file, suffix = split_origin(name)
-    return f"{(folder / file).resolve()}{suffix}" if file.endswith(".py") else ""
+    return resolve_origin(file, folder) + suffix if file.endswith(".py") else ""
+
+
+def relative_origin(origin: str, folder: Path) -> str:
+    """Return the origin with its file, if it names one, relative to the `folder` of a run."""
+    file, suffix = split_origin(origin)
+    return relative_file(file, folder) + suffix
 
 
 def import_origin(origin: str) -> ModuleType:
@@ -58,58 +68,13 @@ def import_origin(origin: str) -> ModuleType:
     if names_suite(origin):
         module: ModuleType = importlib.import_module(SUITE_LOADER, __package__).suite_module(origin)
         return module
-    if not origin.endswith(".py"):
-        return importlib.import_module(origin)
-    if not Path(origin).exists():
-        raise UsageError(f"no such file: {display_path(origin)}")
-    return _import_file(Path(origin))
+    return import_code(origin)
 
 
 def import_plugin(origin: str) -> ModuleType:
     """Import a module that the user named, and report any failure as a `UsageError`."""
-    try:
+    with reporting_import_errors(origin):
         return import_origin(origin)
-    except UsageError:
-        raise
-    except Exception as error:  # a module may raise anything
-        raise _import_error(origin, error) from error
-
-
-def _import_error(origin: str, error: Exception) -> UsageError:
-    return UsageError(f"{display_path(origin)}: cannot be imported: {type(error).__name__}: {error}")
-
-
-def load_object(source: str) -> Any:
-    """Return the object that `source` names, as `file.py:Name` or `module:Name`.
-
-    Raises:
-        UsageError: `source` is malformed, or its module cannot be imported or does not define the name.
-    """
-    origin, colon, name = source.rpartition(":")
-    if not (origin and colon and name):
-        raise UsageError(f"{source!r} names no class or function; use file.py:Name or module:Name")
-    origin = origin_of_file(origin) or origin
-    if not is_module(origin):
-        raise UsageError(f"{source}: no module named {origin}")
-    target: Any = import_plugin(origin)
-    for part in name.split("."):
-        if not hasattr(target, part):
-            defined = [
-                each for each, value in vars(target).items() if getattr(value, "__module__", None) == target.__name__
-            ]
-            raise UsageError(
-                f"{display_path(origin)} has no {name!r}; it defines {', '.join(defined) or 'no class or function'}"
-            )
-        target = getattr(target, part)
-    return target
-
-
-def load_exception_class(source: type[BaseException] | str) -> type[BaseException]:
-    """Return an exception class of `--definite`, given itself or its location, or raise `UsageError`."""
-    kind = load_object(source) if isinstance(source, str) else source
-    if not (isinstance(kind, type) and issubclass(kind, BaseException)):
-        raise UsageError(f"--definite: {source} is not an exception class; pass one such as builtins:KeyError")
-    return kind
 
 
 def resolve_model(model: Model[Any] | str) -> Model[Any]:
@@ -132,66 +97,3 @@ def resolve_model(model: Model[Any] | str) -> Model[Any]:
             f"{model} is not a model: it has no `{missing[0]}`; a model needs `actions`, `initial` and `step`"
         )
     return instance
-
-
-def display_path(path: Path | str) -> str:
-    """Return `path` relative to the working directory if it is inside it, and unchanged otherwise."""
-    cwd = Path.cwd()
-    return str(Path(path).relative_to(cwd)) if Path(path).is_relative_to(cwd) else str(path)
-
-
-def is_module(origin: str) -> bool:
-    """Return whether `origin` is a Python file name or an importable module.
-
-    If the module is found only in the working directory, that directory is added to `sys.path`.
-
-    Raises:
-        UsageError: A parent package exists, but cannot be imported.
-    """
-    origin, _ = split_origin(origin)
-    if origin.endswith(".py"):
-        return True
-    if _has_spec(origin):
-        return True
-    original_path = list(sys.path)
-    _add_to_import_path(Path.cwd())
-    if _has_spec(origin):
-        return True
-    sys.path[:] = original_path  # a misspelled name must not change the import path
-    return False
-
-
-def _has_spec(origin: str) -> bool:
-    if not all(origin.split(".")):
-        return False
-    if origin in sys.modules:
-        return getattr(sys.modules[origin], "__spec__", None) is not None
-    try:
-        return importlib.util.find_spec(origin) is not None
-    except Exception as error:  # it imports the parent packages, which may raise anything
-        if isinstance(error, ModuleNotFoundError) and f"{origin}.".startswith(f"{error.name}."):
-            return False
-        raise _import_error(origin, error) from error
-
-
-def _import_file(path: Path) -> ModuleType:
-    """Import a file once, under a name derived from its path, and make its sibling modules importable."""
-    name = f"{path.stem}_{blake2b(str(path).encode(), digest_size=6).hexdigest()}"
-    _add_to_import_path(path.parent)
-    if name in sys.modules:
-        return sys.modules[name]
-    spec = importlib.util.spec_from_file_location(name, path)
-    if spec is None or spec.loader is None:
-        raise ImportError(f"{path} is not a Python module")
-    module = sys.modules[name] = importlib.util.module_from_spec(spec)
-    try:
-        spec.loader.exec_module(module)
-    except BaseException:
-        del sys.modules[name]
-        raise
-    return module
-
-
-def _add_to_import_path(folder: Path) -> None:
-    if str(folder) not in sys.path:
-        sys.path.append(str(folder))

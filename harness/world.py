@@ -19,7 +19,8 @@ from typing import Any, ClassVar, Final, Generic, TypeAlias, TypeVar
 import msgspec
 
 from ..histories.errors import UsageError
-from .modules import import_plugin, load_object, origin_of_file
+from ..usercode.loading import load_object
+from .modules import import_plugin, origin_of_file
 
 __all__ = ["PlanRunner", "ReplayOptions", "SavedPlan", "World", "find_plan", "load_world", "register_world"]
 

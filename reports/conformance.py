@@ -12,7 +12,7 @@ from ..claims.conformance.catalog import suite_named
 from ..claims.conformance.suite import TIERS
 from ..claims.results import ClaimResult
 from ..claims.suite_runs import SuiteResult
-from ..harness.modules import display_path
+from ..usercode.ownership import display_path
 from .findings import group_by_reason
 from .run_coverage import first_screen_lines
 from .summaries import format_names, render_failure, replay_command

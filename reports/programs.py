@@ -12,7 +12,7 @@ from rich.text import Text
 
 from ..checkers.verdict import describe
 from ..harness.maelstrom.world import MaelstromResult
-from ..harness.modules import display_path
+from ..usercode.ownership import display_path
 from .faults import faults_in
 from .summaries import EXPLANATION_LINES_MAX, short_replay
 from .text import command_line, counted, format_counts, indented, truncate, unwrapped

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..checkers.verdict import Refuted, Upheld, describe
-from ..harness.modules import display_path
 from ..harness.sql.session import normalize_level
 from ..harness.sql.world import SqlResult
 from ..specs.consistency.lattice import weaker
+from ..usercode.ownership import display_path
 from .text import Passage, Prose, counted, indented, plain, unwrapped
 from .verdicts import render_frontier, render_verdict
 

@@ -14,8 +14,8 @@ from rich.text import Text
 from ..checkers.verdict import Refuted, most_severe_name
 from ..claims.results import ClaimResult, FailureResult, SystemResult
 from ..claims.verification import ReplayResult
-from ..harness.modules import display_path
 from ..harness.system import AS_STATED
+from ..usercode.ownership import display_path
 from .findings import (
     GUIDE_NOTE,
     Finding,

@@ -14,7 +14,7 @@ from rich.text import Text
 
 from ..claims.results import ClaimResult, FailureResult, GroupResult
 from ..harness.campaigns.store import StoredRun
-from ..harness.modules import display_path
+from ..usercode.ownership import display_path
 from .rows import Rows
 from .run_coverage import count_runs, detail_lines
 from .saved_account import render_saved_brief

@@ -19,9 +19,9 @@ from ..harness.threads.machines import is_machine
 from ..harness.threads.machines.programs import MachinePrograms
 from ..harness.threads.plan import StressPlan
 from ..harness.threads.preparation import prepare_machine
-from ..harness.threads.reporting.sources import source_of
 from ..histories.errors import UpheldError, UsageError
 from ..reports.verdicts import render_verdict
+from ..usercode.naming import source_of
 from .machine_search import Search
 
 __all__ = ["concurrent_test_case"]

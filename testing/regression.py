@@ -8,13 +8,13 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.verdict import Upheld
-from ..harness.locations import absolute_source, locate_source
 from ..harness.plan import frozen
 from ..harness.threads.plan import StressPlan, Switch
 from ..harness.threads.plan import ThreadOperation as Operation
-from ..harness.threads.reporting.sources import extend_import_path, files_of, sources_of, with_sources
+from ..harness.threads.reporting.sources import files_of, sources_of, with_sources
 from ..harness.threads.rerun import RUNS, rerun
 from ..reports.stress import render_stress_result
+from ..usercode.locations import absolute_source, extend_import_path, locate_source
 
 __all__ = ["Operation", "Switch", "check_program"]
 

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from ...specs.protocols.initial import TooManyInitialStates
 from ...specs.protocols.rules import Rules, rules_of
-from ..time_limit import TimeUp, time_limit
+from ...usercode.time_limits import TimeUp, time_limit
 from ..verdict import Refuted, Undecided, Upheld, Verdict
 from .coverage import remarks_on, remarks_on_skipped
 from .explore import ExplorationResult, ProgressCallback, explore

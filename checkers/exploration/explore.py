@@ -19,7 +19,7 @@ from typing import Any, Final
 from ...aliases import renamed_parameters
 from ...histories.errors import UsageError
 from ...specs.protocols.rules import Rules
-from ..time_limit import TimeUp, time_limit
+from ...usercode.time_limits import TimeUp, time_limit
 from .audit import Auditor, MutableStates
 from .forks import forked
 from .result import ExplorationResult, deadlock_mode

@@ -9,7 +9,7 @@ from typing import Any, Final, NamedTuple
 
 from ...histories.coverage import Coverage, CoverageEntry
 from ...specs.protocols.rules import Goal, Rules
-from ..time_limit import TimeUp, time_limit
+from ...usercode.time_limits import TimeUp, time_limit
 from ..verdict import Anomaly, Undecided, Verdict, conclude, finding_fields
 from .coverage import counted
 from .fair_cycles import FairCycles

@@ -18,7 +18,7 @@ from typing import Any, Final
 
 from ...histories.errors import UsageError
 from ...specs.protocols.rules import Rules, SpecStep
-from ..time_limit import TimeUp, time_limit
+from ...usercode.time_limits import TimeUp, time_limit
 from .audit import Auditor, MutableStates
 from .result import DEADLOCK, DeadlockMode, ExplorationResult, deadlock_mode
 from .run import Behavior, find_run

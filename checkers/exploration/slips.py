@@ -19,13 +19,12 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import replace
 from functools import partial, update_wrapper
 from pathlib import Path
-from sysconfig import get_path
-from traceback import walk_tb
 from typing import Any, Final
 
 from ...histories.errors import UsageError
 from ...specs.protocols.rules import Action, Rules, SpecStep
-from ..time_limit import TimeUp
+from ...usercode.blame import locate
+from ...usercode.ownership import PACKAGE, display_path
 from .iterators import IteratorReused, watching_iterators
 from .returns import code_of, describe_result, hash_problem, state_problem, truth_problem
 from .run import Behavior, find_run, format_run, without_addresses
@@ -33,12 +32,10 @@ from .snapshots import Snapshot, identity_class
 
 __all__ = ["Slip", "check_initial_states", "checked", "location_of", "rule_error", "showing_run", "watching"]
 
-PASSED_ON: Final = (TimeUp, MemoryError)
+PASSED_ON: Final = (MemoryError,)
 """The exceptions that are not the fault of the rule that they interrupt."""
 
 NONDETERMINISM_ADVICE: Final = "a rule may depend only on its arguments, so make each choice a parameter of an action"
-
-_NOT_THE_USERS: Final = (f"{Path(__file__).parents[1]}{os.sep}", get_path("stdlib"), get_path("purelib"), "<")
 
 
 def rule_error(
@@ -155,14 +152,11 @@ def watching(rules: Rules) -> AbstractContextManager[None]:
 def location_of(rule: Any, error: BaseException | None = None) -> str:
     """Return `file, line N` for the user's line that raised `error`, or else for the rule. Return "" if it is unknown."""
     code = code_of(rule)
-    lines = [(code.co_filename, code.co_firstlineno)] if code else []
-    lines += [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__ if error else None)]
-    own_file = code.co_filename if code and not code.co_filename.startswith(_NOT_THE_USERS[0]) else None
-    lines = [(file, line) for file, line in lines if file == own_file or not file.startswith(_NOT_THE_USERS)]
-    if not lines:
+    if error is not None and (found := locate(error, f"{PACKAGE}.specs.protocols.")):
+        return f"{display_path(found.file)}, line {found.line}"
+    if code is None or code.co_filename.startswith(f"{Path(__file__).parents[1]}{os.sep}"):  # a checker's own rule
         return ""
-    path, cwd = Path(lines[-1][0]), Path.cwd()
-    return f"{path.relative_to(cwd) if path.is_relative_to(cwd) else path}, line {lines[-1][1]}"
+    return f"{display_path(code.co_filename)}, line {code.co_firstlineno}"
 
 
 def format_raised(error: BaseException) -> str:

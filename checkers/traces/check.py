@@ -9,8 +9,8 @@ from typing import Final
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.io.limits import DEFAULT_LIMITS, Limits
+from ...usercode.time_limits import TimeUp, time_limit
 from ..coverage import add_entries
-from ..time_limit import TimeUp, time_limit
 from ..verdict import Undecided, Upheld, Verdict
 from .clocks import clock_in_field
 from .interleaving import InterleavingResult

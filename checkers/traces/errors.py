@@ -2,24 +2,20 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
-from traceback import walk_tb
 from typing import Final
 
 from ...histories.errors import MalformedHistory, NondeterministicRun, UpheldError, UsageError
-from ..time_limit import TimeUp
+from ...usercode.blame import locate
+from ...usercode.ownership import PACKAGE, display_path
 from .lines import Event, Place, format_event
 
-PASSED_ON: Final = (TimeUp, MemoryError, NondeterministicRun)
+PASSED_ON: Final = (MemoryError, NondeterministicRun)
 """The exceptions that are not the mapping's fault, wherever they are raised."""
 
 FAILED_STEP: Final = "upheld_step"
 """The attribute of an exception that holds the step whose action raised it, as text."""
-
-_PACKAGE: Final = __name__.partition(".")[0]
 
 
 class MappingError(UsageError):
@@ -67,27 +63,10 @@ def blaming_mapping(place: Place | None = None, event: Event | None = None) -> I
 def definition_of(function: object) -> str:
     """Return the start of a message about what a user's function returned, such as `map.py, line 9: `."""
     code = getattr(function, "__code__", None)
-    return "" if code is None else f"{_short_path(code.co_filename)}, line {code.co_firstlineno}: "
+    return "" if code is None else f"{display_path(code.co_filename)}, line {code.co_firstlineno}: "
 
 
 def _code_location(error: Exception) -> str:
     """Return the innermost call in the user's files, or else in a library or built-in mapping, as `FILE, line N, in F: `."""
-    best, best_rank = "", 1
-    for frame, line in walk_tb(error.__traceback__):
-        module, code = str(frame.f_globals.get("__name__", "")), frame.f_code
-        package = module.partition(".")[0]
-        if package == _PACKAGE:
-            is_mapping = module.startswith(f"{_PACKAGE}.specs.maps.") and not isinstance(error, UpheldError)
-            rank = int(is_mapping)
-        elif package in sys.stdlib_module_names or code.co_filename.startswith("<"):
-            rank = 0
-        else:
-            rank = 2 if "site-packages" in code.co_filename else 3
-        if rank >= best_rank:
-            best, best_rank = f"{_short_path(code.co_filename)}, line {line}, in {code.co_name}: ", rank
-    return best
-
-
-def _short_path(name: str) -> Path:
-    path = Path(name)
-    return path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path
+    found = locate(error, "" if isinstance(error, UpheldError) else f"{PACKAGE}.specs.maps.")
+    return "" if found is None else f"{display_path(found.file)}, line {found.line}, in {found.function}: "

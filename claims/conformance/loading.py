@@ -10,8 +10,10 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
 
-from ...harness.modules import display_path, import_plugin, is_module, load_object, origin_of_file, split_origin
+from ...harness.modules import import_plugin, origin_of_file, split_origin
 from ...histories.errors import UsageError
+from ...usercode.loading import is_module, load_object, split_source
+from ...usercode.ownership import display_path
 from .catalog import suite_named
 from .exceptions import with_exception_claim
 from .implementation import Implementation
@@ -41,7 +43,7 @@ def suite_module(origin: str) -> ModuleType:
     source, suffix = split_origin(origin)
     attribute, _, suite_name = suffix.removeprefix(":").partition("@")
     suite = suite_named(suite_name)
-    if not is_module(source):
+    if not is_module(split_source(source)[0]):
         raise UsageError(f"no such file or module: {source}")
     target = load_object(f"{source}:{attribute}") if attribute else _only_implementation(suite, source)
     stem = Path(source).stem if source.endswith(".py") else source.rpartition(".")[2]

@@ -18,13 +18,13 @@ from ...harness.campaigns.store import Store
 from ...harness.exhaustive.observer import describe_checker_error
 from ...harness.exhaustive.replay import run_schedule
 from ...harness.exhaustive.schedule import Move, ScheduledPlan, read_scheduled
-from ...harness.modules import display_path
 from ...harness.plan import Expectation
 from ...harness.simulator.run import Run
 from ...harness.system import System
 from ...harness.world import ReplayOptions, World
 from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.evidence import Evidence
+from ...usercode.ownership import display_path
 from ..claim import Claim
 from ..outcomes import result_of_replay
 from ..results import ClaimResult

@@ -12,13 +12,14 @@ from msgspec.structs import asdict, replace
 
 from ...harness.exhaustive.observers import is_understood
 from ...harness.exhaustive.schedule import ANY_NODE, ScheduleBounds, ScheduledPlan
-from ...harness.modules import display_path, import_origin
+from ...harness.modules import import_origin
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import generate_plan, kinds_within
 from ...harness.system import System
 from ...histories.errors import UsageError, no_such
 from ...histories.values import freeze, identity
 from ...impl.node import Invocation
+from ...usercode.ownership import display_path
 from ..claim import Claim, Trials
 from ..registry import Registry
 from .builtin_scopes import SCOPES

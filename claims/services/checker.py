@@ -12,8 +12,8 @@ from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
+from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.folders import KEPT_WHOLE
-from ...harness.threads.clients.update_results import set_aside_optional_results
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from types import ModuleType
 
-from ...harness.modules import display_path, import_plugin, split_origin
+from ...harness.modules import import_plugin, split_origin
 from ...harness.services.definition import Service
 from ...histories.errors import UsageError
+from ...usercode.ownership import display_path
 
 
 def service_names(module: ModuleType) -> list[str]:

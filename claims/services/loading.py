@@ -9,11 +9,11 @@ from types import ModuleType
 from typing import Any, Final
 
 from ...checkers.assessment import Question
-from ...harness.modules import display_path, import_plugin, resolve_model, split_origin
+from ...harness.clients.client import with_initial_value
+from ...harness.modules import import_plugin, resolve_model, split_origin
 from ...harness.services.definition import Service
 from ...harness.services.plans.faults import fault_kinds
 from ...harness.services.plans.planner import WORKLOAD, Planner
-from ...harness.threads.clients.client import with_initial_value
 from ...harness.transactions import is_about_isolation
 from ...histories.errors import UsageError, no_such
 from ...histories.event import MISSING
@@ -21,6 +21,7 @@ from ...histories.values import freeze
 from ...specs.model import Model, model_name
 from ...specs.objects import KeyValue
 from ...specs.workloads import workload_for
+from ...usercode.ownership import display_path
 from ..claim import Claim, Trials
 from .checker import ServiceChecker
 from .finding import service_names

@@ -18,7 +18,7 @@ from ...histories.errors import UpheldError, UsageError, occasion_of
 from ...histories.evidence import Evidence
 from ...histories.trace import FACTS, LIFECYCLE, SIMULATOR_KINDS, Note, Trace
 from ...histories.values import to_json
-from ..guards.user_code import add_context, as_usage_error, find_user_line, format_exception, is_stop
+from ...usercode.blame import add_context, as_usage_error, format_exception, is_stop, locate
 
 Reader: TypeAlias = Callable[[Evidence], object]
 
@@ -134,7 +134,7 @@ def raise_checker_error(error: BaseException, subject: str, advice: str = CHECKE
     if isinstance(error, UpheldError):
         add_context(error, subject)
         raise error
-    if find_user_line(error):
+    if locate(error):
         raise as_usage_error(error, subject) from error
     if occasion_of(error):
         error.add_note(f"It was raised in {subject}, {occasion_of(error)}.")
@@ -167,7 +167,7 @@ def _find_malformed_note(error: BaseException, evidence: Evidence) -> Note | Non
     readers = [frame for frame in frames if frame.f_globals is not globals()]
     in_hand = [each for frame in reversed(readers) for each in frame.f_locals.values() if isinstance(each, Note)]
     suspects = [note for note in in_hand if note.kind in FACTS]
-    if not suspects and (isinstance(error, UpheldError) or find_user_line(error) or not readers):
+    if not suspects and (isinstance(error, UpheldError) or locate(error) or not readers):
         return None
     miscounted = (note for note in (*suspects, *evidence.trace) if _is_miscounted(note))
     return next(miscounted, None) or next((note for note in suspects if note.kind not in LIFECYCLE), None)

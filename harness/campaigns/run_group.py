@@ -20,8 +20,8 @@ from ...checkers.traces.refines import fields_compared, steps_taken
 from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict, is_vacuous, verdict_name
 from ...histories.coverage import CoverageEntry
 from ...histories.evidence import Evidence
+from ...usercode.blame import blaming
 from ..experiment import EXPERIMENT, experiment_plan
-from ..guards.user_code import blaming
 from ..plan import Fences, Plan
 from ..shrinking.edits import extend_until, without_kinds
 from ..simulator.checks import check_generated

@@ -15,7 +15,8 @@ from typing import Any, Final, Self, TypeAlias
 import msgspec
 
 from ...histories.errors import UpheldError, UsageError
-from ..modules import display_path, names_service, split_origin
+from ...usercode.ownership import display_path
+from ..modules import names_service, split_origin
 from . import hash_seeds
 from .campaign import Campaign, HandlerFailed
 from .determinism import check_digests

@@ -13,7 +13,7 @@ from typing import Final
 
 from ..modules import import_origin, split_origin
 
-RUNTIME_PACKAGES: Final = ("impl", "histories", "specs", "checkers", "harness", "claims")
+RUNTIME_PACKAGES: Final = ("impl", "histories", "usercode", "specs", "checkers", "harness", "claims")
 """The packages of upheld that take part in running and checking."""
 
 INSTALLED: Final = "site-packages"

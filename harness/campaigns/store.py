@@ -25,8 +25,8 @@ from ...histories.event import Event, Kind, Process
 from ...histories.formats import trace
 from ...histories.formats.json import jsonl
 from ...histories.history import HistoryBuilder
-from ..locations import relative_origin, relative_word
-from ..modules import split_origin
+from ...usercode.locations import relative_word
+from ..modules import relative_origin, split_origin
 from ..plan import Plan, read_plan, write_plan
 from ..simulator.run import Run, Simulator, header_of
 from ..world import MANIFEST_FILE, PLAN_FILE, encode_manifest

@@ -13,7 +13,7 @@ from ...histories.errors import UpheldError, UsageError, set_occasion
 from ...histories.event import Event
 from ...histories.trace import SIMULATOR_KINDS, Note
 from ...impl.node import SECOND, Context, Effect, Message, RecordingOutbox
-from ..guards.user_code import add_context, is_stop
+from ...usercode.blame import add_context, is_stop
 from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..simulator.kernel import locate_error

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from ...checkers.runs.notes import number
 from ...histories.trace import Note
 from ...impl.node import Message
-from ..guards.user_code import blaming
+from ...usercode.blame import blaming
 from ..plan import Plan
 from ..simulator.node_errors import NodeError, first_programming_error
 from ..system import Variant

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import sysconfig
 from dataclasses import dataclass
 from types import FrameType
 from typing import Any, Final
 
 from ...impl.node import Clock
+from ...usercode.ownership import owner
 
 GUARDS: Final = __name__.removesuffix(".sites")
 HARNESS: Final = GUARDS.removesuffix("guards")
-LIBRARY: Final = sysconfig.get_paths()["stdlib"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,17 +57,14 @@ def _module_of(frame: FrameType) -> str:
 def _call_site(frame: FrameType, site: str) -> CallSite | None:
     """Return the call site if this harness frame is calling into a node or client."""
     for name in ("self", "incarnation"):
-        owner: Any = frame.f_locals.get(name)
-        if hasattr(owner, "address") and hasattr(owner, "clock"):  # an incarnation or a machine
-            return CallSite(owner.address, owner.clock, site)
+        caller: Any = frame.f_locals.get(name)
+        if hasattr(caller, "address") and hasattr(caller, "clock"):  # an incarnation or a machine
+            return CallSite(caller.address, caller.clock, site)
     return None
 
 
 def _distance(frame: FrameType) -> int:
     """Rank a frame as a call site: 0 for user code, 1 for a package, 2 for the standard library, 3 for the guards."""
-    filename = frame.f_code.co_filename
     if _module_of(frame).startswith(GUARDS):
         return 3
-    if "site-packages" in filename:
-        return 1
-    return 2 if filename.startswith((LIBRARY, "<frozen ")) else 0
+    return {"library": 1, "stdlib": 2}.get(owner(frame.f_code.co_filename), 0)

@@ -11,11 +11,13 @@ from typing import Any
 
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import UpheldError, UsageError
-from ..guards.user_code import as_usage_error, find_user_line
+from ...usercode.blame import as_usage_error, locate
+from ...usercode.loading import load_object
+from ...usercode.naming import source_of
 from .drivers.driver import STEP_TIMEOUT_S, Driver
 from .drivers.implementation import Implementation
+from .drivers.loading import load_driver
 from .engine.run import Options, Progress, Result, run_behaviors
-from .references import load_driver, load_member, name_of
 from .sources.labels import LabelOptions
 from .specifications import SourceKind, kind_of, load_files, load_python
 from .world import ModelBasedWorld, SpecTestResult
@@ -104,13 +106,13 @@ def check_implementation(
         if kind == "a Python specification":
             loaded = load_python(given[0], folder, mutant, bounds or {})
         else:
-            function = load_member(labels, folder, "labels") if isinstance(labels, str) else labels
+            function = load_object(labels, folder, default="labels") if isinstance(labels, str) else labels
             label_options = LabelOptions(
                 action_variable=action_variable, arguments_variable=arguments_variable, function=function
             )
             loaded = load_files(kind, given, folder, label_options)
         factory, name = (
-            load_driver(str(driver), folder) if isinstance(driver, str | Path) else (driver, name_of(driver))
+            load_driver(str(driver), folder) if isinstance(driver, str | Path) else (driver, source_of(driver))
         )
         target = Driver(
             factory=factory,
@@ -123,7 +125,7 @@ def check_implementation(
         )
         result = _play(target, lambda connection: run_behaviors(loaded.source, connection, options, on_progress))
     except Exception as error:
-        if isinstance(error, UpheldError) or not find_user_line(error):
+        if isinstance(error, UpheldError) or not locate(error):
             raise
         raise as_usage_error(error, "the specification") from error
     outcome = SpecTestResult(

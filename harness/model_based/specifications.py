@@ -11,9 +11,9 @@ from typing import Any, Literal, TypeAlias
 from ...histories.errors import UsageError
 from ...specs.protocols import Specification, rules_of
 from ...specs.protocols.registry import PROTOCOL_MODULES, specification
-from ..modules import display_path, is_module
+from ...usercode.loading import is_module, load_object
+from ...usercode.ownership import display_path
 from .drivers.implementation import Interface
-from .references import load_member
 from .sources.itf_source import load_itf
 from .sources.labels import LabelOptions
 from .sources.python_source import PythonSource
@@ -76,7 +76,7 @@ def load_python(given: Any, folder: Path, mutant: str, bounds: Mapping[str, int]
         if "/" in name and ":" not in name and not name.endswith(".py"):
             raise UsageError(f"{name}: no such file or directory")
         is_built_in = name in PROTOCOL_MODULES or not is_module(name.partition(":")[0])
-        given = specification(name) if is_built_in else load_member(name, folder, "SPEC")
+        given = specification(name) if is_built_in else load_object(name, folder, default="SPEC")
     if isinstance(given, type):
         given = Specification(name=given.__name__, protocol=given)
     if isinstance(given, Specification):

@@ -27,13 +27,15 @@ from ...histories.event import Kind
 from ...histories.formats.json import jsonl
 from ...histories.history import HistoryBuilder
 from ...histories.values import freeze
+from ...usercode.loading import load_object
+from ...usercode.locations import absolute_source, locate_module, locate_source, relative_source, relative_word
+from ...usercode.naming import source_of
 from ..campaigns.store import Store, StoredRun
-from ..locations import absolute_source, locate_module, locate_source, relative_source, relative_word
 from ..world import ReplayOptions, World
 from .drivers.driver import STEP_TIMEOUT_S, Driver
 from .drivers.implementation import Interface
+from .drivers.loading import load_driver
 from .engine.run import Counterexample, ExpectedStep, replay
-from .references import load_driver, load_member, name_of
 from .values.saved_values import decode_value, encode_value
 from .values.value_forms import to_json
 
@@ -182,7 +184,7 @@ def _encode_plan(result: SpecTestResult, folder: Path) -> bytes:
 
     @cache
     def name_class(kind: type) -> str:
-        return relative_source(name_of(kind), folder) or kind.__name__
+        return relative_source(source_of(kind), folder) or kind.__name__
 
     driver, home = result.driver, result.driver.folder.resolve()
     plan = _Plan(
@@ -232,7 +234,7 @@ def _decode_steps(plan: _Plan, path: Path, options: ReplayOptions) -> Counterexa
         source = absolute_source(reference, path.parent)
         announce(source.rpartition(":")[0])
         try:
-            return load_member(source, Path())
+            return load_object(source)
         except UsageError:
             return None
 

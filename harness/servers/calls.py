@@ -10,7 +10,7 @@ from concurrent.futures import Future, wait
 from functools import partial
 from typing import Any
 
-from ..threads.clients.call_thread import in_background
+from ..clients.call_thread import in_background
 
 
 def accepts_arguments(function: Callable[..., Any], count: int) -> bool:

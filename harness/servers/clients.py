@@ -16,9 +16,9 @@ from ...histories.recorder import SUCCESSOR, Recorder
 from ...impl.node import MS, SECOND
 from ...specs.model import Call, Model, is_pure
 from ...specs.workloads import Attempt, Workload
+from ..clients.call_thread import CallThread
+from ..clients.recording import RecordingClient
 from ..randomness import SeededRng, stream
-from ..threads.clients.call_thread import CallThread
-from ..threads.clients.recording import RecordingClient
 from .calls import accepts_arguments
 from .faults import FaultTargets
 from .node import Server

@@ -21,9 +21,9 @@ from ...histories.values import thaw
 from ...impl.node import Rng
 from ...specs.model import Call, Model
 from ...specs.workloads import checked_actions
+from ..clients.client import with_initial_value, with_keyword_hints
 from ..modules import resolve_model
 from ..plan import Fault, Phases, Plan, read_plan
-from ..threads.clients.client import with_initial_value, with_keyword_hints
 from ..threads.modeled.subject import Subject
 from .custom_faults import FaultFunction
 from .evidence import FAKETIME_HINT

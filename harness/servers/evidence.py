@@ -10,7 +10,7 @@ import networkx as nx
 
 from ...histories.coverage import CoverageEntry, Treatment
 from ...histories.event import Kind, Operation
-from ..threads.clients.client_verdicts import format_seconds
+from ..clients.client_verdicts import format_seconds
 from .data_flow import DataFlow
 from .explain import format_call, format_fault
 from .faults import STOPPING

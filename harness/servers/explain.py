@@ -9,8 +9,8 @@ from ...checkers.fault_listing import without_faults
 from ...checkers.verdict import Anomaly
 from ...histories.event import Kind, Operation
 from ...histories.values import to_json
+from ..clients.client_verdicts import format_seconds
 from ..plan import Fault
-from ..threads.clients.client_verdicts import format_seconds
 from .nemesis import InjectedFault
 
 LINES_MAX: Final = 10

@@ -11,8 +11,8 @@ from collections.abc import Callable, Mapping, Sequence
 from ...histories.event import Kind
 from ...specs.model import Call
 from ...specs.workloads import Attempt, Client
+from ..clients.call_thread import in_background
 from ..randomness import SeededRng, stream
-from ..threads.clients.call_thread import in_background
 from .clients import RETRY_DELAY_S, ClientContext, LiveClient, is_read
 from .node import Server
 

@@ -8,8 +8,8 @@ from typing import Any, Final, NamedTuple
 
 from ...impl.node import SECOND
 from ...specs.workloads import Attempt, Workload
-from ..threads.clients.call_thread import in_background
-from ..threads.clients.client_run import BLOCKED_AFTER_S
+from ..clients.call_thread import in_background
+from ..clients.client_run import BLOCKED_AFTER_S
 from .clients import LiveClient
 
 OPENING_MAX_NS: Final = 10 * SECOND

@@ -18,9 +18,9 @@ from ...histories.values import freeze, identity
 from ...impl.node import SECOND
 from ...specs.model import Call, Model, is_pure
 from ...specs.workloads import Attempt, Workload
+from ..clients.call_thread import in_background
+from ..clients.client_run import IDLE_STEPS_MAX
 from ..plan import Plan, PlannedOperation
-from ..threads.clients.call_thread import in_background
-from ..threads.clients.client_run import IDLE_STEPS_MAX
 from .clients import OVERDUE_MAX_NS, RETRY_DELAY_S, ClientContext, LiveClient, nodes_of_client
 from .faults import FaultTargets, requested_name
 from .final_reads import FinalReader

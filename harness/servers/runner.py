@@ -23,9 +23,9 @@ from ...impl.node import SECOND
 from ...specs.model import Call, Model
 from ...specs.objects import MODELS
 from ...specs.workloads import Workload, workload_for
+from ..clients.client import first_read_entry, read_initial, with_initial_value
 from ..modules import resolve_model
 from ..plan import Plan, write_plan
-from ..threads.clients.client import first_read_entry, read_initial, with_initial_value
 from ..world import PlanRunner
 from .clients import Answer, takes_server
 from .faults import ACTIONS, FaultTargets, requested_name

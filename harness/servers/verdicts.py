@@ -27,9 +27,9 @@ from ...specs.model import Call, Model, acknowledgements, is_pure, model_name
 from ...specs.objects import MultiRegister
 from ...specs.objects.cell import present
 from ...specs.workloads import WORKLOADS, Workload, declared_workload, workload_for
+from ...usercode.ownership import display_path
 from ..campaigns.store import write_atomically
-from ..modules import display_path
-from ..threads.clients.client_verdicts import (
+from ..clients.client_verdicts import (
     FINAL_READS,
     capacity_entries,
     contention_entry,
@@ -38,7 +38,7 @@ from ..threads.clients.client_verdicts import (
     qualify_verdict,
     unsuccessful_actions,
 )
-from ..threads.clients.update_results import set_aside_optional_results
+from ..clients.update_results import set_aside_optional_results
 from ..transactions import (
     asking_for_levels,
     is_about_isolation,

@@ -16,9 +16,10 @@ import msgspec
 
 from ...checkers.verdict import Verdict
 from ...histories.errors import UsageError
+from ...usercode.loading import load_exception_class, load_object
+from ...usercode.locations import locate_source, relative_word
+from ...usercode.ownership import display_path
 from ..campaigns.store import Store
-from ..locations import locate_source, relative_word
-from ..modules import display_path, load_exception_class, load_object
 from ..plan import read_plan
 from ..world import ReplayOptions, World
 from .cluster import REFUSED

@@ -9,7 +9,7 @@ from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import Kind
 from ...histories.values import Value, freeze
 from ...impl.node import Invocation, Key, Message, NodeId, Outcome, Request
-from ..guards.user_code import blaming
+from ...usercode.blame import blaming
 from ..plan import ClockSkew
 from ..system import ClientFactory
 from .clock import NodeClock

@@ -16,7 +16,7 @@ from ...histories.errors import UpheldError, UsageError, set_occasion
 from ...histories.trace import SIMULATOR_KINDS
 from ...histories.values import Value
 from ...impl.node import Message, NodeId
-from ..guards.user_code import add_context, is_stop
+from ...usercode.blame import add_context, is_stop
 from .clock import MILLION, NodeClock
 from .messages import CHECKED, require_immutable
 from .network import Network

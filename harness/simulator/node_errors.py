@@ -12,7 +12,7 @@ from typing import Any, Final
 import msgspec
 
 from ...histories.errors import occasion_of
-from ..guards.user_code import find_user_line, is_programming_error, message_of
+from ...usercode.blame import is_programming_error, locate, message_of
 
 MESSAGE_MAX: Final = 300
 """The number of characters kept of an exception's message."""
@@ -111,7 +111,8 @@ def describe_error(address: str, error: BaseException, factory: Any) -> NodeErro
     if isinstance(error, ReportedError):
         return error.record
     message = message_of(error)[:MESSAGE_MAX].encode(errors="backslashreplace").decode()
-    line = find_user_line(error) or find_user_line(error.__cause__ or error)  # a coroutine wraps StopIteration
+    found = locate(error) or locate(error.__cause__ or error)  # a coroutine wraps StopIteration
+    line = None if found is None else (found.file, found.line)
     if line is None:
         frame, number = list(walk_tb(error.__traceback__))[-1]
         line = frame.f_code.co_filename, number

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from ..guards.user_code import blaming
+from ...usercode.blame import blaming
 from ..plan import ClockSkew
 from ..system import NodeFactory
 from .clock import NodeClock

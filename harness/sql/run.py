@@ -14,8 +14,8 @@ from ...histories.values import Value
 from ...specs.model import Call
 from ...specs.objects import model_named
 from ...specs.workloads import workload_for
-from ..threads.clients.client_run import ClientRun, ThreadClient
-from ..threads.clients.client_verdicts import final_reads_entry
+from ..clients.client_run import ClientRun, ThreadClient
+from ..clients.client_verdicts import final_reads_entry
 from .client import Aborted, SqlClient, Unreachable
 from .plan import SqlPlan
 from .session import DatabaseInfo

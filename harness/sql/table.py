@@ -9,7 +9,7 @@ from contextlib import closing, contextmanager
 from typing import Final, TypeVar, cast
 
 from ...histories.errors import UsageError
-from ..threads.clients.call_thread import CallThread
+from ..clients.call_thread import CallThread
 from .client import SqlClient
 from .session import DatabaseInfo
 

@@ -18,8 +18,8 @@ from ...checkers.verdict import Verdict, describe
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.files import read_history
+from ...usercode.ownership import display_path
 from ..campaigns.store import Store, StoredRun, read_verdicts
-from ..modules import display_path
 from ..transactions import unobserved_writes
 from ..world import ReplayOptions, World
 from .activity import Activity, activity_entries, measure_activity

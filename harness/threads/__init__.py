@@ -9,8 +9,8 @@ failure can be shrunk, explained and replayed.
 
 from __future__ import annotations
 
+from ..clients.client import exercise
 from .campaign import stress
-from .clients.client import exercise
 from .world import Stressed, StressResult, list_saved_failures, replay
 
 __all__ = ["StressResult", "Stressed", "exercise", "list_saved_failures", "replay", "stress"]

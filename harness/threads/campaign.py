@@ -13,6 +13,7 @@ from ...checkers.verdict import Refuted, Undecided
 from ...histories.errors import UsageError
 from ...impl.node import Rng
 from ...specs.model import Model, model_name
+from ...usercode.naming import source_of
 from ..modules import resolve_model
 from .caller import SLEEP, Program, ProgramSource
 from .cancellation import effect_note
@@ -23,7 +24,6 @@ from .model_setup import levels_of
 from .modeled.subject import Invoke
 from .plan import StressPlan, ThreadOperation
 from .preparation import Prepared, load, prepare_with_model, prepare_without_model
-from .reporting.sources import source_of
 from .search.sampling import SCHEDULES_PER_PROGRAM, Sampler
 from .self_check import SelfCheck
 from .world import StressResult, report_failure

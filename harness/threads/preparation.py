@@ -13,12 +13,14 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from ...histories.coverage import ACCEPT_ALL
 from ...histories.errors import UsageError, no_such
 from ...specs.model import Model, model_name
-from ..modules import load_exception_class, load_object, resolve_model
+from ...usercode.loading import load_exception_class, load_object
+from ...usercode.ownership import is_user_module
+from ..modules import resolve_model
 from ..randomness import SeededRng, stream
 from .caller import Caller, Program, ProgramSource
 from .cancellation import with_cancel_safe
 from .control.patching import make_substitute, patch_modules
-from .control.points import Points, is_user_module
+from .control.points import Points
 from .control.shared_state import SharedState
 from .control.side_effects import SideEffectGuard
 from .control.tracing import monitor_threads

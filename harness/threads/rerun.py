@@ -23,7 +23,6 @@ from .modeled.model_check import CALL_ERRORS
 from .plan import StressPlan
 from .preparation import prepare_replay
 from .reporting.interleaving import with_interleaving
-from .reporting.sources import load_factory
 from .reporting.stress_result import StressResult, result_of
 from .search.exhaustive import Exploration
 from .search.sampling import PREEMPTIONS, Sampler, Trial
@@ -53,7 +52,6 @@ def rerun(plan: StressPlan, factory: Any, runs: int = RUNS) -> RerunResult:
         UsageError: The plan is invalid, or does not fit the object.
     """
     validate_plan(plan)
-    factory = load_factory(factory)
     with prepare_replay(plan, factory) as testbed:
         validate_actions(plan, testbed)
         saved = run_schedule(testbed, plan)

@@ -13,9 +13,11 @@ from ...checkers.assess import assess
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from ...histories.errors import UsageError
 from ...specs.objects import MODELS
+from ...usercode.local_functions import LOCALS
+from ...usercode.locations import absolute_source, extend_import_path, locate_source
+from ...usercode.naming import source_of
+from ...usercode.ownership import display_path
 from ..campaigns.store import Store
-from ..locations import absolute_source, locate_source
-from ..modules import display_path
 from ..transactions import with_levels
 from ..world import ReplayOptions, World
 from .methods import MethodCaller
@@ -32,7 +34,7 @@ from .reporting.saved import (
     read_import_paths,
     read_plan,
 )
-from .reporting.sources import LOCALS, extend_import_path, files_of, find_import_paths, source_of, sources_of
+from .reporting.sources import files_of, find_import_paths, sources_of
 from .reporting.stress_result import StressResult, result_of
 from .rerun import rerun, run_schedule
 from .testbed import CheckedRun, Testbed

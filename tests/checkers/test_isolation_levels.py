@@ -24,9 +24,9 @@ from upheld import (
 from upheld.checkers.assess import assess
 from upheld.checkers.consistency import ConsistencyCheck
 from upheld.checkers.isolation.decision import IsolationCheck
-from upheld.checkers.time_limit import TimeUp
 from upheld.specs.consistency.lattice import family
 from upheld.specs.objects import ListAppend, ReadWriteRegister
+from upheld.usercode.time_limits import TimeUp
 
 engines = pytest.mark.parametrize("engine", sorted({"pure", native.ENGINE}))
 SKEW = "r x [], append y 1; r y [], append x 2"

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from upheld import UsageError, stress
-from upheld.harness.modules import load_object
 from upheld.harness.threads.reporting.rows import Row, fold_loops
+from upheld.usercode.loading import load_object
 
 PROMISES = Path(__file__).parents[1] / "promises"
 THREADS = """

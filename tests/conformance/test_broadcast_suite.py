@@ -17,13 +17,13 @@ from upheld.checkers.causality.delivery import CausallyDelivered
 from upheld.checkers.verdict import Refuted, Verdict, verdict_name
 from upheld.claims.conformance.broadcast import REFERENCE, build
 from upheld.conformance import Implementation
-from upheld.harness.modules import load_object
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import MISSING, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History, HistoryBuilder
 from upheld.histories.trace import Note, Trace
 from upheld.histories.values import freeze
+from upheld.usercode.loading import load_object
 
 ROOT = Path(__file__).resolve().parents[2]
 SUITE = "causal-broadcast"

@@ -17,7 +17,6 @@ from upheld.claims.conformance.raft import RULES
 from upheld.claims.conformance.timers import check_timers
 from upheld.conformance import MS, Implementation, Result
 from upheld.harness.campaigns.run_group import RunGroup
-from upheld.harness.modules import load_object
 from upheld.harness.randomness import SeededRng, stream
 from upheld.harness.simulator.messages import body_of
 from upheld.histories.errors import UsageError
@@ -25,6 +24,7 @@ from upheld.impl.conformance.broadcast import BroadcastClient
 from upheld.impl.conformance.paxos import ProposerClient
 from upheld.impl.conformance.primary_backup import PrimaryBackupClient
 from upheld.impl.conformance.store import KeyValueClient
+from upheld.usercode.loading import load_object
 
 
 class Ping(Message, frozen=True):

@@ -21,13 +21,13 @@ from upheld.checkers.consensus.paxos_notes import (
 from upheld.checkers.verdict import Refuted, verdict_name
 from upheld.claims.conformance import multi_paxos, paxos
 from upheld.conformance import Implementation, MultiPaxosNotes, PaxosNotes, Put
-from upheld.harness.modules import load_object
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import Header, HistoryBuilder
 from upheld.histories.trace import Note, Trace
 from upheld.histories.values import freeze
 from upheld.impl.node import RecordingOutbox
+from upheld.usercode.loading import load_object
 
 ROOT = Path(__file__).resolve().parents[2]
 CORRECT = {

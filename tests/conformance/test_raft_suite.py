@@ -17,7 +17,6 @@ from upheld.claims.conformance.raft import build
 from upheld.claims.conformance.raft_reference import REFERENCE
 from upheld.claims.conformance.suite import SuiteClaim
 from upheld.conformance import MS, Cas, Delete, Get, Implementation, Join, Leave, Put, RaftNotes, Redirect, Result
-from upheld.harness.modules import load_object
 from upheld.harness.shrinking.edits import extend_until
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
@@ -29,6 +28,7 @@ from upheld.impl.consensus.messages import Answer, NotLeader, Read, Write
 from upheld.impl.consensus.raft.messages import Change
 from upheld.impl.consensus.raft.reference import Raft
 from upheld.impl.node import RecordingOutbox
+from upheld.usercode.loading import load_object
 
 ROOT = Path(__file__).resolve().parents[2]
 

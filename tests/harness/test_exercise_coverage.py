@@ -15,9 +15,9 @@ from msgspec.structs import replace
 
 from upheld import Call, Refuted, Undecided, Upheld, UsageError, Verdict, exercise, read_history, stress
 from upheld.checkers.assess import assess
+from upheld.harness.clients import client_run
 from upheld.harness.plan import Phases, Plan
 from upheld.harness.servers.generation import draw_operations, plan_final_reads
-from upheld.harness.threads.clients import client_run
 from upheld.harness.threads.modeled.subject import Subject
 from upheld.histories.values import freeze
 from upheld.specs.objects import MODELS, model_named

@@ -16,7 +16,7 @@ import pytest
 from model_stores import EXEMPT, FAULTY, SIZE, LosesOne, Store, WouldBlockError, initial_of, make
 
 from upheld import Call, Refuted, Upheld, Verdict, exercise
-from upheld.harness.threads.clients import client_run
+from upheld.harness.clients import client_run
 from upheld.histories.event import MISSING
 from upheld.specs.objects import MODELS, model_named
 from upheld.specs.workloads import workload_for

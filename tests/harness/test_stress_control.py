@@ -16,13 +16,13 @@ from weakref import WeakValueDictionary
 import pytest
 
 from upheld import Refuted, Upheld, stress
-from upheld.harness.modules import is_module, load_object
 from upheld.harness.threads import replay
 from upheld.harness.threads.control.points import Points, format_place
 from upheld.harness.threads.methods import MethodCaller
 from upheld.harness.threads.plan import StressPlan, ThreadOperation
 from upheld.harness.threads.preparation import take_control
 from upheld.histories.errors import UsageError
+from upheld.usercode.loading import is_module, load_object
 
 COUNTER = "total = 0\ndef take():\n    global total\n    total += 1\n    return total\n"
 

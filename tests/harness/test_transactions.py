@@ -15,12 +15,12 @@ from probing import EXAMPLES
 import upheld as api
 from upheld import Refuted, Undecided, Upheld, UsageError, exercise, parse, stress
 from upheld.checkers.verdict import describe
-from upheld.harness.modules import load_object
 from upheld.harness.transactions import with_transaction_counts
 from upheld.specs.objects import model_named
 from upheld.specs.workloads import workload_for
 from upheld.specs.workloads.planning import planned_calls, planned_final_reads
 from upheld.testing.fixtures import CheckHistory, Stress
+from upheld.usercode.loading import load_object
 
 SOURCE = EXAMPLES / "transactions.py"
 Store, AbortedError = (load_object(f"{SOURCE}:{name}") for name in ("Store", "AbortedError"))

@@ -8,10 +8,10 @@ from copy import deepcopy
 from pathlib import Path
 from typing import Any, ClassVar, Final
 
-from ....harness.guards.user_code import is_stop
 from ....histories.errors import UpheldError, UsageError
 from ....histories.values import Value
 from ....impl.node import Message
+from ....usercode.blame import is_stop
 from .kinds import WrongType, plain_value
 from .profile import Profile
 

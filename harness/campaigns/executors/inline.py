@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 import os
-import signal
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import Any, Final, NoReturn
+from typing import Any, NoReturn
 
-from ...guards.user_code import RunKilled
+from ....usercode.blame import RunKilled
+from ....usercode.time_limits import TimeUp, time_limit
 from .contract import Job, SeedResult
-
-REPEAT_S: Final = 1.0
-"""The interval at which a seed past its time limit is interrupted again, because its code may catch the exception."""
 
 
 class Inline:
@@ -55,9 +52,12 @@ class Inline:
             reasons.append(reason)
             raise RunKilled(reason)
 
+        limit_s = job.timeout_factor * self._hang_s if self._hang_s else None
         try:
-            with _exits_intercepted(kill), _cpu_limited(self._hang_s and job.timeout_factor * self._hang_s, kill):
+            with _exits_intercepted(kill), time_limit(limit_s, clock="cpu"):
                 result = job.work(seed)
+        except TimeUp:
+            reasons.append(f"hung for more than {limit_s:g} s")
         except MemoryError:
             reasons.append("ran out of memory")
         except RunKilled:
@@ -86,18 +86,3 @@ def _exits_intercepted(kill: Callable[[str], NoReturn]) -> Iterator[None]:
         yield
     finally:
         vars(os).update(originals)
-
-
-@contextmanager
-def _cpu_limited(limit_s: float | None, kill: Callable[[str], NoReturn]) -> Iterator[None]:
-    """Call `kill` after this much CPU time. Unlike wall time, it stands still in a debugger and leaves SIGALRM free."""
-    if not limit_s or not hasattr(signal, "setitimer") or threading.current_thread() is not threading.main_thread():
-        yield
-        return
-    handler = signal.signal(signal.SIGVTALRM, lambda *_: kill(f"hung for more than {limit_s:g} s"))
-    timer = signal.setitimer(signal.ITIMER_VIRTUAL, limit_s, REPEAT_S)
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_VIRTUAL, *timer)
-        signal.signal(signal.SIGVTALRM, handler)

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from ....histories.errors import UpheldError, UsageError
-from ...guards.user_code import as_usage_error, find_user_line, format_exception, message_of
+from ....usercode.blame import as_usage_error, format_exception, locate, message_of
 from .backlog import Backlog
 from .contract import SeedResult
 
@@ -77,7 +77,7 @@ class SeedRunner:
         except MemoryError:
             raise
         except BaseException as error:  # noqa: BLE001  # it is raised again in the parent
-            is_users = not isinstance(error, UpheldError) and find_user_line(error) is not None
+            is_users = not isinstance(error, UpheldError) and locate(error) is not None
             return WorkerReply(error=_make_picklable(error, is_users=is_users), traceback=traceback.format_exc())
         if not is_cached:
             gc.freeze()  # objects created by imports are never garbage

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ....histories.coverage import CoverageEntry
-from ...guards.user_code import format_exception, user_location
+from ....usercode.blame import format_exception, user_location
 
 __all__ = ["Background"]
 

@@ -11,7 +11,7 @@ from inspect import Parameter
 from typing import Any
 
 from ....histories.errors import UsageError
-from ...modules import display_path
+from ....usercode.ownership import display_path
 from .copies import private_copy
 
 __all__ = ["Binding", "bind", "find_method", "spellings"]

@@ -11,7 +11,7 @@ from typing import Any, Final
 from ....checkers.coverage import add_entries
 from ....checkers.verdict import Refuted, Upheld, Verdict
 from ....histories.errors import UsageError
-from ...modules import display_path
+from ....usercode.ownership import display_path
 from .implementation import Implementation, Interface
 from .process_driver import ProcessDriver
 from .python_driver import PythonDriver

@@ -24,14 +24,14 @@ from typing import Any
 
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError
-from ...guards.user_code import format_exception, is_stop, message_of, user_location
-from ...modules import display_path
+from ....usercode.blame import format_exception, is_stop, message_of, user_location
+from ....usercode.ownership import display_path
+from ....usercode.time_limits import Stop, TimeUp, time_limit
 from ..values.value_forms import display, members_of
 from .background import Background
 from .binding import Binding, bind, find_method, spellings
 from .copies import snapshot
 from .implementation import Interface, Refused, StepFailed
-from .time_limit import Interrupted, call_within
 from .unused_methods import unused_methods
 
 __all__ = ["PythonDriver"]
@@ -213,7 +213,7 @@ class PythonDriver:
             coroutine = call()
             try:
                 result, error = self._loop.get_loop().run_until_complete(coroutine)
-            except Interrupted as interruption:
+            except Stop as interruption:
                 interruption.args = (_waiting_at(coroutine),)
                 raise
             if error is not None:
@@ -230,9 +230,10 @@ class PythonDriver:
     def _guard(self, function: Callable[[], Any]) -> Any:
         """Call `function` within the time limit, and convert its exceptions to `StepFailed`."""
         try:
-            return call_within(self._timeout_s, function)
+            with time_limit(self._timeout_s, repeat_s=0.25):
+                return function()
         except BaseException as error:
-            if (is_stop(error) and not _is_failed_check(error)) or (
+            if (is_stop(error) and not isinstance(error, TimeUp) and not _is_failed_check(error)) or (
                 isinstance(error, UsageError) and not user_location(error)
             ):
                 raise
@@ -241,7 +242,7 @@ class PythonDriver:
 
     def _failure(self, error: BaseException) -> StepFailed:
         location = user_location(error)
-        if isinstance(error, Interrupted):
+        if isinstance(error, TimeUp):
             kind, text = "timed-out", f"still running after {self._timeout_s:g} s (--step-timeout)"
             location = message_of(error) or location
         elif isinstance(error, Refused):

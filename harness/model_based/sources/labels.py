@@ -16,7 +16,7 @@ import msgspec
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError, no_such
 from ....specs.formats.values import FrozenMap
-from ...guards.user_code import blaming
+from ....usercode.blame import blaming
 
 __all__ = ["DEFAULT_LABEL_OPTIONS", "Label", "LabelOptions", "Labeler", "by_position", "short_names"]
 

@@ -7,15 +7,16 @@ from __future__ import annotations
 
 import dis
 import linecache
-import os
 import sys
-import sysconfig
 from collections import ChainMap, Counter, UserDict, UserList
-from collections.abc import Iterable, Iterator, MutableSet
+from collections.abc import MutableSet
 from pathlib import Path
-from types import CodeType, FrameType, FunctionType
+from types import CodeType, FrameType
 from typing import Final, Literal, NamedTuple, TypeAlias
 from weakref import WeakKeyDictionary, WeakSet, WeakValueDictionary
+
+from ....usercode.local_functions import codes
+from ....usercode.ownership import PACKAGE, is_user_file
 
 Place: TypeAlias = tuple[CodeType, int]
 """A code object and the offset of an instruction in it."""
@@ -54,10 +55,6 @@ GIL_RELEASE_OPCODES: Final = ("RESUME", "CALL")
 
 HAS_GIL: Final[bool] = getattr(sys, "_is_gil_enabled", lambda: True)()
 
-STANDARD: Final = tuple(os.path.join(sysconfig.get_path(name), "") for name in ("stdlib", "platstdlib"))  # noqa: PTH118  # with the separator
-INSTALLED: Final = ("site-packages", "dist-packages")
-"""Folders that may be inside the standard library's folder, but hold third-party code."""
-
 TRUSTED_MODULES: Final = frozenset(
     {"asyncio", "builtins", "concurrent", "enum", "logging", "pathlib", "queue", "threading"}
 )
@@ -65,9 +62,6 @@ TRUSTED_MODULES: Final = frozenset(
 
 CONTAINERS: Final = (ChainMap, Counter, MutableSet, UserDict, UserList, WeakKeyDictionary, WeakSet, WeakValueDictionary)
 """The standard library's containers that are written in Python. Their bases have the mixins of `collections.abc`."""
-
-PACKAGE: Final = __name__.partition(".")[0]
-OURS: Final = Path(__file__).parents[3]
 
 
 class Point(NamedTuple):
@@ -186,49 +180,11 @@ class Points:
         return None if frame is None else (frame.f_code, frame.f_lasti)
 
 
-def is_user_file(file: str) -> bool:
-    """Return whether a file belongs to the user or to a third-party library."""
-    if file.startswith("<"):
-        return not file.startswith("<frozen ")  # anything else is generated or interactive code
-    standard = next((folder for folder in STANDARD if file.startswith(folder)), None)
-    if standard is not None and not file.removeprefix(standard).startswith(INSTALLED):
-        return False
-    return not _is_ours(Path(file))
-
-
-def is_user_module(name: str) -> bool:
-    """Apply `is_user_file` to a module. A module without a file is user code unless it is in the standard library."""
-    file = getattr(sys.modules.get(name), "__file__", None)
-    return is_user_file(file) if file else name.partition(".")[0] not in sys.stdlib_module_names
-
-
 def is_generated_for_us(frame: FrameType) -> bool:
     """Return whether upheld is running a generated method of a named tuple or dataclass, which has no file to tell by."""
     code, caller = frame.f_code, frame.f_back
     is_generated = code.co_varnames[:1] == ("_cls",) or code.co_qualname.startswith("__create_fn__")
     return is_generated and caller is not None and str(caller.f_globals.get("__name__")).startswith(f"{PACKAGE}.")
-
-
-def _is_ours(file: Path) -> bool:
-    """Return whether a file is a module of upheld. Other files in its folder, such as tests, are not."""
-    if not file.is_relative_to(OURS):
-        return False
-    parts = file.relative_to(OURS).with_suffix("").parts
-    name = ".".join((PACKAGE, *parts)).removesuffix(".__init__")
-    return name in sys.modules
-
-
-def codes(values: Iterable[object]) -> Iterator[CodeType]:
-    """Yield the code objects of functions, properties and other descriptors, including nested functions."""
-    for value in values:
-        if isinstance(value, CodeType):
-            yield value
-            yield from codes(value.co_consts)
-        elif isinstance(value, FunctionType):
-            yield from codes((value.__code__,))
-        elif not isinstance(value, type):
-            parts = (getattr(value, name, None) for name in ("fget", "fset", "fdel", "func", "__func__"))
-            yield from codes(part for part in parts if isinstance(part, FunctionType))
 
 
 def format_place(place: Place | None) -> str:

@@ -17,9 +17,10 @@ from threading import Semaphore, _RLock
 from types import CellType, FunctionType, MappingProxyType, MemberDescriptorType, MethodType, ModuleType
 from typing import Any, Final, TypeAlias
 
+from ....usercode.local_functions import codes
+from ....usercode.ownership import is_user_file, is_user_module
 from .locks import VisibleLock
 from .patching import Substitute
-from .points import codes, is_user_file, is_user_module
 
 OBJECTS_MAX: Final = 2_000
 """The maximum number of objects to visit. The traversal is breadth-first, so nearer objects come first."""

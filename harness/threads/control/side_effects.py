@@ -24,9 +24,9 @@ from typing import Any, Final, Self
 from urllib.parse import parse_qsl, unquote, urlsplit
 
 from ....histories.errors import UsageError, no_such
-from ...modules import display_path
+from ....usercode.ownership import display_path, is_user_file
+from ....usercode.ownership import owner as owner_of
 from .locks import WAITERS
-from .points import INSTALLED, is_user_file
 from .temporary import TemporaryPaths
 
 NETWORK: Final = {
@@ -225,7 +225,7 @@ def _location(frames: list[FrameType]) -> str:
     """Return `path:line: ` for the innermost frame in the user's own files, or else in a library, or else ""."""
     lines = [(each.f_code.co_filename, each.f_lineno) for each in frames]
     lines = [(file, line) for file, line in lines if is_user_file(file) and not file.startswith("<")]
-    lines.sort(key=lambda each: any(folder in each[0] for folder in INSTALLED))
+    lines.sort(key=lambda each: owner_of(each[0]) == "library")
     return f"{display_path(lines[0][0])}:{lines[0][1]}: " if lines else ""
 
 

@@ -14,7 +14,8 @@ from typing import Any, Final
 
 import hypothesis
 
-from ..control.points import Place, Point, Points, codes, format_place
+from ....usercode.local_functions import codes
+from ..control.points import Place, Point, Points, format_place
 from ..execution import MAIN
 from ..recording import StressRun
 

@@ -26,7 +26,7 @@ from uuid import UUID
 
 from ....histories.errors import UsageError
 from ....histories.values import Map, Value, is_text, to_json
-from ...modules import load_object
+from ....usercode.loading import load_object
 
 NESTING_MAX: Final = 24
 COLLECTIONS: Final[dict[str, Any]] = {"$tuple": tuple, "$set": set, "$frozenset": frozenset}

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from ....histories.errors import UsageError
-from ...locations import relative_source
+from ....usercode.locations import relative_source
 from ..plan import StressPlan, write_stress_plan
 from ..validation import validate_plan
 from .sources import factory_name, files_of, with_sources

@@ -17,8 +17,8 @@ import msgspec
 from ....checkers.verdict import describe
 from ....histories.errors import UsageError
 from ....histories.formats.json import jsonl
+from ....usercode.locations import absolute_source, relative_source
 from ...campaigns.store import Store, StoredRun
-from ...locations import absolute_source, relative_source
 from ..plan import StressPlan, read_stress_plan, write_stress_plan
 from .interleaving import describe_switches
 from .rows import Row

@@ -11,12 +11,12 @@ from msgspec.structs import replace
 from ....checkers.verdict import Refuted, Verdict
 from ....histories.errors import UsageError
 from ....histories.history import History
+from ....usercode.naming import source_of
 from ..plan import StressPlan
 from ..testbed import CheckedRun, Testbed
 from .interleaving import Interleaving
 from .regression import write_test
 from .rows import Row
-from .sources import source_of
 
 
 @dataclass(frozen=True, kw_only=True)

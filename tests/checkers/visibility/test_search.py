@@ -12,13 +12,13 @@ from upheld import Refuted, Undecided, Upheld, parse
 from upheld.checkers.assess import assess
 from upheld.checkers.causality.witness import InvalidWitness
 from upheld.checkers.limits import search_limits
-from upheld.checkers.time_limit import TimeUp
 from upheld.checkers.verdict import Verdict, is_vacuous
 from upheld.checkers.visibility import decision
 from upheld.checkers.visibility.axioms import AXIOMS
 from upheld.checkers.visibility.search import SearchResult
 from upheld.histories.history import History
 from upheld.specs.consistency.lattice import stronger
+from upheld.usercode.time_limits import TimeUp
 
 CAUSAL, OWN, MONOTONIC = "causal.convergence", "session.read-your-writes", "session.monotonic-reads"
 

@@ -12,28 +12,29 @@ from contextlib import contextmanager
 from functools import partial
 from traceback import walk_tb
 from types import FrameType
-from typing import Final
+from typing import Final, NamedTuple
 
-from ...histories.errors import NondeterministicRun, UpheldError, UsageError, occasion_of
-from ..modules import display_path
+from ..histories.errors import NondeterministicRun, UpheldError, UsageError, occasion_of
+from .ownership import PACKAGE, display_path, owner
+from .time_limits import Stop
 
 OWN_PACKAGES: Final = frozenset(
-    {__name__.partition(".")[0], "click", "dask", "distributed", "jinja2", "msgspec", "networkx", "numpy", "pandas"}
+    {PACKAGE, "click", "dask", "distributed", "jinja2", "msgspec", "networkx", "numpy", "pandas"}
     | {"backports", "hypothesis", "psutil", "pyarrow", "rich", "tornado"}
 )
 """upheld and the packages that it calls."""
 
 
-class RunKilled(BaseException):
+class RunKilled(Stop):
     """Raised inside a run to end it, where its process cannot be killed. The argument is the reason."""
 
 
 def is_stop(error: BaseException) -> bool:
     """Return whether `error` must end the run wherever it is raised.
 
-    These are an interrupt, a lack of memory, a killed run, and the outcome of a pytest test, such as its timeout.
+    These are an interrupt, a lack of memory, a `Stop`, and the outcome of a pytest test, such as its timeout.
     """
-    return isinstance(error, KeyboardInterrupt | MemoryError | RunKilled) or any(
+    return isinstance(error, KeyboardInterrupt | MemoryError | Stop) or any(
         base.__module__ == "_pytest.outcomes" for base in type(error).__mro__
     )
 
@@ -46,7 +47,7 @@ def is_programming_error(error: BaseException, factory: object) -> bool:
     """
     package = _package_of(type(error))
     is_pythons = isinstance(error, Exception) and (package in sys.stdlib_module_names or package == "msgspec")
-    return is_pythons and (find_user_line(error) is not None or _package_of(factory) not in OWN_PACKAGES)
+    return is_pythons and (locate(error) is not None or _package_of(factory) not in OWN_PACKAGES)
 
 
 def _package_of(definition: object) -> str:
@@ -68,26 +69,42 @@ def message_of(error: BaseException) -> str:
         return "(its message cannot be printed)"
 
 
-def find_user_line(error: BaseException) -> tuple[str, int] | None:
-    """Return the file and line of the innermost call in the user's code, or None if `error` passed through none.
+class Location(NamedTuple):
+    """A line of code, and the function that contains it."""
 
-    The user's own files take precedence over the packages that they call.
+    file: str
+    line: int
+    function: str
+
+
+def locate(error: BaseException, fallback: str = "") -> Location | None:
+    """Return the innermost call in the user's code through which `error` passed, or None if there is none.
+
+    The user's own files take precedence over the libraries that they call, and those over the modules whose names start
+    with `fallback`, such as a built-in specification.
     """
-    lines = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__) if _is_users(frame)]
-    own = [each for each in lines if "site-packages" not in each[0]]
-    return (own or lines)[-1] if lines else None
+    found, best_rank = None, 1
+    for frame, line in walk_tb(error.__traceback__):
+        if (rank := _rank(frame, fallback)) >= best_rank:
+            found, best_rank = Location(frame.f_code.co_filename, line, frame.f_code.co_name), rank
+    return found
 
 
-def _is_users(frame: FrameType) -> bool:
-    package = str(frame.f_globals.get("__name__", "")).partition(".")[0]
-    is_known = package in OWN_PACKAGES or package in sys.stdlib_module_names
-    return not is_known and not frame.f_code.co_filename.startswith("<")
+def _rank(frame: FrameType, fallback: str) -> int:
+    file, module = frame.f_code.co_filename, str(frame.f_globals.get("__name__", ""))
+    if file.startswith("<"):
+        return 0
+    if owner(file) == "user":
+        return 3
+    if owner(file) == "library" and module.partition(".")[0] not in OWN_PACKAGES:
+        return 2
+    return int(bool(fallback) and module.startswith(fallback))
 
 
 def user_location(error: BaseException) -> str:
-    """Return the result of `find_user_line` as `path:line`, or "" if there is none."""
-    found = find_user_line(error)
-    return "" if found is None else f"{display_path(found[0])}:{found[1]}"
+    """Return the result of `locate` as `path:line`, or "" if there is none."""
+    found = locate(error)
+    return "" if found is None else f"{display_path(found.file)}:{found.line}"
 
 
 def add_context(error: UpheldError, subject: str) -> None:
@@ -112,7 +129,7 @@ def blaming(subject: str, advice: str = "") -> Iterator[None]:
     try:
         yield
     except UpheldError as error:
-        if find_user_line(error):
+        if locate(error):
             add_context(error, subject)
         raise
     except BaseException as error:

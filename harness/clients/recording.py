@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ....histories.errors import UsageError
-from ....histories.event import MISSING, Kind, Missing
-from ....histories.open_operation import OpenOperation
-from ....histories.recorder import Recorder
-from ....histories.values import Value, freeze
-from ....specs.model import Call, Model
-from ....specs.workloads import Attempt, Client
-from ....specs.workloads.base import is_result_required
-from ...guards.user_code import is_stop
-from ...randomness import SeededRng, stream
+from ...histories.errors import UsageError
+from ...histories.event import MISSING, Kind, Missing
+from ...histories.open_operation import OpenOperation
+from ...histories.recorder import Recorder
+from ...histories.values import Value, freeze
+from ...specs.model import Call, Model
+from ...specs.workloads import Attempt, Client
+from ...specs.workloads.base import is_result_required
+from ...usercode.blame import is_stop
+from ..randomness import SeededRng, stream
 from .client_verdicts import format_result
 from .update_results import OptionalResults
 

@@ -10,12 +10,12 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ....checkers.verdict import Refuted, Undecided, Verdict, finding_fields
-from ....histories.coverage import CoverageEntry
-from ....histories.event import PHASES, Event, Kind, Operation
-from ....histories.history import History
-from ....histories.values import freeze, to_json
-from ....specs.workloads.base import FILLED_SIZE_MAX
+from ...checkers.verdict import Refuted, Undecided, Verdict, finding_fields
+from ...histories.coverage import CoverageEntry
+from ...histories.event import PHASES, Event, Kind, Operation
+from ...histories.history import History
+from ...histories.values import freeze, to_json
+from ...specs.workloads.base import FILLED_SIZE_MAX
 
 FINAL_READS: Final = "final-reads"
 """The name of the coverage entry for the acknowledged writes."""

@@ -12,22 +12,22 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from ....checkers.assess import assess
-from ....checkers.assessment import Question
-from ....checkers.coverage import add_entries
-from ....checkers.verdict import Refuted, Undecided, Verdict
-from ....histories.coverage import CoverageEntry
-from ....histories.errors import MalformedHistory, UsageError
-from ....histories.event import MISSING, Missing
-from ....histories.files import read_history
-from ....histories.history import Header
-from ....histories.open_operation import describe_exception, freeze_for_recording
-from ....histories.recorder import record
-from ....histories.values import Value, to_json
-from ....specs.model import Call, Model, acknowledgements, get_with_initial, model_name
-from ....specs.objects import MODELS, MultiRegister, model_named
-from ....specs.workloads import Workload, workload_for
-from ...transactions import (
+from ...checkers.assess import assess
+from ...checkers.assessment import Question
+from ...checkers.coverage import add_entries
+from ...checkers.verdict import Refuted, Undecided, Verdict
+from ...histories.coverage import CoverageEntry
+from ...histories.errors import MalformedHistory, UsageError
+from ...histories.event import MISSING, Missing
+from ...histories.files import read_history
+from ...histories.history import Header
+from ...histories.open_operation import describe_exception, freeze_for_recording
+from ...histories.recorder import record
+from ...histories.values import Value, to_json
+from ...specs.model import Call, Model, acknowledgements, get_with_initial, model_name
+from ...specs.objects import MODELS, MultiRegister, model_named
+from ...specs.workloads import Workload, workload_for
+from ..transactions import (
     asking_for_levels,
     is_about_isolation,
     uncommitted_kinds,

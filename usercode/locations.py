@@ -9,21 +9,22 @@ from __future__ import annotations
 import importlib.util
 import os
 import sys
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
-from .modules import display_path, split_origin
+from .ownership import display_path
 
 
-def relative_origin(origin: str, folder: Path) -> str:
+def relative_file(origin: str, folder: Path) -> str:
     """Return a file's path relative to the `folder` of a run. A module name is returned unchanged."""
-    file, suffix = split_origin(origin)
-    return Path(os.path.relpath(file, folder.resolve())).as_posix() + suffix if file.endswith(".py") else origin
+    return Path(os.path.relpath(origin, folder.resolve())).as_posix() if origin.endswith(".py") else origin
 
 
 def relative_source(source: str, folder: Path) -> str:
-    """Like `relative_origin`, for `file.py:name`, `module:name` or the name of a built-in model."""
+    """Like `relative_file`, for `file.py:name`, `module:name` or the name of a built-in model."""
     origin, colon, name = source.rpartition(":")
-    return relative_origin(origin, folder) + colon + name
+    return relative_file(origin, folder) + colon + name
 
 
 def absolute_source(source: str, folder: Path) -> str:
@@ -48,7 +49,6 @@ def locate_module(origin: str, folder: Path) -> str:
     A module of the user's project was imported from the working directory. If it cannot be imported from here, the
     nearest folder above the run that has it is added to `sys.path`. Nothing is imported yet.
     """
-    origin, _ = split_origin(origin)
     if origin.endswith(".py"):
         return f"the file {display_path(origin)}"
     parts = origin.split(".")
@@ -66,3 +66,14 @@ def locate_source(source: str, folder: Path) -> str:
     """Like `locate_module`, for `file.py:name` or `module:name`. Return "" for the name of a built-in model."""
     origin, _, name = source.rpartition(":")
     return f"{name} from {locate_module(origin, folder)}" if origin else ""
+
+
+@contextmanager
+def extend_import_path(paths: Iterable[Path]) -> Iterator[None]:
+    """Add folders to `sys.path` for the duration of the block."""
+    added = [str(path) for path in paths if str(path) not in sys.path and path.is_dir()]
+    sys.path += added
+    try:
+        yield
+    finally:
+        sys.path[:] = [each for each in sys.path if each not in added]

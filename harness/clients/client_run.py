@@ -8,10 +8,10 @@ from concurrent.futures import FIRST_EXCEPTION, Future, wait
 from functools import partial
 from typing import Any, Final
 
-from ....histories.open_operation import OpenOperation
-from ....histories.recorder import Recorder
-from ....specs.model import Call
-from ....specs.workloads import Attempt, Client, Workload
+from ...histories.open_operation import OpenOperation
+from ...histories.recorder import Recorder
+from ...specs.model import Call
+from ...specs.workloads import Attempt, Client, Workload
 from .call_thread import CallThread
 from .recording import RecordingClient
 

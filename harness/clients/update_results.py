@@ -12,22 +12,22 @@ from typing import Any, Final
 
 import numpy as np
 
-from ....checkers.inference.decisions import Decision, ignored, unchecked
-from ....checkers.inference.deletes import reported_results
-from ....checkers.inference.grammar import NOT_FOUND, means_absent
-from ....checkers.inference.results import is_plain_acknowledgement, may_be_refusal
-from ....checkers.inference.view import Mask, OperationView
-from ....histories.coverage import CoverageEntry
-from ....histories.event import MISSING, Kind, Missing
-from ....histories.history import History
-from ....histories.open_operation import freeze_for_recording
-from ....histories.values import Map, Value, to_json
-from ....specs.model import Model, acknowledgements
-from ....specs.objects.element_set import ElementSet
-from ....specs.objects.kv import KeyValue
-from ....specs.objects.multiset import Multiset
-from ....specs.objects.registry import MODELS
-from ....specs.workloads.base import is_result_required
+from ...checkers.inference.decisions import Decision, ignored, unchecked
+from ...checkers.inference.deletes import reported_results
+from ...checkers.inference.grammar import NOT_FOUND, means_absent
+from ...checkers.inference.results import is_plain_acknowledgement, may_be_refusal
+from ...checkers.inference.view import Mask, OperationView
+from ...histories.coverage import CoverageEntry
+from ...histories.event import MISSING, Kind, Missing
+from ...histories.history import History
+from ...histories.open_operation import freeze_for_recording
+from ...histories.values import Map, Value, to_json
+from ...specs.model import Model, acknowledgements
+from ...specs.objects.element_set import ElementSet
+from ...specs.objects.kv import KeyValue
+from ...specs.objects.multiset import Multiset
+from ...specs.objects.registry import MODELS
+from ...specs.workloads.base import is_result_required
 
 RECORDED_LENGTH_MAX: Final = 1000
 """The most characters of JSON in a result that is recorded although the model does not require it."""

@@ -1,0 +1,202 @@
+"""Time limits that interrupt the running code.
+
+A limit raises a `Stop` inside its block, which `except Exception` does not catch, and `TimeUp` at the end of the block.
+Limits nest: the `Stop` of an outer limit passes through the inner blocks, so each `TimeUp` comes from its own block.
+
+In the main thread of a Unix process, all limits share one interval timer with any timer that was already set, such as
+that of pytest-timeout. This also interrupts blocking calls. Otherwise each limit has a watchdog thread, which interrupts
+Python code, and in the main thread also the searches of the Rust core; a blocking call is interrupted when it returns.
+"""
+
+from __future__ import annotations
+
+import _thread
+import signal
+import sys
+import threading
+from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import dataclass
+from math import inf
+from time import monotonic, process_time
+from traceback import walk_stack
+from types import FrameType, TracebackType
+from typing import Any, Final, Literal, TypeAlias
+
+Clock: TypeAlias = Literal["wall", "cpu"]
+
+RETRY_S: Final = 0.001
+"""The delay of an interruption that arrives while a limit is being set or removed."""
+
+DELAY_MAX_S: Final = 86_400.0
+"""The longest single wait. The system's timers overflow on very large values."""
+
+_NOW: Final[dict[Clock, Callable[[], float]]] = {"wall": monotonic, "cpu": process_time}
+
+
+class Stop(BaseException):
+    """Ends the user's code. It is not an `Exception`, so that this code does not catch it by accident."""
+
+
+class TimeUp(Stop):
+    """A time limit was reached. The traceback ends where the block was interrupted."""
+
+
+def time_limit(seconds: float | None, *, clock: Clock = "wall", repeat_s: float = 1.0) -> AbstractContextManager[None]:
+    """Return a context that raises `TimeUp` if its block runs longer than `seconds`, even if the block catches `Stop`.
+
+    Args:
+        seconds: The limit, or None for no limit.
+        clock: `cpu` counts the CPU time of this process, which stands still in a debugger.
+        repeat_s: The interval at which a block that continues is interrupted again, or 0 to interrupt it only once.
+    """
+    return nullcontext() if seconds is None else _Limit(seconds, clock, repeat_s)
+
+
+@dataclass(eq=False)
+class _Timer:
+    """A timer with the time at which it is due next, and the signal handler to call then."""
+
+    due: float
+    repeat_s: float
+    handler: Any
+    has_fired: bool = False
+
+    def fire(self, now: float) -> None:
+        self.due, self.has_fired = now + (self.repeat_s or inf), True
+
+
+class _Expired(Stop):
+    """Raised inside the block of a time limit."""
+
+
+def _interrupt(*_: object) -> None:
+    raise _Expired
+
+
+class _ActiveLimits(threading.local):
+    """The timers of the current thread's limits, from the outermost to the innermost."""
+
+    def __init__(self) -> None:
+        self.timers: list[_Timer] = []
+
+
+_ACTIVE: Final = _ActiveLimits()
+
+
+class _Limit(AbstractContextManager[None]):
+    def __init__(self, seconds: float, clock: Clock, repeat_s: float) -> None:
+        is_main = threading.current_thread() is threading.main_thread()
+        self._timer = _Timer(_NOW[clock]() + seconds, repeat_s, _interrupt)
+        self._source = _ALARMS[clock] if is_main and _ALARMS else _Watchdog(_NOW[clock], is_main=is_main)
+
+    def __enter__(self) -> None:
+        _ACTIVE.timers.append(self._timer)
+        self._source.add(self._timer)
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        self._source.remove(self._timer)
+        _ACTIVE.timers.remove(self._timer)
+        if not self._timer.has_fired or isinstance(error, KeyboardInterrupt):
+            return
+        if not (isinstance(error, _Expired) and any(outer.has_fired for outer in _ACTIVE.timers)):
+            raise TimeUp(*(error.args if isinstance(error, _Expired) else ())).with_traceback(trace) from None
+
+
+def _is_changing_limits(frame: FrameType | None) -> bool:
+    """Return whether `frame` is in this module or was called from it, where an exception would leave a timer set."""
+    return frame is not None and any(each.f_globals is globals() for each, _ in walk_stack(frame))
+
+
+class _Alarm:
+    """One of the process's interval timers, shared by the limits of the main thread."""
+
+    def __init__(self, which: int, number: int, now: Callable[[], float]) -> None:
+        self._which, self._number, self._now = which, number, now
+        self._timers: list[_Timer] = []  # the first is the timer that was set before the first limit
+
+    def add(self, timer: _Timer) -> None:
+        if not self._timers:
+            remaining_s, repeat_s = signal.setitimer(self._which, 0)
+            handler = signal.signal(self._number, self._handle) or signal.SIG_DFL
+            self._timers.append(_Timer(self._now() + (remaining_s or inf), repeat_s, handler))
+        self._timers.append(timer)
+        self._schedule()
+
+    def remove(self, timer: _Timer) -> None:
+        self._timers.remove(timer)
+        if len(self._timers) > 1:
+            self._schedule()
+            return
+        signal.setitimer(self._which, 0)
+        foreign = self._timers.pop()
+        signal.signal(self._number, foreign.handler)
+        remaining_s = 0 if foreign.due == inf else max(foreign.due - self._now(), RETRY_S)
+        signal.setitimer(self._which, remaining_s, foreign.repeat_s)
+
+    def _schedule(self) -> None:
+        due = min((timer.due for timer in self._timers), default=inf)
+        signal.setitimer(self._which, min(max(due - self._now(), RETRY_S), DELAY_MAX_S))
+
+    def _handle(self, number: int, frame: FrameType | None) -> None:
+        now = self._now()
+        timer = next((each for each in self._timers if each.due <= now), None)
+        if timer is None or _is_changing_limits(frame):
+            self._schedule()
+            return
+        timer.fire(now)
+        self._schedule()
+        if callable(timer.handler):
+            timer.handler(number, frame)
+        elif timer.handler == signal.SIG_DFL:
+            signal.signal(number, signal.SIG_DFL)
+            signal.raise_signal(number)
+
+
+_ALARMS: Final[dict[Clock, _Alarm]] = {}
+if sys.platform != "win32":
+    _ALARMS["wall"] = _Alarm(signal.ITIMER_REAL, signal.SIGALRM, monotonic)
+    _ALARMS["cpu"] = _Alarm(signal.ITIMER_VIRTUAL, signal.SIGVTALRM, process_time)
+
+
+class _Watchdog:
+    """A thread that interrupts the current thread when one timer is due.
+
+    It interrupts the main thread with a simulated signal, because native code checks for signals but not for
+    asynchronous exceptions. SIGABRT exists on every platform, and a real one still ends the process.
+    """
+
+    def __init__(self, now: Callable[[], float], *, is_main: bool) -> None:
+        self._now, self._is_main, self._target = now, is_main, threading.get_ident()
+        self._is_removed = threading.Event()
+
+    def add(self, timer: _Timer) -> None:
+        if self._is_main:
+            self._previous_handler = signal.signal(signal.SIGABRT, self._handle) or signal.SIG_DFL
+        self._thread = threading.Thread(target=self._watch, args=(timer,), name="upheld-time-limit", daemon=True)
+        self._thread.start()
+
+    def remove(self, _timer: _Timer) -> None:
+        self._is_removed.set()
+        self._thread.join()
+        if self._is_main:
+            signal.signal(signal.SIGABRT, self._previous_handler)
+
+    def _handle(self, _number: int, frame: FrameType | None) -> None:
+        if not _is_changing_limits(frame):
+            raise _Expired
+
+    def _watch(self, timer: _Timer) -> None:
+        import ctypes  # noqa: PLC0415  # slow to import, and rarely needed
+
+        while not self._is_removed.wait(min(max(timer.due - self._now(), RETRY_S), DELAY_MAX_S)):
+            frame = sys._current_frames().get(self._target)  # noqa: SLF001  # there is no public equivalent
+            if self._now() < timer.due or _is_changing_limits(frame):
+                continue
+            timer.fire(self._now())
+            if self._is_main:
+                _thread.interrupt_main(signal.SIGABRT)
+            else:
+                ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(self._target), ctypes.py_object(_Expired))
