@@ -10,6 +10,7 @@ from io import StringIO
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
+from ..histories.durations import UNITS_NS, parse_duration
 from ..histories.errors import UsageError
 from .parameters import Option
 
@@ -60,26 +61,19 @@ ExcerptOption = Annotated[
 ]
 
 STORE: Final = Path("runs")
-_UNITS: Final = {"": 1.0, "s": 1.0, "m": 60.0, "h": 3600.0}
-_TIMES_NS: Final = {"ns": 1, "us": 1_000, "ms": 1_000_000, "s": 1_000_000_000, "m": 60_000_000_000}
 _SIZES: Final = {"M": 1 << 20, "G": 1 << 30, "T": 1 << 40}
 
 
 def parse_seconds(text: str | None, option: str) -> float | None:
     """Parse a duration such as `90`, `90s`, `2m` or `1h` into seconds, or raise `UsageError`."""
-    if text is None:
-        return None
-    match = re.fullmatch(r"(\d+(?:\.\d+)?)([smh]?)", text)
-    if match is None:
-        raise UsageError(f"{option}: {text!r} is not a duration; use a value such as 90s, 2m or 1h")
-    return float(match[1]) * _UNITS[match[2]]
+    return None if text is None else parse_duration(text, option)
 
 
 def parse_time_range(text: str | None, option: str) -> tuple[int | None, int | None]:
     """Parse a range such as `80ms..1.5s` or `2s..` into nanoseconds (None if open), or raise `UsageError`."""
     if text is None:
         return None, None
-    moment = r"(?:(\d+(?:\.\d+)?)(ns|us|ms|s|m))?"
+    moment = r"(?:(\d+(?:\.\d+)?)(ns|us|ms|s|m|h))?"
     match = re.fullmatch(rf"{moment}\.\.{moment}", text)
     if match is None or text == "..":
         raise UsageError(f"{option}: {text!r} is not a time range; use a value such as 80ms..1.5s, 2s.. or ..90ms")
@@ -89,16 +83,11 @@ def parse_time_range(text: str | None, option: str) -> tuple[int | None, int | N
 
 def parse_nanoseconds(text: str | None, option: str) -> int | None:
     """Parse a duration such as `5ms` or `1.5s` into nanoseconds, or raise `UsageError`."""
-    if text is None:
-        return None
-    match = re.fullmatch(r"(\d+(?:\.\d+)?)(ns|us|ms|s|m)", text)
-    if match is None:
-        raise UsageError(f"{option}: {text!r} is not a duration; use a value such as 5ms, 200us or 1s")
-    return _nanoseconds(match[1], match[2])
+    return None if text is None else round(parse_duration(text, option, unit="ns", requires_unit=True))
 
 
 def _nanoseconds(number: str | None, unit: str) -> int | None:
-    return None if number is None else round(float(number) * _TIMES_NS[unit])
+    return None if number is None else round(float(number) * UNITS_NS[unit])
 
 
 def parse_size(text: str, option: str) -> int:

@@ -16,12 +16,13 @@ from typing import TYPE_CHECKING, Annotated, Any, Concatenate, Final
 
 import click
 
+from ..harness.stopping import RunControl
 from ..histories.errors import no_such
 from ..histories.io.standard_output import standard_output
 from .parameters import Option, to_click_parameter
 from .passwords import hide_passwords
 from .progress import ProgressLine
-from .status import Status
+from .status import Status, status_of
 
 if TYPE_CHECKING:
     from rich.console import Console, RenderableType
@@ -30,7 +31,7 @@ if TYPE_CHECKING:
 UNLIMITED_WIDTH: Final = 100_000
 """Line width if the output is not a terminal. Lines are not wrapped, so that they can be searched."""
 
-SHARED_OPTIONS: Final[Mapping[str, Any]] = {
+COMMON_OPTIONS: Final[Mapping[str, Any]] = {
     "json": Annotated[bool, Option("--json", help="Print the result as one JSON object.")],
     "seed": Annotated[int | None, Option("--seed", help="Random seed (of the first run).", min=0)],
     "quiet": Annotated[bool, Option("--quiet", "-q", help="Print nothing; only set the exit status.")],
@@ -38,10 +39,8 @@ SHARED_OPTIONS: Final[Mapping[str, Any]] = {
 }
 """The options that every command accepts."""
 
-SEEDED_COMMANDS: Final = frozenset(
-    {"verify", "run", "exhaust", "stress", "live", "sql", "maelstrom", "node", "generate", "trace", "explore", "test"}
-)
-"""The commands that use `--seed`. The others accept it but leave it out of their help."""
+SEEDED_COMMANDS: Final = frozenset({"node", "generate", "trace", "explore"})
+"""The commands that use `--seed`, besides those that run tests. The others accept it but leave it out of their help."""
 
 _HIDDEN_SEED: Final = Annotated[int | None, Option("--seed", help="", min=0, hidden=True)]
 
@@ -57,6 +56,7 @@ class Output:
         seed: The value of `--seed`, or None if it was not given.
         started: The start time, on the monotonic clock.
         line: The current progress line, if any.
+        control: The time limit of the whole command, and the record of why it stopped.
     """
 
     json: bool = False
@@ -65,6 +65,7 @@ class Output:
     seed: int | None = None
     started: float = field(default_factory=monotonic)
     line: ProgressLine | None = None
+    control: RunControl = field(default_factory=RunControl)
 
     @cached_property
     def _console(self) -> Console:
@@ -115,6 +116,20 @@ class Output:
             self.line.clear()
         print_error(message)
 
+    def print_note(self, message: str) -> None:
+        """Print a message about the running test to standard error, unless `--quiet` was given."""
+        if self.line is not None:
+            self.line.clear()
+        if not self.quiet:
+            print_error(message, prefix="note")
+
+    def conclude(self, verdict: str, result: Mapping[str, Any]) -> Status:
+        """Print the JSON of a command that tests something, with its overall verdict, and return the exit status."""
+        if verdict == "upheld" and (self.control.stopped_by or self.control.store_error):
+            verdict = "undecided"
+        self.emit_json({**result, "verdict": verdict, "stopped_by": self.control.stopped_by})
+        return status_of(verdict)
+
     def emit_json(self, result: Mapping[str, Any]) -> None:
         """Print `result` with a final `timing` field, if `--json` was given."""
         if self.json:
@@ -163,21 +178,27 @@ class Commands(click.Group):
 def command(
     name: str, function: Callable[Concatenate[Output, ...], Status], epilog: str | None = None
 ) -> click.Command:
-    """Build a click command from a function that takes an `Output` and annotated options, and add the shared options.
+    """Build a click command from a function that takes an `Output` and annotated options, and add the common options.
 
-    A parameter whose type is a dataclass contributes one option for each of its fields.
+    A parameter whose type is a dataclass contributes one option for each of its fields. See also `takes_shared_options`.
     """
 
     def run(*, json: bool, seed: int | None, quiet: bool, no_color: bool, **options: Any) -> Status:
         output = Output(json=json, quiet=quiet, color=not no_color and not os.environ.get("NO_COLOR"), seed=seed)
         for parameter, option_group in option_groups.items():
             options[parameter] = option_group(**{each.name: options.pop(each.name) for each in fields(option_group)})
+        if shared:
+            options["shared"] = vars(function)["pop_shared_options"](options)
+        output.control = RunControl(time_limit_s=options.pop("max_time", None), notify=output.print_note)
         try:
-            return function(output, **options)
+            with output.control:
+                return function(output, **options)
         except KeyboardInterrupt:
             return Status.INTERRUPTED
 
+    shared = vars(function).get("shared_parameters", [])
     declared = list(inspect.signature(function, eval_str=True).parameters.values())[1:]
+    declared = [each for each in declared if each.name != "shared"]
     option_groups: dict[str, Any] = {each.name: each.annotation for each in declared if is_dataclass(each.annotation)}
     specific = [
         parameter
@@ -189,12 +210,12 @@ def command(
         )
     ]
     defaults = {"json": False, "seed": None, "quiet": False, "no_color": False}
-    annotations = SHARED_OPTIONS if name in SEEDED_COMMANDS else {**SHARED_OPTIONS, "seed": _HIDDEN_SEED}
-    shared = [
+    annotations = COMMON_OPTIONS if name in SEEDED_COMMANDS or shared else {**COMMON_OPTIONS, "seed": _HIDDEN_SEED}
+    common = [
         inspect.Parameter(option, inspect.Parameter.KEYWORD_ONLY, default=defaults[option], annotation=annotation)
         for option, annotation in annotations.items()
     ]
-    parameters = [to_click_parameter(each) for each in (*specific, *shared)]
+    parameters = [*map(to_click_parameter, specific), *shared, *map(to_click_parameter, common)]
     return click.Command(name, callback=run, params=parameters, help=function.__doc__, epilog=epilog)
 
 

@@ -12,12 +12,16 @@ from typing import Any, get_args, get_origin
 
 import click
 
+from ..histories.durations import parse_duration
+from ..histories.errors import UsageError
+
 
 class Option:
     """The settings of an option other than its type and default.
 
     Without `names`, the option is named after the parameter. If it has several long names, the help shows only the
-    first; the others are aliases that keep old command lines working.
+    first; the others are aliases that keep old command lines working. With a `unit`, the value is a duration such
+    as `500ms`, which is converted to that unit; a bare number already has it.
     """
 
     def __init__(
@@ -27,13 +31,14 @@ class Option:
         metavar: str | None = None,
         min: float | None = None,
         max: float | None = None,
+        unit: str = "",
         envvar: str | None = None,
         hidden: bool = False,
         autocompletion: Callable[[str], list[str]] | None = None,
     ) -> None:
         self._names = names
         self._bounds: tuple[Any, Any] = (min, max)
-        self._hidden = hidden
+        self._unit, self._hidden = unit, hidden
         self._settings: dict[str, Any] = {"help": help, "metavar": metavar, "envvar": envvar}
         if autocompletion:
             self._settings["shell_complete"] = lambda _context, _parameter, prefix: autocompletion(prefix)
@@ -51,6 +56,8 @@ class Option:
         return self._build(name, settings, is_list=is_list)
 
     def _type(self, kind: type) -> Any:
+        if self._unit:
+            return _Duration(self._unit, self._bounds[0] or 0)
         if self._bounds != (None, None):
             return _IntegerRange(*self._bounds) if kind is int else _NumberRange(*self._bounds)
         return click.Path(path_type=Path, readable=False) if kind is Path else kind
@@ -91,6 +98,22 @@ class _NumberRange(click.FloatRange):
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         if isnan(number := super().convert(value, param, ctx)):  # NaN passes every range check
             self.fail(f"{value!r} is not a valid number.", param, ctx)
+        return number
+
+
+class _Duration(click.ParamType[float]):
+    name = "duration"
+
+    def __init__(self, unit: str, least: float) -> None:
+        self._unit, self._least = unit, least
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
+        try:
+            number = parse_duration(value, "", unit=self._unit)
+        except UsageError as error:
+            self.fail(str(error), param, ctx)
+        if number < self._least:
+            self.fail(f"{value!r} is shorter than {self._least:g}{self._unit}.", param, ctx)
         return number
 
 

@@ -1,0 +1,105 @@
+"""Ends a test early without losing what it has found. Every world uses it in the same way.
+
+    with RunControl(time_limit_s=60) as control:
+        with control.stoppable():
+            failure = search()
+            control.announce_failure(...)
+            for failure in shrink(failure): ...
+        with control.saving(store):
+            save(failure)
+        report(failure)
+
+An interrupt or the time limit only ends the `stoppable` block, and an unwritable store only the `saving` block. The
+interrupt or the error is raised when the outer block ends, after the result has been reported.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from time import monotonic
+from types import TracebackType
+from typing import Final, Literal, Self
+
+from ..histories.errors import UsageError
+from ..usercode.ownership import display_path
+from ..usercode.time_limits import TimeUp, time_limit
+
+STOP_REASONS: Final = {"time-limit": "the time limit was reached", "interrupt": "interrupted by the user"}
+
+
+@dataclass(kw_only=True)
+class RunControl:
+    """The time limit of a whole test, and the record of why it stopped.
+
+    Attributes:
+        time_limit_s: The wall time for the whole test, including shrinking, or None.
+        notify: Called with each message that the user should see immediately.
+        stopped_by: What ended the test early, or None. A test that was stopped is never upheld.
+        store_error: Why a run could not be saved, or "".
+    """
+
+    time_limit_s: float | None = None
+    notify: Callable[[str], None] = lambda _: None
+    started_s: float = field(default_factory=monotonic)
+    stopped_by: Literal["time-limit", "interrupt"] | None = None
+    store_error: str = ""
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        if self.stopped_by == "interrupt" and kind is not KeyboardInterrupt:
+            raise KeyboardInterrupt
+        if self.store_error and error is None:
+            raise UsageError(self.store_error)
+
+    @property
+    def remaining_s(self) -> float | None:
+        """The time until the limit, or None if there is none."""
+        return None if self.time_limit_s is None else max(self.started_s + self.time_limit_s - monotonic(), 0)
+
+    @property
+    def reason(self) -> str:
+        """Why the test stopped early, as the reason of an undecided verdict, or ""."""
+        return STOP_REASONS.get(self.stopped_by or "", "")
+
+    def should_stop(self) -> bool:
+        """Return whether no more work may start. Call it only if there is more work, because it records the stop."""
+        if self.stopped_by is None and self.remaining_s == 0:
+            self.stopped_by = "time-limit"
+        return self.stopped_by is not None
+
+    @contextmanager
+    def stoppable(self, *, enforces_limit: bool = True) -> Iterator[None]:
+        """End the block at an interrupt or at the time limit, and record which.
+
+        Args:
+            enforces_limit: Whether to interrupt the block at the limit. It is interrupted once, so that its cleanup can
+                finish. Pass False for a block that checks `should_stop` often enough.
+        """
+        try:
+            with time_limit(self.remaining_s if enforces_limit else None, repeat_s=0):
+                yield
+        except TimeUp:
+            self.stopped_by = self.stopped_by or "time-limit"
+        except KeyboardInterrupt:
+            self.stopped_by = "interrupt"
+
+    @contextmanager
+    def saving(self, store: Path) -> Iterator[None]:
+        """End the block if it cannot write to the store, and record why."""
+        try:
+            yield
+        except OSError as error:
+            problem = f"{display_path(error.filename)}: {error.strerror}" if error.filename else error.strerror or error
+            self.store_error = f"cannot save the run in {store}: {problem}; pass another --store"
+
+    def announce_failure(self, subject: str, run: int, summary: str, folder: Path | None = None) -> None:
+        """Report that `subject` was refuted in this run, counted from 1, before the failure is shrunk."""
+        where = f"; the original run is saved in {display_path(folder)}" if folder else ""
+        self.notify(f"{subject} was refuted in run {run:,}: {summary.rstrip(':.')}. Shrinking{where}")
