@@ -13,7 +13,9 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Final, NamedTuple
 
-NAMED_BY_DATA: Final = {"anomalies", "bounds", "faults", "findings", "undecided", "unproven", "verdicts"}
+NAMED_BY_DATA: Final = {
+    "anomalies", "bounds", "calls", "faults", "findings", "operations", "tiers", "undecided", "unproven", "verdicts",
+}  # fmt: skip
 """Objects whose members are called as data says."""
 
 DATA: Final = {"evidence", "extra", "facts", "graph", "settings"}

@@ -24,6 +24,7 @@ import upheld
 from upheld import testing
 
 DOCUMENTED: Final = (
+    "upheld.checkers.consistency",
     "upheld.checkers.exploration",
     "upheld.checkers.frontier",
     "upheld.checkers.invariants",
@@ -31,14 +32,32 @@ DOCUMENTED: Final = (
     "upheld.harness.plan",
     "upheld.harness.system",
     "upheld.harness.workloads",
+    "upheld.harness.world",
     "upheld.histories.recorder",
     "upheld.impl.node",
     "upheld.model_based",
     "upheld.services",
     "upheld.sql",
+    "upheld.specs.model",
     "upheld.specs.protocols",
 )
 """The deeper modules that the documents and the examples import from."""
+
+SINGLE_NAMES: Final = {
+    "upheld.checkers.assess": ("assess",),
+    "upheld.checkers.limits": ("search_limits",),
+    "upheld.checkers.step_limits": ("scaled_limit",),
+    "upheld.cli": ("main",),
+    "upheld.harness.campaigns.store": ("Store",),
+    "upheld.histories.io.limits": ("Limits",),
+    "upheld.histories.trace": ("FACTS",),
+    "upheld.impl.sequential": ("SequentialNode",),
+    "upheld.specs.generation": ("GenerationOptions", "generate"),
+    "upheld.specs.protocols.raft_election": ("Election", "RequestVote"),
+    "upheld.specs.workloads": ("Workload",),
+    "upheld.testing": ("concurrent_test_case",),
+}
+"""The documented names of modules whose other names are internal."""
 
 SPECIAL: Final = {"__call__", "__contains__", "__enter__", "__exit__", "__getitem__", "__iter__", "__len__"}
 """What makes an object work with the syntax of Python."""
@@ -51,7 +70,7 @@ PLUGIN: Final = "upheld.testing.pytest_plugin"
 def modules() -> list[str]:
     """Every module that a program may import from."""
     for_tests = [module.name for module in pkgutil.walk_packages(testing.__path__, f"{testing.__name__}.")]
-    return [upheld.__name__, *DOCUMENTED, *(name for name in for_tests if name != PLUGIN)]
+    return [upheld.__name__, *DOCUMENTED, *(name for name in for_tests if name != PLUGIN), *SINGLE_NAMES]
 
 
 def surface() -> Iterator[str]:
@@ -60,7 +79,7 @@ def surface() -> Iterator[str]:
     for place, name in enumerate(modules()):
         yield from [""] if place else []
         module = import_module(name)
-        for member in exported(module):
+        for member in SINGLE_NAMES.get(name) or exported(module):
             found, called = getattr(module, member), f"{name}.{member}"
             is_definition = isinstance(found, type) or inspect.isfunction(found)
             if is_definition and id(found) in known:

@@ -7,6 +7,7 @@ runs, and the results of a campaign.
 from __future__ import annotations
 
 import json
+import re
 import shlex
 import shutil
 from collections.abc import Callable
@@ -18,7 +19,8 @@ from fields import broken, fields, read
 
 HERE = Path(__file__).parent
 COMMANDS = [
-    line.split(maxsplit=1) for line in (HERE / "commands.txt").read_text().splitlines() if line and line[0] != "#"
+    pytest.param(status, command, id=command, marks=[pytest.mark.slow] if slow else [])
+    for slow, status, command in re.findall(r"(?m)^(# slow\n)?([^#\s]+) +(.+)", (HERE / "commands.txt").read_text())
 ]
 FIELDS = read((HERE / "fields.txt").read_text())
 
@@ -32,7 +34,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.syspath_prepend(tmp_path)
 
 
-@pytest.mark.parametrize(("status", "command"), COMMANDS, ids=[command for _, command in COMMANDS])
+@pytest.mark.parametrize(("status", "command"), COMMANDS)
 def test_a_command_ends_as_it_did(status: str, command: str, upheld: Callable[..., Any]) -> None:
     done = upheld(*shlex.split(command))
     assert (done.status, "Traceback" in done.err) == (int(status), False), done
@@ -43,4 +45,7 @@ def test_a_command_ends_as_it_did(status: str, command: str, upheld: Callable[..
 def name_of(command: str) -> str:
     """What the fields of its JSON begin with."""
     name, *rest = command.split()
+    if rest[0].startswith("saved/"):  # the fields of a replay depend on the world
+        world = json.loads(Path(rest[0], "world.json").read_text())["world"]
+        return f"{name} {world if name == 'replay' else 'saved'}"
     return f"{name} {rest[0]}" if name in {"list", "spec"} else name

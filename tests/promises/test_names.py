@@ -45,7 +45,7 @@ def broken(line: str) -> Iterator[str]:
             yield f"{line}: it matches {matched}"
     elif said["call"]:
         yield from (f"{line}: {problem}" for problem in impossible(written(with_new_names(said["call"], found)), how))
-    elif said["base"] and not issubclass(found, thing(said["base"])[0]):
+    elif said["base"] and thing(said["base"])[0] not in found.__mro__:
         yield f"{line}: it is none"
     elif said["same"] and found is not thing(said["same"])[0]:
         yield f"{line}: they are two"

@@ -1,0 +1,60 @@
+"""The recorded options, entry points and pytest interface still exist. No command is run."""
+
+from __future__ import annotations
+
+import inspect
+import tomllib
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from spellings import current_options
+
+from upheld.claims.registry import GROUP
+from upheld.harness.world import ENTRY_POINT_GROUP
+from upheld.testing import pytest_plugin
+
+HERE = Path(__file__).parent
+OPTIONS = [line.split(": ") for line in (HERE / "options.txt").read_text().splitlines()]
+
+
+def test_every_command_keeps_its_options() -> None:
+    current = current_options()
+    missing = [(command, name) for command, names in OPTIONS for name in names.split() if name not in current[command]]
+    assert missing == []
+
+
+def test_the_entry_points_are_kept() -> None:
+    project = tomllib.loads((HERE.parents[1] / "pyproject.toml").read_text())["project"]
+    assert project["scripts"]["upheld"] == "upheld.cli:main"
+    assert project["entry-points"]["pytest11"]["upheld"] == "upheld.testing.pytest_plugin"
+    assert {"dask", "mariadb", "mysql", "pandas", "postgres", "postgresql", "zstd"} <= {
+        *project["optional-dependencies"]
+    }
+    assert (GROUP, ENTRY_POINT_GROUP) == ("upheld.systems", "upheld.worlds")
+
+
+def test_the_pytest_options_are_kept() -> None:
+    options, ini_options = set(), set()
+    group = SimpleNamespace(addoption=lambda *names, **_: options.update(names))
+    parser = SimpleNamespace(getgroup=lambda *_: group, addini=lambda name, *_, **__: ini_options.add(name))
+    pytest_plugin.pytest_addoption(parser)
+    assert {"--upheld-runs", "--upheld-seed", "--upheld-store"} <= options
+    assert {"upheld_runs", "upheld_seed", "upheld_store"} <= ini_options
+
+
+@pytest.mark.parametrize(
+    ("fixture", "keywords"),
+    [
+        ("simulate", "system variant mutants workload faults nodes settings seed plan"),
+        ("check_history", "history model consistency by"),
+        ("record", "name"),
+        ("stress", "factory model runs"),
+        ("check_service", "service runs faults nodes jobs expect undecided"),
+        ("conform", "suite implementation tier claims skip runs faults nodes mutant determinism jobs expect undecided"),
+        ("spec_test", "specification driver expect"),
+    ],
+)
+def test_a_fixture_keeps_its_keywords(fixture: str, keywords: str, request: pytest.FixtureRequest) -> None:
+    """`names.txt` has the marker's keywords, and those that a fixture passes on to a function."""
+    inspect.signature(request.getfixturevalue(fixture)).bind(**dict.fromkeys(keywords.split()))
