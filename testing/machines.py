@@ -70,7 +70,14 @@ def concurrent_test_case(
 
         def runTest(self) -> None:  # noqa: N802  # the name in unittest
             ignored = as_names(ignore_results)
-            plan = StressPlan(factory=source_of(machine), model="", scheduler=2, ignore_results=ignored, allow=("all",))
+            plan = StressPlan(
+                factory=source_of(machine),
+                model="",
+                scheduler=2,
+                all_clocks=True,
+                ignore_results=ignored,
+                allow=("all",),
+            )
             try:
                 with prepare_machine(plan, machine) as testbed:
                     programs = MachinePrograms(

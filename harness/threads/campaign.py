@@ -96,7 +96,7 @@ def stress(
         if number < 1:
             raise UsageError(f"{name} must be at least 1, got {number}")
     target = load(factory)
-    template = partial(StressPlan, factory=source_of(factory), scheduler=2)
+    template = partial(StressPlan, factory=source_of(factory), scheduler=2, all_clocks=True)
     if model is None:
         _reject({"call": calls, "invoke": invoke, "consistency": consistency, "definite": definite}, "needs --model")
         if id(target) in REPLACEMENTS_BY_ID:  # its calls would block in C

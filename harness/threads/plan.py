@@ -72,6 +72,7 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         ignore_results: The methods whose return values are not compared.
         cancel_safe: The methods whose cancelled calls must have no effect.
         allow: The kinds of side effect that the user allowed.
+        all_clocks: Whether every clock is virtual. Plans of earlier releases left some real, such as `datetime.now`.
     """
 
     upheld: int = 1
@@ -90,6 +91,7 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     ignore_results: tuple[str, ...] = ()
     cancel_safe: tuple[str, ...] = ()
     allow: tuple[str, ...] = ()
+    all_clocks: bool = False
 
 
 def write_stress_plan(plan: StressPlan) -> bytes:

@@ -59,7 +59,7 @@ def rerun(plan: StressPlan, factory: Any, runs: int = RUNS) -> RerunResult:
             return RerunResult(result_of(saved, saved.verdict, testbed, 1))
     has_moved = _positions(saved.plan) != _positions(plan)
     opening = MOVED if has_moved else "the saved schedule passes"
-    with prepare_replay(replace(plan, scheduler=2), factory) as testbed:
+    with prepare_replay(replace(plan, scheduler=2, all_clocks=True), factory) as testbed:
         coverage, broken = Coverage(testbed), _broken_actions(saved)
         coverage.add(saved)
         for trial in islice(_trials(plan, runs, coverage), runs):
