@@ -7,6 +7,8 @@ loses the whole chunk.)
 
 from __future__ import annotations
 
+import os
+
 from ....histories.errors import UsageError, no_such
 from .contract import Executor, Job, NoWorkers, SeedResult
 from .inline import Inline
@@ -22,10 +24,16 @@ __all__ = [
     "Local",
     "NoWorkers",
     "SeedResult",
+    "available_cores",
     "create_executor",
 ]
 
 EXECUTORS = ("inline", "local", "dask")
+
+
+def available_cores() -> int:
+    """Return the number of cores that this process may use."""
+    return (len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()) or 1
 
 
 def create_executor(
