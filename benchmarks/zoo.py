@@ -35,7 +35,7 @@ from upheld.claims.registry import Registry, open_registry
 from upheld.claims.stored_kills import KILLS
 from upheld.harness.campaigns.executors import Executor, Local
 from upheld.histories.errors import UsageError
-from upheld.reports.text import counted
+from upheld.histories.text import counted
 
 MATRIX: Final = Path(__file__).parents[1] / "claims" / KILLS.name
 """The folder in the repository, even if another copy of upheld is installed."""

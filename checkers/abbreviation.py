@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice, pairwise
 from typing import Any, Final
 
+from ..histories.text import escape
 from ..histories.values import to_json
 
 WIDTH_MAX: Final = 60
@@ -28,13 +29,6 @@ _SCALAR: Final = r'"(?:[^"\\]|\\.)*"|(?<![\w.])-?\d+(?:\.\d+)?(?!\w)'
 def scalars_in(text: str) -> list[str]:
     """Return the JSON strings and numbers that occur in a sentence or in JSON text."""
     return re.findall(_SCALAR, text)
-
-
-def escape(text: str) -> str:
-    """Escape control characters and other invisible ones, so that text from a history cannot control a terminal."""
-    if text.isprintable():
-        return text
-    return "".join(letter if letter.isprintable() else letter.encode("unicode_escape").decode() for letter in text)
 
 
 def abbreviate(value: Any, focus: Sequence[str] = (), *, width_max: int = WIDTH_MAX) -> str:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from ..histories.event import Missing, Operation
-from .abbreviation import abbreviate, escape
+from ..histories.text import escape
+from .abbreviation import abbreviate
 from .graphs import anomaly_graph
 from .verdict import Anomaly
 

@@ -18,7 +18,8 @@ import numpy as np
 from ..histories.columnar.columns import ABSENT, NO_TIME
 from ..histories.event import PHASES, Event, Missing, Operation
 from ..histories.history import History
-from .abbreviation import abbreviate, escape
+from ..histories.text import escape
+from .abbreviation import abbreviate
 from .operation_table import align, format_places
 
 FAULTS_HEADING: Final = "Faults during these operations:"

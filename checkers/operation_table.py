@@ -17,8 +17,9 @@ from typing import Final
 
 from ..histories.event import Kind, Missing, Operation
 from ..histories.history import History
+from ..histories.text import escape
 from ..histories.values import to_json
-from .abbreviation import abbreviate, escape, scalars_in
+from .abbreviation import abbreviate, scalars_in
 
 ERROR_WIDTH_MAX: Final = 36
 """The length in characters up to which the error of an operation is printed in full."""

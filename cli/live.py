@@ -177,7 +177,7 @@ def live(
 
 
 def print_servers_result(output: Output, result: ServersResult) -> Status:
-    from ..reports.text import counted
+    from ..histories.text import counted
 
     fields = _describe(result)
     output.show(lambda: _render(counted(result.config.nodes or 3, "server"), fields))
@@ -197,7 +197,8 @@ def _describe(result: ServersResult) -> dict[str, Any]:
 def _print_summary(output: Output, results: Sequence[dict[str, Any]]) -> Status:
     """Print the first of the most severe results in full, unless all are upheld, and then the totals."""
     from ..checkers.verdict import most_severe_name
-    from ..reports.text import StyledLine, counted, tally
+    from ..histories.text import counted
+    from ..reports.text import StyledLine, tally
 
     outcomes = [each["verdict"] for each in results]
     worst = results[outcomes.index(most_severe_name(outcomes))]

@@ -19,6 +19,7 @@ from typing import Any, ClassVar, Final, Generic, TypeAlias, TypeVar
 import msgspec
 
 from ..histories.errors import UsageError
+from ..histories.text import escape
 from ..usercode.loading import load_object
 from .modules import import_plugin, origin_of_file
 
@@ -52,7 +53,7 @@ class ReplayOptions:
         actions = [f"imports {each}" for each in dict.fromkeys(imports) if each]
         for action in (*actions, *([f"runs {command}"] if command else [])):
             # A plan must not be able to erase this line with control characters.
-            self.warn("the plan " + "".join(each if each.isprintable() else ascii(each)[1:-1] for each in action))
+            self.warn("the plan " + escape(action))
 
 
 class PlanRunner(ABC, Generic[PlanT, RunT]):

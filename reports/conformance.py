@@ -12,11 +12,12 @@ from ..claims.conformance.catalog import suite_named
 from ..claims.conformance.suite import TIERS
 from ..claims.results import ClaimResult
 from ..claims.suite_runs import SuiteResult
+from ..histories.text import counted
 from ..usercode.ownership import display_path
 from .findings import group_by_reason
 from .run_coverage import first_screen_lines
 from .summaries import format_names, render_failure, replay_command
-from .text import SIGNS, STYLES, Headed, Indented, StyledLine, counted, indented, plain, tally, verdict_word
+from .text import SIGNS, STYLES, Headed, Indented, StyledLine, indented, plain, tally, verdict_word
 
 
 def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableType:

@@ -11,7 +11,8 @@ import msgspec
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from ..histories.field_names import may_hold_data
 from ..histories.tally import ignored_field
-from .text import Prose, counted, indented, truncate
+from ..histories.text import counted
+from .text import Prose, indented, truncate
 
 _HEADINGS: Final[Mapping[Treatment, str]] = {
     "unchecked": "not checked",

@@ -12,10 +12,11 @@ from rich.text import Text
 
 from ..checkers.verdict import describe
 from ..harness.maelstrom.world import MaelstromResult
+from ..histories.text import counted
 from ..usercode.ownership import display_path
 from .faults import faults_in
 from .summaries import EXPLANATION_LINES_MAX, short_replay
-from .text import command_line, counted, format_counts, indented, truncate, unwrapped
+from .text import command_line, format_counts, indented, truncate, unwrapped
 from .verdicts import render_verdict
 
 TIME_MODE_NOTES: Final = {

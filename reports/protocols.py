@@ -13,10 +13,11 @@ from rich.text import Text
 
 from ..checkers.exploration.graph import Graph, TooManyStates, build_graph
 from ..checkers.exploration.slips import checked, showing_run
+from ..histories.text import counted
 from ..specs.protocols import Rules, Specification
 from ..specs.protocols.values import format_value
 from .rows import Rows
-from .text import counted, indented, plain
+from .text import indented, plain
 
 DRAWN_MAX: Final = 40
 """The most states that are drawn."""

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 from rich.console import Group, RenderableType
 from rich.text import Text
 
-from .text import counted, indented
+from ..histories.text import counted
+from .text import indented
 
 if TYPE_CHECKING:
     from ..checkers.traces.reached import StatesReached

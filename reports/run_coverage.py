@@ -7,7 +7,8 @@ from typing import Final
 
 from ..claims.results import ClaimResult
 from ..histories.coverage import CoverageEntry
-from .text import counted, subject
+from ..histories.text import counted
+from .text import subject
 
 LINES_MAX: Final = 3
 """Maximum number of exceptions, and of claims with accepted runs, on the first screen."""

@@ -13,11 +13,12 @@ from ..claims.exhaustive.exhaust import ExhaustResult
 from ..claims.results import ClaimResult
 from ..claims.verification import ReplayResult
 from ..harness.exhaustive.schedule import Move, ScheduledPlan
+from ..histories.text import counted
 from .findings import group_by_reason
 from .run_coverage import untaken_action_lines
 from .stored import format_assignments
 from .summaries import explanation_lines, format_names, short_replay
-from .text import Headed, command_line, counted, indented, subject, verdict_word
+from .text import Headed, command_line, indented, subject, verdict_word
 
 STEPS_MAX: Final = 16
 NOTES_MAX: Final = 3

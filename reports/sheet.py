@@ -8,9 +8,10 @@ from typing import Final
 from rich.text import Text
 
 from ..histories.event import PHASES, Event, Missing
+from ..histories.text import counted
 from .columns import PENDING_LABEL, Column, Owners, columns_of, fit_columns
 from .faults import ShownFault
-from .text import counted, plain, truncate
+from .text import plain, truncate
 
 LIGHT: Final = "┌│└"
 HEAVY: Final = "┏┃┗"

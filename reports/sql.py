@@ -9,9 +9,10 @@ from typing import Any
 from ..checkers.verdict import Refuted, Upheld, describe
 from ..harness.sql.session import normalize_level
 from ..harness.sql.world import SqlResult
+from ..histories.text import counted
 from ..specs.consistency.lattice import weaker
 from ..usercode.ownership import display_path
-from .text import Passage, Prose, counted, indented, plain, unwrapped
+from .text import Passage, Prose, indented, plain, unwrapped
 from .verdicts import render_frontier, render_verdict
 
 

@@ -9,7 +9,8 @@ from rich.console import RenderableType
 from rich.text import Text
 
 from ..claims.results import ClaimResult
-from .text import SIGNS, STYLES, command_line, counted, indented, plain, subject
+from ..histories.text import counted
+from .text import SIGNS, STYLES, command_line, indented, plain, subject
 
 
 def format_assignments(values: Mapping[str, Any]) -> str:

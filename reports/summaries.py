@@ -15,6 +15,7 @@ from ..checkers.verdict import Refuted, most_severe_name
 from ..claims.results import ClaimResult, FailureResult, SystemResult
 from ..claims.verification import ReplayResult
 from ..harness.system import AS_STATED
+from ..histories.text import counted
 from ..usercode.ownership import display_path
 from .findings import (
     GUIDE_NOTE,
@@ -35,19 +36,7 @@ from .saved_account import render_saved_brief
 from .services.account import build_account
 from .services.terminal import render_brief
 from .stored import stored_searches
-from .text import (
-    SIGNS,
-    STYLES,
-    WORD_WIDTH,
-    Headed,
-    command_line,
-    counted,
-    indented,
-    plain,
-    subject,
-    tally,
-    verdict_word,
-)
+from .text import SIGNS, STYLES, WORD_WIDTH, Headed, command_line, indented, plain, subject, tally, verdict_word
 from .timeline import HistoryTimeline
 
 EXPLANATION_LINES_MAX: Final = 10

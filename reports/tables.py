@@ -14,13 +14,14 @@ from rich.text import Text
 
 from ..claims.results import ClaimResult, FailureResult, GroupResult
 from ..harness.campaigns.store import StoredRun
+from ..histories.text import counted
 from ..usercode.ownership import display_path
 from .rows import Rows
 from .run_coverage import count_runs, detail_lines
 from .saved_account import render_saved_brief
 from .stored import kills_label, kills_notes, stored_search_lines
 from .summaries import replay_command
-from .text import command_line, counted, format_counts, indented, plain, tally, variant_label, verdict_word, whole_ms
+from .text import command_line, format_counts, indented, plain, tally, variant_label, verdict_word, whole_ms
 
 REASONS_SHOWN: Final = 5
 """Maximum number of reasons listed, most frequent first. `--json` has all of them."""

@@ -13,12 +13,16 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
+from ..histories.text import escape
+
 if TYPE_CHECKING:
     from rich.console import Console, ConsoleOptions, RenderableType
     from rich.text import Text
 
 SIGNS: Final = {"upheld": "✓", "refuted": "✗", "undecided": "?"}
 STYLES: Final = {"upheld": "green", "refuted": "bold red", "undecided": "yellow"}
+
+plain: Final = escape
 
 TEXT_MIN: Final = 20
 """Minimum width at which lines are wrapped."""
@@ -40,11 +44,6 @@ def verdict_word(outcome: str) -> Text:
     from rich.text import Text
 
     return Text(*verdict_part(outcome))
-
-
-def counted(number: int, singular: str, plural: str = "") -> str:
-    """Format a count with its noun: `1 run`, `2,000 runs`."""
-    return f"{number:,} {singular if number == 1 else plural or singular + 's'}"
 
 
 def variant_label(variant: str, mutants: Iterable[str]) -> str:
@@ -73,11 +72,6 @@ def tally(outcomes: Iterable[str]) -> str:
     """Count verdicts, omitting zeros: `3 upheld, 1 refuted`."""
     counts = Counter(outcomes)
     return ", ".join(f"{counts[outcome]:,} {outcome}" for outcome in SIGNS if counts[outcome]) or "no verdict"
-
-
-def plain(text: str) -> str:
-    """Escape control characters, so that data from a history cannot control the terminal."""
-    return "".join(letter if letter.isprintable() else letter.encode("unicode_escape").decode() for letter in text)
 
 
 def truncate(text: str, width_max: int) -> str:

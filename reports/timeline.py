@@ -25,12 +25,13 @@ from rich.text import Text
 
 from ..histories.event import PHASES, Event, Kind, Operation
 from ..histories.history import History
+from ..histories.text import counted
 from ..histories.trace import Note
 from ..histories.values import to_json
 from .columns import RETRIES, Owners
 from .faults import faults_in
 from .sheet import FACTS, Sheet
-from .text import counted, truncate
+from .text import truncate
 from .transaction_sheet import TransactionSheet
 from .transactions import has_only_transactions, micro_operations
 

@@ -10,9 +10,10 @@ from typing import Any
 
 from ..checkers.consistency import BOUNDS
 from ..checkers.runs.notes import milliseconds
+from ..histories.text import counted
 from ..specs.consistency.models import MODELS
 from .coverage import render_coverage
-from .text import Headed, Passage, Prose, StyledLine, counted, indented, plain, tally, verdict_part
+from .text import Headed, Passage, Prose, StyledLine, indented, plain, tally, verdict_part
 
 
 def render_verdict(subject: str, verdict: Mapping[str, Any], about: str = "") -> Prose:

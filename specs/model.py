@@ -412,10 +412,6 @@ def is_pure(model: Model[Any], call: Call, result: Value) -> bool:
     return bool(rule(call, result)) if rule is not None else False
 
 
-def get_together(model: Model[Any]) -> Callable[[Any, Sequence[Call]], Iterable[tuple[Any, Sequence[Value]]]] | None:
-    return getattr(model, "together", None)
-
-
 # --- ExplanationHints
 
 

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from itertools import chain
 from typing import Final, NamedTuple, TypeAlias
 
+from ..bit_sets import ascending
 from .execution import LocalOperation
 
 CHOICES_MAX: Final = 20_000
@@ -132,20 +133,20 @@ class _Relation:
         if not earlier or not later or self._is_known(earlier, later):
             return True
         first, last = earlier, later
-        for number in _bit_indices(earlier):
+        for number in ascending(earlier):
             first |= self.before[number]
-        for number in _bit_indices(later):
+        for number in ascending(later):
             last |= self.after[number]
         if first & last:
             return False
-        for number in _bit_indices(first):
+        for number in ascending(first):
             self.after[number] |= last
-        for number in _bit_indices(last):
+        for number in ascending(last):
             self.before[number] |= first
         return True
 
     def _is_known(self, earlier: int, later: int) -> bool:
-        return all(not later & ~self.after[number] for number in _bit_indices(earlier))
+        return all(not later & ~self.after[number] for number in ascending(earlier))
 
 
 class _BitPosition(NamedTuple):
@@ -229,10 +230,3 @@ def _propagate(relation: _Relation, positions: Sequence[_BitPosition]) -> int | 
                 if not (relation.add_order(before, element) and relation.add_order(element, after)):
                     return number
     return None
-
-
-def _bit_indices(bits: int) -> Iterator[int]:
-    while bits:
-        lowest = bits & -bits
-        yield lowest.bit_length() - 1
-        bits ^= lowest

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from ...histories.coverage import CoverageEntry
+from ...histories.text import counted
 from ...specs.protocols.rules import Omissions, Rules
 from .result import DEADLOCK, ExplorationResult
 
@@ -75,11 +76,6 @@ def remarks_on_skipped(rules: Rules, *, liveness: bool, refinement: bool, is_sim
     if rules.abstraction is not None and not refinement:
         remedy = "pass --refinement"
         yield Remark(_skipped("refinement", "not checked", remedy), f"refinement was not checked; {remedy}")
-
-
-def counted(number: int, noun: str) -> str:
-    """Return a number with its noun, such as `1 step` or `1,200 steps`."""
-    return f"{number:,} {noun}{'s' * (number != 1)}"
 
 
 def _skipped(name: str, reason: str, remedy: str) -> CoverageEntry:

@@ -8,10 +8,10 @@ from dataclasses import replace
 from typing import Any, Final, NamedTuple
 
 from ...histories.coverage import Coverage, CoverageEntry
+from ...histories.text import counted
 from ...specs.protocols.rules import Goal, Rules
 from ...usercode.time_limits import TimeUp, time_limit
 from ..verdict import Anomaly, Undecided, Verdict, conclude, finding_fields
-from .coverage import counted
 from .fair_cycles import FairCycles
 from .graph import Graph, TooManyStates, build_graph
 from .itf import to_itf

@@ -7,11 +7,12 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 from typing import Any, Final
 
+from ...histories.text import counted
 from ...specs.protocols.rules import Rules
 from ...specs.protocols.values import format_value
 from ..coverage import add_entries
 from ..verdict import Anomaly, Verdict, conclude
-from .coverage import Remark, counted, remarks_on
+from .coverage import Remark, remarks_on
 from .refinement import ForeignStart
 from .result import ExplorationResult
 from .run import Behavior, format_run

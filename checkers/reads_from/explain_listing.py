@@ -8,7 +8,7 @@ from typing import Final
 import numpy as np
 
 from ...histories.event import Operation
-from ..abbreviation import escape
+from ...histories.text import escape
 from ..graphs import Edge
 from ..operation_table import format_call, format_operation_table, number_operations
 from ..verdict import Anomaly

@@ -9,6 +9,7 @@ from itertools import chain, islice
 from typing import Any, Final
 
 from ...histories.coverage import CoverageEntry
+from ...histories.text import counted
 from .errors import PASSED_ON, MappingError
 from .lines import Place
 from .prepared import PreparedLog
@@ -79,8 +80,8 @@ class Tally:
             yield f"expected, but in no event and so never compared: {', '.join(self.absent)}"
         if self.dropped or self.stutters:
             counts = (
-                f"{_counted(self.dropped, 'line')} dropped or merged by read" if self.dropped else "",
-                f"{_counted(self.stutters, 'event')} without a step" if self.stutters else "",
+                f"{counted(self.dropped, 'line')} dropped or merged by read" if self.dropped else "",
+                f"{counted(self.stutters, 'event')} without a step" if self.stutters else "",
             )
             yield ", ".join(filter(None, counts))
         yield from self.slips.notes()
@@ -127,7 +128,7 @@ def vacuous_reason(validator: Validator, steps: Sequence[Steps], logs: Iterable[
     """Return the reason why the accepted events could not have been rejected, or "" if they could."""
     if not validator.events:
         dropped = sum(log.lines_dropped for log in logs)
-        return "the log has no events" + (f"; the mapping's read dropped {_counted(dropped, 'line')}" * bool(dropped))
+        return "the log has no events" + (f"; the mapping's read dropped {counted(dropped, 'line')}" * bool(dropped))
     if not any(steps) and any(isinstance(each, Skipped) for each in steps):
         return "every event was accepted as no step, because the mapping's steps yields [] besides the steps it offers"
     if not any(steps):
@@ -186,7 +187,3 @@ def _outside_domains(relation: Relation, state: Any, steps: Sequence[Steps]) -> 
         if is_outside:
             found.add(step.action)
             yield step.action, str(step)
-
-
-def _counted(count: int, noun: str) -> str:
-    return f"{count:,} {noun}{'s' * (count != 1)}"

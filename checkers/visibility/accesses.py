@@ -143,11 +143,3 @@ def descending(accesses: int) -> Iterator[int]:
         number = accesses.bit_length() - 1
         yield number
         accesses ^= 1 << number
-
-
-def ascending(accesses: int) -> Iterator[int]:
-    """Yield the members of a set of accesses, earliest first."""
-    while accesses:
-        lowest = accesses & -accesses
-        yield lowest.bit_length() - 1
-        accesses ^= lowest

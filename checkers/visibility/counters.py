@@ -12,7 +12,8 @@ from heapq import heappop, heappush
 from itertools import chain, islice
 from typing import Final, cast
 
-from .accesses import Content, Observation, ascending, descending
+from ..bit_sets import ascending
+from .accesses import Content, Observation, descending
 from .execution import Execution
 from .solver import Need
 

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from .accesses import AccessIndex, Observation, ascending
+from ..bit_sets import ascending
+from .accesses import AccessIndex, Observation
 from .axioms import Axioms
 from .search import search
 from .shrinking import restrict

@@ -16,8 +16,9 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from heapq import heappop, heappush
 from typing import Final, Literal, TypeAlias
 
+from ..bit_sets import ascending
 from ..sessions.guarantees import FOUR_GUARANTEES
-from .accesses import AccessIndex, Observation, ascending, descending
+from .accesses import AccessIndex, Observation, descending
 from .axioms import Axioms
 from .closure import Closure, Flow, Journal
 from .solver import Fact, Need

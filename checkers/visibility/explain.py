@@ -11,12 +11,13 @@ from ...histories.header import key_name
 from ...histories.history import History
 from ...histories.values import Map, Value, identity
 from ..abbreviation import abbreviate
+from ..bit_sets import ascending
 from ..minimal import only_numbers, operation_numbers
 from ..operation_table import format_operation_table, number_operations
 from ..reads_from.explain_listing import format_request
 from ..sessions.guarantees import FOUR_GUARANTEES
 from ..verdict import Anomaly
-from .accesses import AccessIndex, Observation, ascending, descending, split
+from .accesses import AccessIndex, Observation, descending, split
 from .axioms import Axioms
 from .search import search
 from .shrinking import Counterexample

@@ -11,8 +11,9 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple, TypeVar
 
+from ..bit_sets import ascending
 from ..minimal import ddmin, run_proposals
-from .accesses import Accesses, AccessIndex, Observation, ascending, split
+from .accesses import Accesses, AccessIndex, Observation, split
 from .axioms import Axioms
 from .search import search
 

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from operator import ge
 from typing import Final, TypeAlias
 
-from .space import Amounts, bits_of
+from ...checkers.bit_sets import ascending
+from .space import Amounts
 
 ANY_ACTOR: Final = -1
 
@@ -47,13 +48,13 @@ class Covering(list[Resources]):
         """Yield the entries that contain all of `messages`. The index maps each message to a bit set of entries."""
         entries_by_message = self._entries_by_message
         for index in range(self._indexed, len(self)):
-            for bit in bits_of(self[index][0]):
+            for bit in ascending(self[index][0]):
                 entries_by_message[bit] = entries_by_message.get(bit, 0) | 1 << index
         self._indexed = len(self)
         candidates = (1 << len(self)) - 1
-        for bit in bits_of(messages):
+        for bit in ascending(messages):
             candidates &= entries_by_message.get(bit, 0)
-        return (self[index.bit_length() - 1] for index in bits_of(candidates))
+        return (self[index] for index in ascending(candidates))
 
 
 class ExactSet(set[Resources]):

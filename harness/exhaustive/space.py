@@ -12,6 +12,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
+from ...checkers.bit_sets import ascending
 from ...checkers.runs.notes import number
 from ...histories.trace import Note
 from ...impl.node import Message
@@ -55,14 +56,6 @@ class Transition(NamedTuple):
     sent: tuple[int, ...]
     observation_id: int
     remaining: Amounts
-
-
-def bits_of(bits: int) -> Iterator[int]:
-    """Yield each set bit, lowest first."""
-    while bits:
-        bit = bits & -bits
-        bits ^= bit
-        yield bit
 
 
 class MessageEncoding:
@@ -148,7 +141,8 @@ class StateSpace:
 
     def _steps(self, actor: int, state: int, inbox: int, remaining: Amounts) -> list[tuple[int, Transition]]:
         steps = []
-        for bit in bits_of(inbox):
+        for index in ascending(inbox):
+            bit = 1 << index
             if not inbox & self.encoding.next_copy.get(bit, 0):
                 transitions = self._inputs(actor, state, self.encoding.message_of[bit], remaining)
                 steps += [(0 if transition.move.stays else bit, transition) for transition in transitions]

@@ -10,7 +10,7 @@ import shlex
 from fnmatch import fnmatchcase
 from typing import Final
 
-from ...checkers.abbreviation import escape
+from ...histories.text import escape
 from ..plan import Fault
 from ..randomness import SeededRng
 from .node import LiveNode

@@ -10,8 +10,8 @@ from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 from typing import Final, Protocol
 
-from ...checkers.abbreviation import escape
 from ...histories.errors import UsageError
+from ...histories.text import escape
 from .namespaces import NetworkNamespace
 from .processes import ProcessSpec, ProcessTree
 

@@ -7,9 +7,9 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ...checkers.abbreviation import escape
 from ...histories.coverage import Coverage
 from ...histories.event import Kind, Operation
+from ...histories.text import escape
 from .data_flow import DataFlow
 from .evidence import why_no_effect
 from .explain import format_call, format_fault

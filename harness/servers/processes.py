@@ -17,8 +17,8 @@ from typing import Final
 
 import psutil
 
-from ...checkers.abbreviation import escape
 from ...histories.errors import UsageError
+from ...histories.text import escape
 
 KILL_TIMEOUT_S: Final = 30.0
 """The time to wait after SIGKILL. A process that outlasts it is stuck in the kernel."""

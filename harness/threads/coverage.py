@@ -9,11 +9,11 @@ from itertools import pairwise
 from typing import Any, Final
 
 from ...checkers.coverage import with_coverage
-from ...checkers.exploration.coverage import counted
 from ...checkers.verdict import Undecided, Upheld, Verdict
 from ...histories.coverage import Coverage as VerdictCoverage
 from ...histories.coverage import CoverageEntry, OutcomeCounts, Treatment
 from ...histories.event import MISSING
+from ...histories.text import counted
 from ...specs.model import Call, acknowledgements, is_pure
 from .caller import SLEEP, ProgramSource
 from .methods.programs import MethodPrograms

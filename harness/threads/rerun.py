@@ -14,8 +14,8 @@ from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from ...checkers.exploration.coverage import counted
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
+from ...histories.text import counted
 from .control.choices import script_of
 from .coverage import Coverage
 from .failures import confirm

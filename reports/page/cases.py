@@ -16,6 +16,7 @@ from ...claims.claim import Claim
 from ...claims.results import ClaimResult
 from ...harness.plan import write_plan
 from ...histories.event import echoes_argument
+from ...histories.text import counted
 from ...histories.values import to_json
 from ...specs.consistency.models import MODELS
 from ..coverage import list_coverage, summarize_coverage
@@ -23,7 +24,7 @@ from ..findings import describe_variant
 from ..inputs import ReportInput
 from ..services.account import Entry
 from ..services.brief import select_entries
-from ..text import counted, variant_label
+from ..text import variant_label
 from ..verdicts import format_basis
 from .drawing import drawing
 from .isolation import isolation_figure

@@ -7,8 +7,9 @@ from itertools import groupby
 from typing import Any, Final
 
 from ...claims.results import ClaimResult
+from ...histories.text import counted
 from ..stored import kills_label, kills_note, stored_search_lines
-from ..text import counted, format_counts, whole_ms
+from ..text import format_counts, whole_ms
 
 HEADINGS: Final = {"cap": "CAP"}
 

@@ -11,11 +11,12 @@ import msgspec
 
 from ...harness.maelstrom.runs import TRACED_MESSAGES_MAX, log_name
 from ...histories.errors import MalformedHistory
+from ...histories.text import counted
 from ...histories.trace import Note, Trace
 from ...histories.values import Map, Value, freeze
 from ..inputs import ReportInput
 from ..programs import format_figures
-from ..text import counted, truncate
+from ..text import truncate
 
 LOG_BYTES_MAX: Final = 100_000
 BODY_WIDTH_MAX: Final = 1_000

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from ...claims.results import ClaimResult
+from ...histories.text import counted
 from ..findings import (
     GUIDE_NOTE,
     VARIANTS,
@@ -21,7 +22,7 @@ from ..findings import (
     undecided_references,
 )
 from ..summaries import short_replay
-from ..text import counted, tally
+from ..text import tally
 
 
 def headline(results: Sequence[ClaimResult]) -> str:

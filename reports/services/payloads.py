@@ -8,7 +8,8 @@ from collections.abc import Iterator, Sequence
 from itertools import accumulate, pairwise
 from typing import Final, NamedTuple
 
-from ..text import counted, plain
+from ...histories.text import counted
+from ..text import plain
 
 TEXT_MAX: Final = 1_000
 DUMP_BYTES_MAX: Final = 8

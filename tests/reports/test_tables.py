@@ -11,10 +11,11 @@ import pytest
 
 from upheld.claims.results import ClaimResult, FailureResult, GroupResult
 from upheld.harness.campaigns.store import StoredRun
+from upheld.histories.text import counted
 from upheld.reports.overview import EXPLAINED_MAX, overview
 from upheld.reports.rows import Rows
 from upheld.reports.tables import claims_table, evidence, groups_table, runs_table
-from upheld.reports.text import counted, format_counts, plain, truncate
+from upheld.reports.text import format_counts, plain, truncate
 from upheld.reports.verdicts import render_totals, render_verdict
 
 

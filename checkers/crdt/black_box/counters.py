@@ -7,12 +7,13 @@ from operator import add
 from typing import Any, Final
 
 from ....histories.values import Value
+from ...bit_sets import ascending
 from ...runs.notes import malformed_note
 from ...verdict import Anomaly
 from ..counters import subset_sums
 from .explain import explain, show
 from .kind import Kind
-from .run import Edit, Fold, Read, Run, indices
+from .run import Edit, Fold, Read, Run
 
 SPAN_MAX: Final = 1 << 20
 """The widest range of subset sums that is kept as a bit set."""
@@ -66,7 +67,7 @@ class Counter(Kind):
         """Return whether some of the increments add up to `target`. With too many sums, only their range is checked."""
         if not target:
             return True
-        amounts = [self._amounts[index] for index in indices(updates)]
+        amounts = [self._amounts[index] for index in ascending(updates)]
         low, span = sum(amount for amount in amounts if amount < 0), sum(map(abs, amounts))
         if target != int(target) or not low <= target <= low + span:
             return False
@@ -79,7 +80,7 @@ class Counter(Kind):
         return bool(reachable >> (int(target) - low) & 1)
 
     def _wrong_sum(self, read: Read, total: int, previous: Read | None) -> Anomaly:
-        optional = [self._amounts[index] for index in indices(read.uncertain)]
+        optional = [self._amounts[index] for index in ascending(read.uncertain)]
         expected = f"{total} plus any of {show(tuple(optional))}" if optional else f"{total}"
         headline = f"{read.node} must show {expected}; it shows {show(read.value)}."
         because = [f"The increments that it has received, with all that they could depend on, add up to {total}."]

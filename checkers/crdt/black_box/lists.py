@@ -18,12 +18,13 @@ from itertools import chain, pairwise
 from typing import Any, ClassVar, cast
 
 from ....histories.values import Value, identities
+from ...bit_sets import ascending
 from ...runs.notes import malformed_note
 from ...verdict import Anomaly
 from ..cycles import shortest_cycle
 from .explain import explain, lost, repeated, show, undone, unreceived, unwritten
 from .kind import Kind
-from .run import Edit, Fold, Read, Run, indices
+from .run import Edit, Fold, Read, Run
 
 
 class List(Kind):
@@ -89,7 +90,7 @@ class List(Kind):
         wanted, shown = self.keys(expected), self.keys(found)
         wanted_bits, shown_bits = self._bit_set(wanted), self._bit_set(shown)
         may_appear = may_vanish = 0
-        for index in indices(edit.before.uncertain):
+        for index in ascending(edit.before.uncertain):
             may_appear |= self._inserted[index]
             may_vanish |= self._deleted[index]
         may_appear &= ~self._bit_set(self.keys(edit.before.value))
@@ -134,12 +135,12 @@ class List(Kind):
             so_far, previous = history.get(read.start, (0, 0))
             history[read.start] = so_far | shown, shown
             if wrong := shown & ~may_insert.over(read, read.upper):
-                number = next(indices(wrong))
+                number = next(ascending(wrong))
                 return unreceived(self.run, read, show(self.values[number]), self.insertions[number])
             if wrong := shown & (must_delete.over(read, read.lower) | so_far & ~previous):
-                return self._not_deleted(read, next(indices(wrong)))
+                return self._not_deleted(read, next(ascending(wrong)))
             if wrong := (must_insert.over(read, read.lower) | so_far) & ~shown & ~may_delete.over(read, read.upper):
-                number = next(indices(wrong))
+                number = next(ascending(wrong))
                 insertion = self.insertions[number]
                 earlier = [] if insertion.bit & read.lower else self._changes(read, number)[:1]
                 return lost(self.run, read, show(self.values[number]), insertion, earlier)
@@ -154,7 +155,7 @@ class List(Kind):
         return repeated(self.run, read, show(values[at]), self.insertions[self.numbers[keys[at]]].bit)
 
     def _not_deleted(self, read: Read, number: int) -> Anomaly:
-        deletions = sum(1 << index for index in indices(read.upper) if self._deleted[index] >> number & 1)
+        deletions = sum(1 << index for index in ascending(read.upper) if self._deleted[index] >> number & 1)
         earlier = [] if deletions & read.lower else self._changes(read, number)[:2]
         deletion = self.run.first(deletions & read.lower or deletions)
         return undone(self.run, read, show(self.values[number]), self.insertions[number], deletion, earlier)

@@ -16,12 +16,13 @@ from collections.abc import Hashable, Iterator, Sequence
 from typing import Any, ClassVar, TypeAlias
 
 from ....histories.values import Map, Value, identity
+from ...bit_sets import ascending
 from ...runs.notes import malformed_note
 from ...verdict import Anomaly
 from ..cycles import shortest_cycle
 from .explain import explain, lost, name, repeated, show, undone, unreceived, unwritten
 from .kind import Kind
-from .run import Edit, Fold, Read, Run, indices
+from .run import Edit, Fold, Read, Run
 
 Entry: TypeAlias = tuple[str | None, Value]
 """A key, which is None in a register, and a value."""
@@ -70,7 +71,7 @@ class _Writes(Kind):
         return (
             shown.bit_count() == len(self.entries(found))
             and not shown & ~wanted & ~held
-            and all(self._same_key[index] & held for index in indices(wanted & ~shown))
+            and all(self._same_key[index] & held for index in ascending(wanted & ~shown))
         )
 
     def _each_read(self) -> Iterator[tuple[Read, int, int]]:
@@ -114,10 +115,10 @@ class _Writes(Kind):
         return unreceived(self.run, read, _written(write), write)
 
     def _stale(self, read: Read, write: Edit, so_far: int) -> Anomaly:
-        for index in indices(read.lower):
+        for index in ascending(read.lower):
             if self._superseded[index] & write.bit:
                 return undone(self.run, read, _written(write), write, self.run.edits[index])
-        by = next(self.run.edits[index] for index in indices(so_far) if self._replaced[index] & write.bit)
+        by = next(self.run.edits[index] for index in ascending(so_far) if self._replaced[index] & write.bit)
         return undone(self.run, read, _written(write), write, by, [self._first_showing(by, read)])
 
     def _lost(self, read: Read, write: Edit) -> Anomaly:
@@ -154,17 +155,17 @@ class Register(_Writes):
         beaten = [updates & ~self._deletes for updates in self._superseded]
         witnesses: dict[tuple[int, int], Read] = {}
         for read, shown, remaining in self._remaining():
-            for winner in indices(shown) if remaining & ~shown else ():
-                for loser in indices(remaining & ~shown & self._same_key[winner] & ~beaten[winner]):
+            for winner in ascending(shown) if remaining & ~shown else ():
+                for loser in ascending(remaining & ~shown & self._same_key[winner] & ~beaten[winner]):
                     beaten[winner] |= 1 << loser
                     witnesses[winner, loser] = read
         unordered, previous = (1 << len(beaten)) - 1, 0
         while unordered != previous:
             previous = unordered
-            for index in indices(unordered):
+            for index in ascending(unordered):
                 if not beaten[index] & unordered:
                     unordered ^= 1 << index
-        cycle = shortest_cycle({index: list(indices(beaten[index] & unordered)) for index in indices(unordered)})
+        cycle = shortest_cycle({index: list(ascending(beaten[index] & unordered)) for index in ascending(unordered)})
         return self._no_order(cycle, witnesses) if cycle else None
 
     def _no_order(self, cycle: Sequence[int], witnesses: dict[tuple[int, int], Read]) -> Anomaly:

@@ -22,6 +22,7 @@ from operator import or_
 from ....histories.errors import MalformedHistory
 from ....histories.trace import LIFECYCLE, Note, Trace
 from ....histories.values import Value
+from ...bit_sets import ascending
 from ...runs.notes import malformed_note
 
 
@@ -96,7 +97,7 @@ class Run:
 
     def edits_in(self, updates: int) -> Iterator[Edit]:
         """Yield the edits in a bit set, earliest first."""
-        return map(self.edits.__getitem__, indices(updates))
+        return map(self.edits.__getitem__, ascending(updates))
 
     def first(self, updates: int) -> Edit:
         """Return the earliest edit in a bit set that is not empty."""
@@ -111,14 +112,6 @@ class Run:
         return sum(edit.bit for edit in self.edits if edit.action in actions)
 
 
-def indices(bits: int) -> Iterator[int]:
-    """Yield the indices of the set bits, lowest first."""
-    while bits:
-        lowest = bits & -bits
-        yield lowest.bit_length() - 1
-        bits ^= lowest
-
-
 class Fold:
     """Combines one number per update over a set of updates that only grows within each incarnation of a replica."""
 
@@ -131,7 +124,7 @@ class Fold:
         """Return the result for `updates`. The cost is linear in those added since the incarnation's previous call."""
         done, result = self._previous.get(read.start, (0, 0))
         if updates != done:
-            for index in indices(updates & ~done):
+            for index in ascending(updates & ~done):
                 result = self._combine(result, self._numbers[index])
             self._previous[read.start] = updates, result
         return result
@@ -161,9 +154,9 @@ class _Incarnation:
         while new := (updates | maybe) & ~self.upper:
             latest = edits[new.bit_length() - 1]
             self.upper |= latest.bit | latest.before.upper
-        if all(edits[index].before.upper & ~self.lower for index in indices(first_time)):
+        if all(edits[index].before.upper & ~self.lower for index in ascending(first_time)):
             return
-        for index in indices(self.received & ~self.lower):  # an update comes after its past, so one pass is enough
+        for index in ascending(self.received & ~self.lower):  # an update comes after its past, so one pass is enough
             if not edits[index].before.upper & ~self.lower:
                 self.lower |= 1 << index
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
+from ....histories.text import escape
 from ....histories.values import same, to_json
-from ...abbreviation import abbreviate, escape
+from ...abbreviation import abbreviate
 from ...operation_table import align, format_places
 from ..reference.dependencies import Cycle, Dependency, WriteOrder
 from ..reference.reads import Observations, ReadAnomaly

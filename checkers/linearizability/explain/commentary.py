@@ -7,9 +7,10 @@ from typing import Any
 
 from ....histories.event import MISSING, Kind, Missing, Operation
 from ....histories.history import History
+from ....histories.text import escape
 from ....histories.values import Value, identity, same
 from ....specs.model import Model, acknowledgements, append_actions, get_puts, is_cell, is_pure, put_by, shown_by
-from ...abbreviation import abbreviate, escape
+from ...abbreviation import abbreviate
 from ..formatting import join_names
 from ..prepare import call_of, result_of
 from .background import Background

@@ -8,8 +8,9 @@ from os.path import commonprefix
 from typing import Any, Final
 
 from ....histories.event import Missing
+from ....histories.text import escape
 from ....histories.values import identity, to_json
-from ...abbreviation import abbreviate, escape
+from ...abbreviation import abbreviate
 from ..assumptions import UNSEEN
 from ..formatting import NAMES_MAX
 from .allowed import AllowedResults, is_informative_value

@@ -7,6 +7,7 @@ from typing import Any, Final, cast
 
 from ....histories.event import Kind, Missing, Operation
 from ....histories.history import History
+from ....histories.text import escape
 from ....histories.values import Value, identity, same
 from ....specs.model import (
     Model,
@@ -20,7 +21,6 @@ from ....specs.model import (
     put_by,
     shown_by,
 )
-from ...abbreviation import escape
 from ..formatting import NAMES_MAX, OperationListing, join_names
 from ..prepare import call_of, result_of
 from .allowed import AllowedResults, is_informative_value

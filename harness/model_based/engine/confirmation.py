@@ -13,10 +13,10 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
+from ....histories.text import counted
 from .graph import Step
 from .player import Played, Player
 from .shrink import Shrinker, Shrunk
-from .tally import counted
 
 REPLAYS_MAX: Final = 20
 """The number of times that a behavior is played to see whether it can fail again, or can pass again."""

@@ -10,12 +10,13 @@ from typing import Any, Final
 from ....checkers.coverage import add_entries
 from ....checkers.exploration.changes import changes
 from ....checkers.verdict import Anomaly, Verdict, conclude
+from ....histories.text import counted
 from ....specs.protocols.values import format_value
 from ..drivers.implementation import Implementation
 from ..values.comparison import differences
 from ..values.parts import Parts, parse_parts
 from .player import Failure, Played, Player, take
-from .tally import VariableTally, counted
+from .tally import VariableTally
 
 CHECKER: Final = "model-based-testing"
 

@@ -15,6 +15,7 @@ from ....checkers.exploration.coverage import UNUSED_INITIAL_STATES
 from ....checkers.verdict import Verdict, conclude
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError
+from ....histories.text import counted
 from ..drivers.implementation import Implementation
 from ..sources.source import Source
 from ..values.parts import parse_parts
@@ -26,7 +27,7 @@ from .gaps import UNCHANGED, gaps
 from .graph import EnumeratedGraph, Graph, Step, TooManyStates
 from .ignored import ignored_parts
 from .player import Chooser, Played, Player
-from .tally import Tally, counted
+from .tally import Tally
 
 __all__ = ["Counterexample", "ExpectedStep", "Options", "Progress", "Result", "replay", "run_behaviors"]
 

@@ -13,11 +13,6 @@ from .graph import ROOT, Graph, States, Step
 from .player import Played
 
 
-def counted(number: int, noun: str) -> str:
-    """Format a count, as in `1 step` or `1,200 steps`."""
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
-
-
 class VariableTally:
     """How often each variable of the specification was reported."""
 

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from ....histories.errors import UsageError
 from ....histories.event import Kind, Operation
+from ....histories.text import escape
 from ....impl.node import MS, SECOND
 from ...plan import Fault, Phases, Plan, PlannedOperation
 from ...simulator.node_errors import first_programming_error
@@ -121,7 +122,7 @@ class Probe:
             *(f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in run.errors[:3]),
             "Check `start`, `perform` and `actions`. If the service needs longer to start, set `time_scale`",
         ]
-        return "\n".join("".join(each if each.isprintable() else ascii(each)[1:-1] for each in line) for line in lines)
+        return "\n".join(map(escape, lines))
 
 
 def _succeeded(run: Run) -> list[Operation]:

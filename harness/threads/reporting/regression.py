@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from ....histories.errors import UsageError
+from ....histories.text import escape
 from ....usercode.locations import relative_source
 from ..plan import StressPlan, write_stress_plan
 from ..validation import validate_plan
@@ -57,7 +58,7 @@ def write_test(plan: StressPlan, explanation: Sequence[str], paths: Sequence[Pat
     words = re.findall(r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+", f"{factory_name(plan)} under concurrency")
     return TEMPLATE.format(
         imports=f"Operation, {'Switch, ' * bool(plan.switches)}check_program",
-        comment="".join(f"# {_printable(line)}\n" for line in explanation),
+        comment="".join(f"# {escape(line)}\n" for line in explanation),
         name="_".join(words).lower().removeprefix("test_"),
         arguments="\n".join(f"        {line}" for line in lines),
     )
@@ -75,7 +76,3 @@ def _literal(value: Any) -> str:
     if isinstance(value, dict):
         return "{" + ", ".join(f"{_literal(key)}: {_literal(each)}" for key, each in value.items()) + "}"
     return f'"{ascii(value)[1:-1]}"' if isinstance(value, str) and '"' not in value else ascii(value)
-
-
-def _printable(text: str) -> str:
-    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)

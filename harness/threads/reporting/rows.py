@@ -8,7 +8,7 @@ from typing import Final, Literal
 
 import msgspec
 
-from ....checkers.exploration.coverage import counted
+from ....histories.text import counted
 
 HEADING: Final = "Interleaving:"
 PERIOD_MAX: Final = 60
