@@ -8,7 +8,6 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from ..checkers.verdict import describe
 from ..harness.campaigns.store import Store
 from ..harness.modules import origin_of_file, split_origin
 from ..harness.plan import Plan, module_of, read_plan
@@ -49,8 +48,7 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
 
     @classmethod
     def save(cls, checked: ReplayResult, store: Path, name: str, /) -> Path:
-        verdicts = [{"claim": claim, **describe(verdict)} for claim, verdict in checked.verdicts.items()]
-        return Store(store).save(name, checked.run, verdicts, world=cls.name)
+        return Store(store).save(name, checked.run, checked.verdicts, world=cls.name)
 
     @classmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> ReplayResult:
@@ -59,7 +57,8 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
         result = verification.replay(path, registry)
         name, plan = f"replay-{result.digest[:12]}", result.run.plan
         plan = Store(options.store).with_module(plan, name, registry.origin_of(plan.system))
-        cls.save(replace(result, run=dataclasses.replace(result.run, plan=plan)), options.store, name)
+        with options.saving():
+            cls.save(replace(result, run=dataclasses.replace(result.run, plan=plan)), options.store, name)
         return result
 
 

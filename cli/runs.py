@@ -12,18 +12,10 @@ def runs(output: Output, *, store: StoreOption = STORE) -> Status:
 
     Use `upheld show RUN` to see one of them.
     """
-    from ..harness import threads as stress
     from ..harness.campaigns.store import Store
-    from ..harness.model_based import world as model_based
-    from ..harness.sql import world as sql
     from ..reports.tables import runs_table
 
-    saved = [
-        *Store(store).runs(),
-        *stress.list_saved_failures(Store(store)),
-        *model_based.list_saved_failures(Store(store)),
-        *sql.list_saved_runs(Store(store)),
-    ]
+    saved = Store(store).runs()
     output.show(lambda: runs_table(saved))
     output.emit_json({"store": str(store.absolute()), "runs": saved})
     return Status.UPHELD

@@ -1,4 +1,4 @@
-"""The interface of a world, the registry of worlds, and the lookup of the world that a saved run belongs to.
+"""The interface of a world, the registry of worlds, and `SavedRun`, which reads the saved run of any world.
 
 A world is an environment that runs plans: the simulator, bounded model checking, Maelstrom programs, threads, real
 servers, a SQL database or the driver of a model-based test. Each saved run has a `world.json` that names its world, so `upheld replay`
@@ -10,7 +10,8 @@ To add a world, subclass `World` and register it with `register_world` or an ent
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from importlib import import_module
 from pathlib import Path
@@ -18,12 +19,18 @@ from typing import Any, ClassVar, Final, Generic, TypeAlias, TypeVar
 
 import msgspec
 
+from ..checkers.verdict import Verdict
 from ..histories.errors import UsageError
+from ..histories.files import read_history, read_trace
+from ..histories.history import History
 from ..histories.text import escape
+from ..histories.trace import Trace
 from ..usercode.loading import load_object
 from .modules import import_plugin, origin_of_file
+from .plan import Plan, read_plan
+from .stopping import RunControl
 
-__all__ = ["PlanRunner", "ReplayOptions", "SavedPlan", "World", "find_plan", "load_world", "register_world"]
+__all__ = ["PlanRunner", "ReplayOptions", "SavedPlan", "SavedRun", "World", "find_plan", "load_world", "register_world"]
 
 PlanT = TypeVar("PlanT")
 RunT = TypeVar("RunT")
@@ -31,6 +38,9 @@ CheckedT = TypeVar("CheckedT")
 
 MANIFEST_FILE: Final = "world.json"
 PLAN_FILE: Final = "plan.json"
+HISTORY_FILE: Final = "history.jsonl"
+TRACE_FILE: Final = "trace.jsonl"
+VERDICTS_FILE: Final = "verdicts.json"
 ENTRY_POINT_GROUP: Final = "upheld.worlds"
 
 
@@ -42,11 +52,17 @@ class ReplayOptions:
         store: The root folder of the store, for worlds that save the new run.
         modules: The modules or files that define the system under test. If empty, the saved run names them.
         warn: Called with each message for the user that is not part of the result.
+        control: If given, it records a failure to save the new run, which then does not end the replay.
     """
 
     store: Path
     modules: Sequence[str] = ()
     warn: Callable[[str], None] = lambda _: None
+    control: RunControl | None = None
+
+    def saving(self) -> AbstractContextManager[None]:
+        """Return the context in which a world saves the new run."""
+        return nullcontext() if self.control is None else self.control.saving(self.store)
 
     def announce(self, *, imports: Iterable[str] = (), command: str = "") -> None:
         """Tell the user which code the plan is about to import or run. A world calls this before it does either."""
@@ -54,6 +70,51 @@ class ReplayOptions:
         for action in (*actions, *([f"runs {command}"] if command else [])):
             # A plan must not be able to erase this line with control characters.
             self.warn("the plan " + escape(action))
+
+
+class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
+    """A summary of one saved run, for listings.
+
+    Attributes:
+        system, run: The names of its two folders.
+        folder: The run's folder.
+        variant, mutants, seed: Taken from the plan. `seed` is None if the plan has none.
+        operations, faults: The size of the plan.
+        verdicts: The outcome of each claim. Empty for a run that was killed.
+        anomalies: The anomaly kind of each claim that has one.
+        is_running: Whether the run is in progress or was killed.
+    """
+
+    system: str
+    run: str
+    folder: Path
+    variant: str
+    mutants: tuple[str, ...] = ()
+    seed: int | None = None
+    operations: int
+    faults: int = 0
+    verdicts: dict[str, str]
+    anomalies: dict[str, str]
+    is_running: bool = False
+
+
+class Requirements(msgspec.Struct, frozen=True, kw_only=True):
+    """The check that a saved run required of its history.
+
+    Attributes:
+        history: The history, without the parts that the run did not check.
+        model: The name or `file.py:Name` of the model, or None to infer it.
+        consistency, accept: As in `Question`.
+        checkers: The run's own checker of each claim. If there are any, they replace `model` and `consistency`.
+        is_exact: Whether the run made exactly this check, so that a refutation by it refutes the run.
+    """
+
+    history: History
+    model: str | None = None
+    consistency: str | None = None
+    accept: tuple[str, ...] = ()
+    checkers: Mapping[str, Callable[[History], Verdict]] = {}
+    is_exact: bool = True
 
 
 class PlanRunner(ABC, Generic[PlanT, RunT]):
@@ -120,6 +181,31 @@ class World(PlanRunner[PlanT, RunT], Generic[PlanT, RunT, CheckedT]):
         Raises:
             UsageError: The plan is invalid, or its system cannot be found.
         """
+
+    @classmethod
+    def summarize(cls, run: SavedRun, /) -> StoredRun:
+        """Return the run's entry in `upheld runs`, without importing the user's code."""
+        plan, verdicts = run.plan(), run.verdicts()
+        operations, faults = plan.size if plan else (0, 0)
+        claims = {entry.get("claim", run.world): entry for entry in verdicts}
+        return StoredRun(
+            system=run.folder.parent.name,
+            run=run.folder.name,
+            folder=run.folder,
+            variant=plan.variant if plan else "",
+            mutants=plan.mutants if plan else (),
+            seed=plan.seed if plan else None,
+            operations=operations or max((entry.get("operations", 0) for entry in verdicts), default=0),
+            faults=faults,
+            verdicts={claim: entry["verdict"] for claim, entry in claims.items()},
+            anomalies={claim: entry["anomaly"]["kind"] for claim, entry in claims.items() if entry["anomaly"]},
+            is_running=run.folder.name.startswith("running-"),
+        )
+
+    @classmethod
+    def requirements(cls, _run: SavedRun, _history: History, /) -> Requirements | None:
+        """Return what `upheld check` checks in the run's history, or None to take that from the saved verdicts."""
+        return None
 
 
 AnyWorld: TypeAlias = type[World[Any, Any, Any]]
@@ -217,16 +303,65 @@ def find_plan(path: Path) -> SavedPlan:
     return _infer_plan(path)
 
 
+@dataclass(frozen=True)
+class SavedRun:
+    """The files of a saved run, of any world and any release. Reading them imports none of the user's code.
+
+    The methods raise `UsageError` or `MalformedHistory` if a file exists but is invalid.
+    """
+
+    folder: Path
+    world: str
+    plan_file: Path
+
+    @classmethod
+    def open(cls, path: Path) -> SavedRun:
+        """Return the run with this folder or plan file."""
+        saved = find_plan(path)
+        return cls(saved.path.parent, saved.world, saved.path)
+
+    @property
+    def history_file(self) -> Path:
+        return self.folder / HISTORY_FILE
+
+    def plan(self) -> Plan | None:
+        """Return the plan, or None if the world has its own kind of plan."""
+        return read_plan(self.plan_file) if self.plan_file.name == PLAN_FILE else None
+
+    def history(self) -> History | None:
+        """Return the history, or None if the world saved none."""
+        return read_history(self.history_file) if self.history_file.is_file() else None
+
+    def trace(self) -> Trace:
+        """Return the trace, which is empty if the world saved none."""
+        return read_trace(path) if (path := self.folder / TRACE_FILE).is_file() else Trace()
+
+    def verdicts(self) -> list[dict[str, Any]]:
+        """Return the saved verdicts in the form of `describe`. A run that was killed has none."""
+        path = self.folder / VERDICTS_FILE
+        try:
+            return msgspec.json.decode(path.read_bytes(), type=list[dict[str, Any]]) if path.is_file() else []
+        except (OSError, msgspec.DecodeError) as error:
+            raise UsageError(
+                f"{path}: cannot read the verdicts: {error}. Replay the run's plan to recompute them"
+            ) from error
+
+    def known_world(self) -> AnyWorld:
+        """Return the run's world if it is built in or registered, and otherwise `World` for its default methods."""
+        return load_world(self.world) if self.world in _BUILT_IN else _REGISTERED.get(self.world, World)
+
+
+_WORLD_BY_PLAN_FILE: Final = {"stress.json": "threads", "sql.json": "sql", "behavior.json": "model-based"}
+PLAN_FILES: Final = (PLAN_FILE, *_WORLD_BY_PLAN_FILE)
+"""The plan files of the built-in worlds."""
+
+
 def _infer_plan(path: Path) -> SavedPlan:
     """Recognize a plan without a `world.json`: one from an earlier release, written by hand, or copied alone."""
     if path.is_dir():
-        path = next((file for file in (path / PLAN_FILE, path / "stress.json") if file.exists()), path / PLAN_FILE)
-    if path.name == "stress.json":
-        return SavedPlan(path, "threads")
-    if path.name == "sql.json":
-        return SavedPlan(path, "sql")
-    if path.name == "behavior.json":
-        return SavedPlan(path, "model-based")
+        path = next((path / name for name in PLAN_FILES if (path / name).exists()), path / PLAN_FILE)
+    if path.name in _WORLD_BY_PLAN_FILE:
+        return SavedPlan(path, _WORLD_BY_PLAN_FILE[path.name])
     if (path.parent / "live.json").is_file():
         return SavedPlan(path, "servers")
     try:

@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import msgspec
 
 from ..claims.results import ClaimResult
-from ..harness.campaigns.store import read_verdicts
-from ..harness.plan import Plan, read_plan
-from ..histories.files import read_history, read_trace
+from ..harness.plan import Plan
+from ..harness.world import SavedRun
+from ..histories.files import read_history
 from ..histories.formats.json.jsonl import encode_event
 from ..histories.history import History
 from ..histories.trace import Note, Trace
@@ -118,14 +118,10 @@ def load_run(folder: Path, history: History | None = None) -> ReportInput:
         UsageError: One of its files cannot be read.
         MalformedHistory: One of its files is malformed.
     """
-    path = folder / "history.jsonl"
-    is_history_only = any((folder / name).is_file() for name in ("behavior.json", "sql.json"))
+    run = SavedRun.open(folder)
+    history = read_history(run.history_file) if history is None else history
     return ReportInput(
-        path=str(path),
-        history=read_history(path) if history is None else history,
-        verdicts=read_verdicts(folder),
-        trace=NO_TRACE if is_history_only else read_trace(folder / "trace.jsonl"),
-        plan=None if is_history_only else read_plan(folder / "plan.json"),
+        path=str(run.history_file), history=history, verdicts=run.verdicts(), trace=run.trace(), plan=run.plan()
     )
 
 

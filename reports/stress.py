@@ -9,11 +9,11 @@ from typing import Any, Final
 
 from ..checkers.assess import assess
 from ..checkers.verdict import Anomaly, Refuted, describe
-from ..harness.campaigns.store import read_verdicts
 from ..harness.threads import StressResult
 from ..harness.threads.plan import StressPlan
 from ..harness.threads.reporting import saved
 from ..harness.threads.reporting.rows import without_interleaving
+from ..harness.world import SavedRun
 from ..histories.errors import UpheldError
 from ..histories.history import History
 from ..specs.objects import MODELS
@@ -59,8 +59,7 @@ def load_failure(folder: Path, history: History) -> ReportInput:
     """
     plan, rows = saved.read_plan(folder / saved.PLAN_FILE), saved.read_interleaving(folder)
     explanation = saved.read_explanation(folder, plan)
-    has_verdict = (folder / saved.VERDICTS_FILE).is_file()
-    verdict = read_verdicts(folder)[0] if has_verdict else _recover_verdict(plan, history, explanation)
+    verdict = next(iter(SavedRun.open(folder).verdicts()), None) or _recover_verdict(plan, history, explanation)
     if rows:
         verdict = _with_story(verdict, without_interleaving(verdict["anomaly"]["story"]))
     failure = StressFailure(plan, rows)

@@ -13,7 +13,7 @@ from rich.table import Table
 from rich.text import Text
 
 from ..claims.results import ClaimResult, FailureResult, GroupResult
-from ..harness.campaigns.store import StoredRun
+from ..harness.world import StoredRun
 from ..histories.text import counted
 from ..usercode.ownership import display_path
 from .rows import Rows

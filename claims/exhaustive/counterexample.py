@@ -11,7 +11,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from ...checkers.runs.notes import quote
-from ...checkers.verdict import Refuted, Undecided, Verdict, describe
+from ...checkers.verdict import Refuted, Undecided, Verdict
 from ...harness.campaigns.handler_errors import find_fatal_error
 from ...harness.campaigns.source import code_digest
 from ...harness.campaigns.store import Store
@@ -71,8 +71,7 @@ class ExhaustiveWorld(World[ScheduledPlan, ScheduleRun, CheckedSchedule]):
 
     @classmethod
     def save(cls, checked: CheckedSchedule, store: Path, name: str, /) -> Path:
-        verdicts = [{"claim": claim, **describe(verdict)} for claim, verdict in checked.verdicts.items()]
-        return Store(store).save(name, checked.run, verdicts, world=cls.name)
+        return Store(store).save(name, checked.run, checked.verdicts, world=cls.name)
 
     @classmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> ScheduleReplayResult:

@@ -15,48 +15,36 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from io import RawIOBase
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeAlias
 
 import msgspec
 from msgspec.structs import replace
 
+from ...checkers.verdict import Verdict, describe
 from ...histories.errors import UsageError
 from ...histories.event import Event, Kind, Process
 from ...histories.formats import trace
 from ...histories.formats.json import jsonl
-from ...histories.history import HistoryBuilder
+from ...histories.history import History, HistoryBuilder
 from ...usercode.locations import relative_word
 from ..modules import relative_origin, split_origin
-from ..plan import Plan, read_plan, write_plan
+from ..plan import Plan, write_plan
 from ..simulator.run import Run, Simulator, header_of
-from ..world import MANIFEST_FILE, PLAN_FILE, encode_manifest
+from ..world import (
+    HISTORY_FILE,
+    MANIFEST_FILE,
+    PLAN_FILE,
+    PLAN_FILES,
+    TRACE_FILE,
+    VERDICTS_FILE,
+    SavedRun,
+    StoredRun,
+    encode_manifest,
+)
 from .source import code_digest
 
-
-class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
-    """A summary of one saved run, for listings.
-
-    Attributes:
-        system, run: The names of its two folders.
-        folder: The run's folder.
-        variant, mutants, seed: Taken from the plan. `seed` is None if the plan has none.
-        operations, faults: The size of the plan.
-        verdicts: The outcome of each claim. Empty for a run that was killed.
-        anomalies: The anomaly kind of each claim that has one.
-        is_running: Whether the run is in progress or was killed.
-    """
-
-    system: str
-    run: str
-    folder: Path
-    variant: str
-    mutants: tuple[str, ...] = ()
-    seed: int | None = None
-    operations: int
-    faults: int = 0
-    verdicts: dict[str, str]
-    anomalies: dict[str, str]
-    is_running: bool = False
+Verdicts: TypeAlias = Mapping[str, Verdict] | Sequence[Mapping[str, Any]]
+"""The verdict of each claim, or one object per claim with `claim` and the fields from `describe`."""
 
 
 @dataclass(frozen=True)
@@ -65,23 +53,18 @@ class Store:
 
     root: Path
 
-    def save(self, name: str, run: Run, verdicts: Sequence[dict[str, Any]], *, world: str = "") -> Path:
+    def save(self, name: str, run: Run, verdicts: Verdicts, *, world: str = "") -> Path:
         """Save a run, replacing any run of the same name, point `latest` at it, and return its folder.
 
         Args:
             name: The name of the run's folder, below the system's folder.
             run: The plan and the recorded history and trace.
-            verdicts: One object per claim, with `claim` and the fields from `checkers.verdict.describe`.
+            verdicts: The verdicts on the run.
             world: The name of the world that replays the run. Default: the simulator, or that of services.
         """
-        files = {
-            "plan.json": write_plan(run.plan),
-            "history.jsonl": b"".join(jsonl.write(run.evidence.history)),
-            "trace.jsonl": b"".join(trace.write(run.evidence.trace)),
-            "verdicts.json": msgspec.json.format(msgspec.json.encode(verdicts)) + b"\n",
-        }
+        files = {PLAN_FILE: write_plan(run.plan), TRACE_FILE: b"".join(trace.write(run.evidence.trace))}
         world = world or ("services" if run.plan.python else Simulator.name)
-        return self.write(run.plan.system, name, files, world=world)
+        return self.write(run.plan.system, name, files, world=world, history=run.evidence.history, verdicts=verdicts)
 
     def with_source(self, plan: Plan, name: str, origin: str) -> Plan:
         """Return the plan to save under `name`, with the system's module and the digest of its source code."""
@@ -103,7 +86,15 @@ class Store:
         return replace(plan, program=replace(plan.program, command=command, home=relative_home))
 
     def write(
-        self, system: str, name: str, files: Mapping[str, bytes], *, world: str, plan_file: str = PLAN_FILE
+        self,
+        system: str,
+        name: str,
+        files: Mapping[str, bytes],
+        *,
+        world: str,
+        plan_file: str = PLAN_FILE,
+        history: History | None = None,
+        verdicts: Verdicts | None = None,
     ) -> Path:
         """Write the files of a run, point `latest` at it, and return its folder.
 
@@ -113,21 +104,27 @@ class Store:
             files: The contents of each file, by name.
             world: The name of the world that replays the run.
             plan_file: The file to replay. Use another name than plan.json unless it holds a `Plan`.
+            history: The history for `upheld show`, `report` and `check`, or None to write none.
+            verdicts: The verdicts on the run, or None to write none.
         """
         folder = self.root.absolute() / system / name
         folder.mkdir(parents=True, exist_ok=True)
+        if history is not None:
+            write_atomically(folder / HISTORY_FILE, b"".join(jsonl.write(history)))
+        if verdicts is not None:
+            write_verdicts(folder, verdicts)
         for file, content in {**files, MANIFEST_FILE: encode_manifest(world, plan_file)}.items():
             write_atomically(folder / file, content)
         self._link_latest(folder)
         return folder
 
     def runs(self) -> list[StoredRun]:
-        """Return all runs that have a plan.json, sorted by system and name.
+        """Return the runs of all worlds, sorted by system and name.
 
         Raises:
             UsageError: A plan cannot be read.
         """
-        return [_summarize(path.parent) for path in sorted(self.root.absolute().glob("*/*/plan.json"))]
+        return [run.known_world().summarize(run) for run in map(SavedRun.open, self._folders(*PLAN_FILES))]
 
     def find(self, name: str) -> Path:
         """Return the folder of the run named `<run>`, `<system>/<run>` or `latest`.
@@ -135,8 +132,7 @@ class Store:
         Raises:
             UsageError: There is no such run, or more than one.
         """
-        root = self.root.absolute()
-        folders = {path.parent for file in ("history.jsonl", MANIFEST_FILE) for path in root.glob(f"*/*/{file}")}
+        folders = self._folders(HISTORY_FILE)
         matches = [folder for folder in folders if name in {folder.name, f"{folder.parent.name}/{folder.name}"}]
         latest = self.root / "latest"
         if name == "latest" and latest.is_dir():
@@ -158,6 +154,12 @@ class Store:
             temporary.replace(folder / "history.jsonl")  # the previous history stays readable until this point
             yield _Stream(file)
 
+    def _folders(self, *files: str) -> list[Path]:
+        """Return the folders of the runs that have a manifest or one of these files, sorted."""
+        root = self.root.absolute()
+        folders = {path.parent for file in (MANIFEST_FILE, *files) for path in root.glob(f"*/*/{file}")}
+        return sorted(folders)
+
     def _link_latest(self, folder: Path) -> None:
         link = self.root.absolute() / "latest"
         temporary = link.with_name(f".latest-{os.getpid()}")
@@ -178,19 +180,16 @@ class _Stream(HistoryBuilder):
         return super().add(process, kind, action, **fields)
 
 
-def read_verdicts(folder: Path) -> list[dict[str, Any]]:
-    """Return the verdicts that were saved with the run in `folder`.
+def encode_json(value: object) -> bytes:
+    """Return the contents of an indented JSON file."""
+    return msgspec.json.format(msgspec.json.encode(value)) + b"\n"
 
-    Raises:
-        UsageError: The file is missing or invalid.
-    """
-    path = folder / "verdicts.json"
-    try:
-        return msgspec.json.decode(path.read_bytes(), type=list[dict[str, Any]])
-    except (OSError, msgspec.DecodeError) as error:
-        raise UsageError(
-            f"{path}: cannot read the verdicts: {error}. Replay the run's plan to recompute them"
-        ) from error
+
+def write_verdicts(folder: Path, verdicts: Verdicts) -> None:
+    """Write the verdicts of the run in `folder`."""
+    if isinstance(verdicts, Mapping):
+        verdicts = [{"claim": claim, **describe(verdict)} for claim, verdict in verdicts.items()]
+    write_atomically(folder / VERDICTS_FILE, encode_json(verdicts))
 
 
 def write_atomically(path: Path, content: bytes) -> None:
@@ -213,21 +212,3 @@ def clear_running(store: Store) -> None:
 
 def _running_prefix(process: int) -> str:
     return f"running-{process}-"
-
-
-def _summarize(folder: Path) -> StoredRun:
-    plan = read_plan(folder / "plan.json")
-    verdicts = read_verdicts(folder) if (folder / "verdicts.json").is_file() else []
-    return StoredRun(
-        system=folder.parent.name,
-        run=folder.name,
-        folder=folder,
-        variant=plan.variant,
-        mutants=plan.mutants,
-        seed=plan.seed,
-        operations=plan.size[0] or max((entry.get("operations", 0) for entry in verdicts), default=0),
-        faults=plan.size[1],
-        verdicts={entry["claim"]: entry["verdict"] for entry in verdicts},
-        anomalies={entry["claim"]: entry["anomaly"]["kind"] for entry in verdicts if entry["anomaly"]},
-        is_running=folder.name.startswith("running-"),
-    )

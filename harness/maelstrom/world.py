@@ -11,14 +11,16 @@ from typing import Literal
 from msgspec.structs import replace
 
 from ...histories.errors import UsageError
-from ...histories.history import HistoryBuilder
+from ...histories.history import History, HistoryBuilder
 from ..campaigns.store import Store
 from ..faults import FAULTS, disks
 from ..plan import Plan, read_plan
 from ..programs.go.build import forget_builds
 from ..programs.time_control import UncontrolledTime, time_mode_name
-from ..world import ReplayOptions, World
+from ..world import ReplayOptions, Requirements, SavedRun, World
+from .plans import read_settings
 from .runs import ProgramRun, run_program, save_run
+from .workloads import workload_named
 
 
 @dataclass(frozen=True)
@@ -94,6 +96,19 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
             mode = time_mode_name(program.time)
             raise UsageError(f"{path}: time mode {mode!r} does not work for this program: {error}") from error
         repeats = checked.run.digest == plan.expect.digest if plan.expect.digest else None
-        return MaelstromResult(
-            checked, cls.save(checked, options.store, f"replay-{checked.run.digest[:12]}"), repeats=repeats
+        folder = path.parent
+        with options.saving():
+            folder = cls.save(checked, options.store, f"replay-{checked.run.digest[:12]}")
+        return MaelstromResult(checked, folder, repeats=repeats)
+
+    @classmethod
+    def requirements(cls, run: SavedRun, history: History, /) -> Requirements:
+        plan = read_plan(run.plan_file)
+        settings, check = read_settings(plan), workload_named(plan.workload).check
+        return Requirements(
+            history=history,
+            model=settings.model,
+            consistency=settings.consistency,
+            checkers={} if settings.model else {plan.workload: lambda each: check(each, settings.consistency)},
+            is_exact=False,  # the run also checked the protocol, and may have been cut off
         )

@@ -11,7 +11,6 @@ import os
 import re
 import shlex
 import sys
-from collections.abc import Iterator
 from contextlib import redirect_stdout
 from dataclasses import dataclass
 from functools import cache, partial
@@ -24,14 +23,13 @@ import msgspec
 from ...checkers.verdict import Refuted, Verdict, describe
 from ...histories.errors import UsageError
 from ...histories.event import Kind
-from ...histories.formats.json import jsonl
 from ...histories.history import HistoryBuilder
 from ...histories.values import freeze
 from ...usercode.loading import load_object
 from ...usercode.locations import absolute_source, locate_module, locate_source, relative_source, relative_word
 from ...usercode.naming import source_of
-from ..campaigns.store import Store, StoredRun
-from ..world import ReplayOptions, World
+from ..campaigns.store import Store
+from ..world import ReplayOptions, SavedRun, StoredRun, World
 from .drivers.driver import STEP_TIMEOUT_S, Driver
 from .drivers.implementation import Interface
 from .drivers.loading import load_driver
@@ -39,7 +37,7 @@ from .engine.run import Counterexample, ExpectedStep, replay
 from .values.saved_values import decode_value, encode_value
 from .values.value_forms import to_json
 
-__all__ = ["ModelBasedWorld", "SpecTestResult", "list_saved_failures"]
+__all__ = ["ModelBasedWorld", "SpecTestResult"]
 
 SYSTEM: Final = "spec-test"
 """The folder of the store that holds these runs."""
@@ -133,13 +131,16 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
             verdict["anomaly"]["operations"] = [history.add(0, Kind.INVOKE, step.action, value=freeze(value))]
             has_failed = step is checked.counterexample.steps[-1] and verdict["anomaly"]["kind"] != "mismatch"
             history.add(0, Kind.FAIL if has_failed else Kind.OK, step.action)
-        files = {
-            PLAN_FILE: plan,
-            "history.jsonl": b"".join(jsonl.write(history.build())),
-            "verdicts.json": msgspec.json.format(msgspec.json.encode([verdict])) + b"\n",
-        }
         name += f"-{blake2b(plan, digest_size=4).hexdigest()}"
-        return Store(store).write(SYSTEM, name, files, world=cls.name, plan_file=PLAN_FILE)
+        return Store(store).write(
+            SYSTEM,
+            name,
+            {PLAN_FILE: plan},
+            world=cls.name,
+            plan_file=PLAN_FILE,
+            history=history.build(),
+            verdicts=[verdict],
+        )
 
     @classmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> SpecTestResult:
@@ -173,6 +174,12 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
             counterexample=counterexample if isinstance(verdict, Refuted) else None,
             folder=folder,
         )
+
+    @classmethod
+    def summarize(cls, run: SavedRun, /) -> StoredRun:
+        plan = _read_plan(run.plan_file)
+        driver = shlex.join(plan.command) or absolute_source(plan.driver, run.folder)
+        return msgspec.structs.replace(super().summarize(run), variant=driver, operations=len(plan.steps) - 1)
 
 
 def _encode_plan(result: SpecTestResult, folder: Path) -> bytes:
@@ -249,22 +256,3 @@ def _decode_steps(plan: _Plan, path: Path, options: ReplayOptions) -> Counterexa
     except (ValueError, TypeError, RecursionError) as error:
         raise _invalid(path, error) from error
     return Counterexample(tuple(steps), plan.ignore)
-
-
-def list_saved_failures(store: Store) -> Iterator[StoredRun]:
-    """Yield the saved failures of model-based tests, sorted by name.
-
-    Raises:
-        UsageError: A plan cannot be read.
-    """
-    for path in sorted(store.root.absolute().glob(f"{SYSTEM}/*/{PLAN_FILE}")):
-        plan = _read_plan(path)
-        yield StoredRun(
-            system=SYSTEM,
-            run=path.parent.name,
-            folder=path.parent,
-            variant=shlex.join(plan.command) or absolute_source(plan.driver, path.parent),
-            operations=len(plan.steps) - 1,
-            verdicts={plan.specification: "refuted"},
-            anomalies={plan.specification: plan.anomaly},
-        )

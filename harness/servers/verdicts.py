@@ -8,13 +8,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
 from typing import Any
 
-import msgspec
-
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
 from ...checkers.runs.timeline import Timeline
-from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
@@ -28,7 +26,7 @@ from ...specs.objects import MultiRegister
 from ...specs.objects.cell import present
 from ...specs.workloads import WORKLOADS, Workload, declared_workload, workload_for
 from ...usercode.ownership import display_path
-from ..campaigns.store import write_atomically
+from ..campaigns.store import write_atomically, write_verdicts
 from ..clients.client_verdicts import (
     FINAL_READS,
     capacity_entries,
@@ -124,9 +122,8 @@ def check_run(
         notes.append(f"plan, history and logs are in {display_path(folder)}")
     verdict = replace(verdict, notes=tuple(notes), evidence=evidence, operations=len(operations))
     verdict = with_levels(verdict, assessment.to_json()["frontier"])
-    verdicts = [{"claim": question.consistency or model_name(model), **describe(verdict)}]
     write_atomically(folder / "trace.jsonl", b"".join(trace.write(Trace())))
-    write_atomically(folder / "verdicts.json", msgspec.json.format(msgspec.json.encode(verdicts)) + b"\n")
+    write_verdicts(folder, {question.consistency or model_name(model): verdict})
     return verdict
 
 

@@ -16,14 +16,17 @@ import msgspec
 
 from ...checkers.verdict import Verdict
 from ...histories.errors import UsageError
+from ...histories.history import History
+from ...specs.objects.registry import MODELS
 from ...usercode.loading import load_exception_class, load_object
 from ...usercode.locations import locate_source, relative_word
 from ...usercode.ownership import display_path
 from ..campaigns.store import Store
+from ..clients.update_results import set_aside_optional_results
 from ..plan import read_plan
-from ..world import ReplayOptions, World
+from ..world import ReplayOptions, Requirements, SavedRun, World
 from .cluster import REFUSED
-from .plans import SYSTEM
+from .plans import SYSTEM, settings_of
 from .remote import SSH
 from .runner import ServerPlan, ServerRunner
 from .starting import cluster
@@ -101,6 +104,19 @@ class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):
             return run_on_new_cluster(
                 config, faults, lambda servers, **client: servers.replay(plan=plan, **client), store, options.warn
             )
+
+    @classmethod
+    def requirements(cls, run: SavedRun, history: History, /) -> Requirements | None:
+        settings = settings_of(read_plan(run.plan_file))
+        if settings.model in MODELS:
+            history, _ = set_aside_optional_results(history, MODELS[settings.model](), {})
+        return Requirements(
+            history=history,
+            model=settings.model or None,
+            consistency=settings.consistency,
+            accept=settings.accept,
+            is_exact=settings.model in MODELS,
+        )
 
 
 def run_on_new_cluster(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
@@ -14,14 +14,15 @@ import msgspec
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
-from ...checkers.verdict import Verdict, describe
+from ...checkers.verdict import Verdict
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.files import read_history
+from ...histories.history import History
 from ...usercode.ownership import display_path
-from ..campaigns.store import Store, StoredRun, read_verdicts
+from ..campaigns.store import Store, encode_json
 from ..transactions import unobserved_writes
-from ..world import ReplayOptions, World
+from ..world import ReplayOptions, Requirements, SavedRun, StoredRun, World
 from .activity import Activity, activity_entries, measure_activity
 from .client import SqlClient
 from .plan import PLAN_FILE, SqlPlan, read_sql_plan
@@ -81,7 +82,8 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
             client = SqlClient(url, plan.workload, isolation=plan.isolation, settings=settings)
             database = stack.enter_context(temporary_table(client, plan.timeout_s, self._warn))
             name = f"{database.vendor.lower()}-{client.table.removeprefix('upheld_')}"
-            folder = _write(self._store, name, PLAN_FILE, plan)
+            files = {PLAN_FILE: encode_json(plan)}
+            folder = Store(self._store).write(SYSTEM, name, files, world=self.name, plan_file=PLAN_FILE)
             try:
                 entries = record_run(client, plan, database, folder / "history.jsonl")
             except KeyboardInterrupt:
@@ -94,8 +96,8 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
     @classmethod
     def save(cls, checked: SqlResult, store: Path, name: str, /) -> Path:
         """Add the verdicts. The plan and the history were written during the run."""
-        verdicts = [{"claim": verdict.consistency, **describe(verdict)} for verdict in checked.verdicts]
-        return _write(store, name, "verdicts.json", verdicts)
+        verdicts = {verdict.consistency: verdict for verdict in checked.verdicts}
+        return Store(store).write(SYSTEM, name, {}, world=cls.name, plan_file=PLAN_FILE, verdicts=verdicts)
 
     @classmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> SqlResult:
@@ -104,6 +106,21 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
         url = parse_url(plan.url)
         options.announce(command=f"transactions on {url}")
         return cls(url, options.store, options.warn).run(msgspec.structs.replace(plan, url=str(url)))
+
+    @classmethod
+    def summarize(cls, run: SavedRun, /) -> StoredRun:
+        plan, summary = read_sql_plan(run.plan_file), super().summarize(run)
+        variant = f"{plan.workload} at {plan.isolation}" if plan.isolation else plan.workload
+        return msgspec.structs.replace(
+            summary, variant=variant, seed=plan.seed, operations=plan.transactions, is_running=not summary.verdicts
+        )
+
+    @classmethod
+    def requirements(cls, run: SavedRun, history: History, /) -> Requirements | None:
+        """Return the levels in the plan. Only the verdicts name the level that the database documents."""
+        plan = read_sql_plan(run.plan_file)
+        levels = plan.consistency or ",".join(super().summarize(run).verdicts)
+        return Requirements(history=history, consistency=levels, accept=plan.accept) if levels else None
 
 
 def _check(
@@ -127,26 +144,3 @@ def _check(
         is_dropped=not client.may_have_table,
         folder=folder,
     )
-
-
-def _write(store: Path, name: str, file: str, content: object) -> Path:
-    files = {file: msgspec.json.format(msgspec.json.encode(content)) + b"\n"}
-    return Store(store).write(SYSTEM, name, files, world=SqlWorld.name, plan_file=PLAN_FILE)
-
-
-def list_saved_runs(store: Store) -> Iterator[StoredRun]:
-    """Yield the saved SQL runs, sorted by name, or raise `UsageError` if one cannot be read."""
-    for path in sorted(store.root.absolute().glob(f"{SYSTEM}/*/{PLAN_FILE}")):
-        plan = read_sql_plan(path)
-        verdicts = read_verdicts(path.parent) if path.with_name("verdicts.json").is_file() else []
-        yield StoredRun(
-            system=SYSTEM,
-            run=path.parent.name,
-            folder=path.parent,
-            variant=f"{plan.workload} at {plan.isolation}" if plan.isolation else plan.workload,
-            seed=plan.seed,
-            operations=plan.transactions,
-            verdicts={each["claim"]: each["verdict"] for each in verdicts},
-            anomalies={each["claim"]: each["anomaly"]["kind"] for each in verdicts if each["anomaly"]},
-            is_running=not verdicts,
-        )

@@ -11,6 +11,6 @@ from __future__ import annotations
 
 from ..clients.client import exercise
 from .campaign import stress
-from .world import Stressed, StressResult, list_saved_failures, replay
+from .world import Stressed, StressResult, replay
 
-__all__ = ["StressResult", "Stressed", "exercise", "list_saved_failures", "replay", "stress"]
+__all__ = ["StressResult", "Stressed", "exercise", "replay", "stress"]

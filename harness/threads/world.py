@@ -10,8 +10,9 @@ from pathlib import Path
 import msgspec
 
 from ...checkers.assess import assess
-from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe
 from ...histories.errors import UsageError
+from ...histories.history import History
 from ...specs.objects import MODELS
 from ...usercode.local_functions import LOCALS
 from ...usercode.locations import absolute_source, extend_import_path, locate_source
@@ -19,7 +20,7 @@ from ...usercode.naming import source_of
 from ...usercode.ownership import display_path
 from ..campaigns.store import Store
 from ..transactions import with_levels
-from ..world import ReplayOptions, World
+from ..world import ReplayOptions, Requirements, SavedRun, StoredRun, World
 from .methods import MethodCaller
 from .modeled.subject import Subject
 from .plan import StressPlan
@@ -28,7 +29,6 @@ from .reporting.saved import (
     PLAN_FILE,
     SYSTEM,
     encode_files,
-    list_saved_failures,
     name_run,
     read_explanation,
     read_import_paths,
@@ -39,7 +39,7 @@ from .reporting.stress_result import StressResult, result_of
 from .rerun import rerun, run_schedule
 from .testbed import CheckedRun, Testbed
 
-__all__ = ["StressResult", "Stressed", "ThreadsWorld", "as_test", "list_saved_failures", "replay", "report_failure"]
+__all__ = ["StressResult", "Stressed", "ThreadsWorld", "as_test", "replay", "report_failure"]
 
 Stressed = StressResult
 
@@ -57,8 +57,10 @@ class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
 
     @classmethod
     def save(cls, checked: StressResult, store: Path, name: str, /) -> Path:
-        files = encode_files(checked, store / SYSTEM / name)
-        return Store(store).write(SYSTEM, name, files, world=cls.name, plan_file=PLAN_FILE)
+        files, verdicts = encode_files(checked, store / SYSTEM / name), [describe(checked.verdict)]
+        return Store(store).write(
+            SYSTEM, name, files, world=cls.name, plan_file=PLAN_FILE, history=checked.history, verdicts=verdicts
+        )
 
     @classmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> StressResult:
@@ -79,6 +81,24 @@ class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
             names = ("checker", "model", "consistency", "method", "operations", "evidence", "coverage")
             verdict = Undecided(reason, is_vacuous=True, **{name: getattr(verdict, name) for name in names})
         return replace(result, verdict=verdict, folder=path.parent, import_paths=paths)
+
+    @classmethod
+    def summarize(cls, run: SavedRun, /) -> StoredRun:
+        """Take the verdict from the plan, because earlier releases saved it nowhere else."""
+        plan = read_plan(run.plan_file)
+        claim = plan.model or "linearizable"
+        return msgspec.structs.replace(
+            super().summarize(run),
+            variant=plan.factory,
+            operations=len(plan.operations),
+            verdicts={claim: "refuted"},
+            anomalies={claim: plan.anomaly},
+        )
+
+    @classmethod
+    def requirements(cls, run: SavedRun, history: History, /) -> Requirements | None:
+        plan = read_plan(run.plan_file)
+        return Requirements(history=history, model=plan.model, consistency=plan.consistency) if plan.model else None
 
 
 def replay(path: Path) -> StressResult:

@@ -7,18 +7,16 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator
 from hashlib import blake2b
 from pathlib import Path
 from typing import Any, Final
 
 import msgspec
 
-from ....checkers.verdict import describe
 from ....histories.errors import UsageError
-from ....histories.formats.json import jsonl
 from ....usercode.locations import absolute_source, relative_source
-from ...campaigns.store import Store, StoredRun
+from ...campaigns.store import encode_json
+from ...world import VERDICTS_FILE
 from ..plan import StressPlan, read_stress_plan, write_stress_plan
 from .interleaving import describe_switches
 from .rows import Row
@@ -29,7 +27,6 @@ SYSTEM: Final = "stress"
 PLAN_FILE: Final = "stress.json"
 """The plan file. It is not called plan.json, because it does not hold a `Plan`."""
 
-VERDICTS_FILE: Final = "verdicts.json"
 INTERLEAVING_FILE: Final = "interleaving.json"
 PATHS_FILE: Final = "paths.json"
 NAME_MAX: Final = 60
@@ -61,18 +58,13 @@ def name_run(plan: StressPlan) -> str:
 
 
 def encode_files(result: StressResult, folder: Path) -> dict[str, bytes]:
-    """Return the contents of each file of a failure that is saved in `folder`."""
+    """Return the files of a failure that is saved in `folder`, except its history and verdict."""
     assert result.plan is not None, "only failures are saved"
-    assert result.history is not None
-    values = {
-        VERDICTS_FILE: [describe(result.verdict)],
-        INTERLEAVING_FILE: msgspec.to_builtins(result.interleaving),
-        PATHS_FILE: [Path(os.path.relpath(path, folder.resolve())).as_posix() for path in result.import_paths],
-    }
+    paths = [Path(os.path.relpath(path, folder.resolve())).as_posix() for path in result.import_paths]
     return {
         PLAN_FILE: write_stress_plan(with_sources(result.plan, relative_source, folder)),
-        "history.jsonl": b"".join(jsonl.write(result.history)),
-        **{name: msgspec.json.format(msgspec.json.encode(value)) + b"\n" for name, value in values.items()},
+        INTERLEAVING_FILE: encode_json(msgspec.to_builtins(result.interleaving)),
+        PATHS_FILE: encode_json(paths),
     }
 
 
@@ -106,22 +98,3 @@ def _read(path: Path, kind: Any) -> list[Any]:
         return list(msgspec.json.decode(path.read_bytes(), type=kind)) if path.exists() else []
     except (OSError, ValueError, msgspec.DecodeError, RecursionError) as error:
         raise UsageError(f"{path}: cannot be read: {error}; delete it, or run `upheld stress` again") from error
-
-
-def list_saved_failures(store: Store) -> Iterator[StoredRun]:
-    """Yield the saved thread failures, sorted by name.
-
-    Raises:
-        UsageError: A plan cannot be read.
-    """
-    for path in sorted(store.root.absolute().glob(f"{SYSTEM}/*/{PLAN_FILE}")):
-        plan = read_plan(path)
-        yield StoredRun(
-            system=SYSTEM,
-            run=path.parent.name,
-            folder=path.parent,
-            variant=plan.factory,
-            operations=len(plan.operations),
-            verdicts={plan.model or "linearizable": "refuted"},
-            anomalies={plan.model or "linearizable": plan.anomaly},
-        )
