@@ -6,23 +6,24 @@ the order in which they were scheduled. Handlers take no virtual time; disks and
 
 from __future__ import annotations
 
-import traceback
 from array import array
 from collections import Counter
 from collections.abc import Callable
 from heapq import heappop, heappush
 from itertools import count, repeat
 from pathlib import Path
+from traceback import walk_tb
 from typing import Any, Final, TypeAlias
 
 from ...histories.history import HistoryBuilder
 from ...histories.trace import NO_FIELDS, Note
 from ...histories.values import Map, Value
 from ...impl.node import Clock, Context
+from ...usercode.ownership import owner
 from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..system import Variant
-from .node_errors import NodeError, ReportedError, describe_error
+from .node_errors import SAVED_LOCATIONS, NodeError, ReportedError, describe_error
 
 Watch: TypeAlias = Callable[[Note], bool]
 Callback: TypeAlias = Callable[[Any, Any], None]
@@ -145,8 +146,18 @@ def _end(_: None, __: None) -> None:
 
 
 def locate_error(error: BaseException) -> str:
-    """Return where `error` was raised, as `file.py:17`. The folder is omitted because it differs between machines."""
+    """Return where `error` was raised, as `file.py:17`. The folder is omitted because it differs between machines.
+
+    The result is part of the run digest, which must survive edits to upheld. A place in upheld is therefore given by
+    its label in `SAVED_LOCATIONS`, or else as `file.py:function`.
+    """
     if location := getattr(error, "_upheld_location", None):
         return str(location)
-    frames = traceback.extract_tb(error.__traceback__)
-    return f"{Path(frames[-1].filename).name}:{frames[-1].lineno}" if frames else "?"
+    if error.__traceback__ is None:
+        return "?"
+    frame, line = list(walk_tb(error.__traceback__))[-1]
+    file, function = frame.f_code.co_filename, frame.f_code.co_qualname.partition(".<locals>")[0]
+    if owner(file) != "upheld":
+        return f"{Path(file).name}:{line}"
+    label = SAVED_LOCATIONS.get(f"{function} {type(error).__name__}") or SAVED_LOCATIONS.get(function)
+    return label or f"{Path(file).name}:{function}"

@@ -8,7 +8,6 @@ rules run last, so once one is reached, no record is needed.
 
 A message that `plan.deliveries` fixes bypasses its link: no rule applies, it uses no queue capacity, and it is not
 ordered with other messages, even on a FIFO link.
-The digests of saved runs depend on the line number of the `raise` in `Network.route`.
 """
 
 from __future__ import annotations

@@ -136,10 +136,7 @@ class ProductCatalog(SequentialClient):
             self.spawn(self.replicate_to, slave, product)
 
     async def replicate_to(self, slave: NodeId, product: ProductRow) -> None:
-        """Run the goroutine of `replicateToSlaves`. If the product is nil, `product.ID` panics.
-
-        The trace records the line number of that crash, so moving the next line changes the digest of a corpus plan.
-        """
+        """Run the goroutine of `replicateToSlaves`. If the product is nil, `product.ID` panics."""
         self.out.send(slave, Put(self.fresh(), product[0], product))
 
     # --- reads go to slaves
