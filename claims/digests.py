@@ -1,8 +1,7 @@
 """Syntax digests, which tie a stored result to the code that produced it.
 
 A digest covers the abstract syntax tree of a module without its docstrings, so it ignores comments, docstrings and
-formatting. It is the same on Python 3.11 to 3.14. The sources of the Rust core are not covered, because an installed
-package does not contain them; differential tests compare the core with the Python fallback, which is covered.
+formatting. It is the same on Python 3.11 to 3.14.
 
 Cost: each file is parsed once per process, and again after it changes.
 """
@@ -17,11 +16,10 @@ from importlib.util import resolve_name
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
+from ..harness.system import Variant
+
 PACKAGE: Final = __name__.partition(".")[0]
 PACKAGE_PATH: Final = Path(__file__).parents[1]
-
-UNRELATED: Final = (f"{PACKAGE}.histories.formats",)
-"""Packages that histories import but that take no part in a simulated run: the readers and writers of files."""
 
 IGNORED_FIELDS: Final = frozenset({"ctx", "kind", "type_comment", "type_ignores"})
 """Fields of syntax nodes that are redundant or have no effect at run time."""
@@ -42,29 +40,21 @@ def file_digest(path: Path) -> str:
         return ""
 
 
-def modules_digest(roots: Iterable[str], *, leaves: Iterable[str] = ()) -> str:
-    """Return one digest over `dependencies(roots, leaves=leaves)`."""
-    digest = blake2b(digest_size=16)
-    for name, module in sorted(dependencies(roots, leaves=leaves).items()):
-        digest.update(f"{name} {module.digest}\n".encode())
-    return digest.hexdigest()
+def implementation_digests(variants: Iterable[Variant]) -> list[str]:
+    """Return the syntax digests of the modules in `impl/` that define these variants, and of all that those import.
 
-
-def dependencies(roots: Iterable[str], *, leaves: Iterable[str] = ()) -> dict[str, ParsedModule]:
-    """Return the modules of upheld that `roots` import, directly or not, including `roots` themselves.
-
-    The `leaves` are included too, but their imports are not followed. Imports inside functions count; those under
-    `if TYPE_CHECKING` and calls of `import_module` do not.
+    Imports inside functions count; those under `if TYPE_CHECKING` and calls of `import_module` do not.
     """
-    modules = {name: _parse(path.read_bytes()) for name in leaves if (path := _path_of(name))}
-    stack = list(roots)
+    parts = [part for each in variants for part in (each.nodes, each.client, each.operator, *each.mutants, *each.masks)]
+    stack = [part.__module__ for part in parts if part is not None]
+    modules: dict[str, ParsedModule] = {}
     while stack:
         name = stack.pop()
-        if name not in modules and not name.startswith(UNRELATED) and (path := _path_of(name)):
+        if name not in modules and (path := _path_of(name)):
             modules[name] = _parse(path.read_bytes())
             package = name if path.stem == "__init__" else name.rpartition(".")[0]
             stack += (resolve_name(imported, package) for imported in modules[name].imports)
-    return modules
+    return sorted(module.digest for module in modules.values())
 
 
 def _path_of(name: str) -> Path | None:

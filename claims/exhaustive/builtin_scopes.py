@@ -1,4 +1,4 @@
-"""The scopes of the built-in systems. Each system has its own module, so that its digest covers no other system."""
+"""The scopes of the built-in systems."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import Final
 from . import raft_scopes, transaction_scopes
 from .scope import Scope
 
-SCOPE_MODULES: Final = {"transactions": transaction_scopes, "raft-kv": raft_scopes}
-
-SCOPES: Final[Mapping[str, tuple[Scope, ...]]] = {system: module.SCOPES for system, module in SCOPE_MODULES.items()}
+SCOPES: Final[Mapping[str, tuple[Scope, ...]]] = {
+    "transactions": transaction_scopes.SCOPES,
+    "raft-kv": raft_scopes.SCOPES,
+}

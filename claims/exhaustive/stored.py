@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import sys
 import sysconfig
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -16,13 +16,15 @@ from msgspec.structs import replace
 
 from ...harness.campaigns.source import INSTALLED, code_digest
 from ...harness.campaigns.store import Store, write_atomically
-from ...harness.exhaustive.replay import evidence_of
-from ...harness.exhaustive.search import search
-from ...harness.swarm import generate_plan
-from ..digests import file_digest, modules_digest
+from ...harness.exhaustive.schedule import ScheduledPlan
+from ...harness.exhaustive.search import INTERRUPTED, SearchOptions, search
+from ...harness.system import System
+from ..digests import file_digest, implementation_digests
+from ..fingerprints import fingerprint, mutant_runs, verdicts_on
 from ..registry import BUILT_IN, Registry
 from ..results import ClaimResult
-from .builtin_scopes import SCOPE_MODULES
+from .builtin_scopes import SCOPES
+from .scoping import claims_about, resolve_scope, trials_of
 
 SHIPPED: Final = Path(__file__).with_name("results.json")
 FILE_NAME: Final = "exhausted.json"
@@ -30,15 +32,15 @@ FILE_NAME: Final = "exhausted.json"
 STORED_MAX: Final = 100
 """Maximum number of results per system in a store; the oldest are dropped."""
 
-DRIVERS: Final = (f"{__package__}.exhaust", f"{__package__}.scoping")
-"""The modules that set up a search and derive its verdicts. Their digests count; those of their imports do not."""
+PROBED_STATES: Final = 500
+"""The number of states of each built-in scope that the fingerprint covers."""
 
 
 class SearchedCode(msgspec.Struct, frozen=True):
     """Digests of the code that was searched.
 
     Attributes:
-        code: For a built-in system, the syntax digest of the modules that the search depends on. For a user's system,
+        code: For a system with built-in scopes, its fingerprint (see `claims.fingerprints`). For any other system,
             digests of the installed upheld and of the module that defines the system.
         files: The syntax digest of each imported file of the user, by path.
     """
@@ -85,13 +87,26 @@ def sources_of(system: str, registry: Registry) -> SearchedCode:
 def search_digest(system: str, registry: Registry) -> str:
     """Return the current value of `SearchedCode.code` for a system."""
     origin = registry.origin_of(system)
-    if origin not in BUILT_IN:
+    if origin not in BUILT_IN or system not in SCOPES:
         # Two files may define systems of the same name, and one may import the other.
         return f"{code_digest(())} {file_digest(Path(origin)) if origin.endswith('.py') else origin}"
-    claims = [registry.origin_of_claim(claim.id) for claim in registry.claims_of(system)]
-    scopes = [SCOPE_MODULES[system].__name__] if system in SCOPE_MODULES else []
-    model_checker = [function.__module__ for function in (search, evidence_of, generate_plan)]
-    return modules_digest([origin, *claims, *scopes, *model_checker], leaves=DRIVERS)
+    return fingerprint(_probe, system)
+
+
+def _probe(system: System, registry: Registry) -> Iterator[object]:
+    """Yield the code, the verdicts of the safety claims on a few runs, each scope, and the start of its search."""
+    yield implementation_digests(system.variants.values())
+    claims = [each for each in claims_about(system.name, "reference", registry).values() if each.kind == "always"]
+    for run in mutant_runs(system):
+        yield verdicts_on(run, claims)
+    for scope in SCOPES[system.name]:
+        problem = resolve_scope(ScheduledPlan(system=system.name, schedule=()), registry, scope.name)
+        checkers = {each.id: trials_of(each).checker for each in problem.claims}
+        explored = search(problem.plan, system, problem.bounds, checkers, SearchOptions(states_max=PROBED_STATES))
+        if explored.cut_short == INTERRUPTED:
+            raise KeyboardInterrupt
+        yield scope.name, problem.all_bounds, problem.plan.operations, problem.plan.settings, problem.plan.claims
+        yield explored.states, explored.steps, explored.depth, explored.is_refuted
 
 
 def _user_files(origin: str) -> dict[str, str]:

@@ -1,18 +1,12 @@
-"""A syntax digest changes with the code that a stored result depends on, and with nothing else."""
+"""A syntax digest changes with the code of a module, and with nothing else."""
 
 from __future__ import annotations
 
-import shutil
 from pathlib import Path
 
 import pytest
 
-from upheld.claims import digests
-from upheld.claims import stored_kills as power
-from upheld.claims.digests import PACKAGE_PATH, dependencies, file_digest
-from upheld.claims.exhaustive import stored as kept
-from upheld.claims.registry import open_registry
-from upheld.harness.campaigns.source import RUNTIME_PACKAGES
+from upheld.claims.digests import file_digest
 
 SOURCE = '''\
 """A module."""
@@ -53,35 +47,3 @@ def test_the_digest_is_the_same_on_every_python_version(tmp_path: Path) -> None:
 )
 def test_only_code_changes_the_digest(old: str, new: str, *, is_same: bool, tmp_path: Path) -> None:
     assert (digest_of(SOURCE.replace(old, new), tmp_path) == digest_of(SOURCE, tmp_path)) is is_same
-
-
-def test_the_modules_that_are_named_by_strings_exist() -> None:
-    names = {*power.DRIVERS, *kept.DRIVERS}
-    assert dependencies((), leaves=names).keys() == names
-    assert all(PACKAGE_PATH.joinpath(*name.split(".")[1:]).is_dir() for name in digests.UNRELATED)
-
-
-@pytest.mark.slow
-def test_stored_results_depend_on_their_system_and_its_checkers_only(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    for package in (*RUNTIME_PACKAGES, "reports"):
-        shutil.copytree(PACKAGE_PATH / package, tmp_path / package, ignore=shutil.ignore_patterns("corpus", "*.pyc"))
-    monkeypatch.setattr(digests, "PACKAGE_PATH", tmp_path)
-    registry = open_registry()
-
-    def digests_after(folder: str, text: str) -> tuple[str, str]:
-        files = list((tmp_path / folder).glob("*.py"))
-        assert files
-        for file in files:
-            file.write_text(f"{file.read_text(encoding='utf-8')}\n{text}\n", encoding="utf-8")
-        return power.kills_digest("transactions", registry), kept.search_digest("transactions", registry)
-
-    before = digests_after("claims", "")
-    assert digests_after("impl/sharding/transactions", '# A comment.\n"""A docstring."""') == before
-    for folder in ("reports", "impl/consensus/raft", "impl/convergence/chat"):
-        assert digests_after(folder, "CHANGED = 1") == before
-    for folder in ("impl/sharding/transactions", "claims/sharding/checkers"):
-        after = digests_after(folder, "CHANGED = 1")
-        assert set(after).isdisjoint(before)
-        before = after

@@ -1,0 +1,58 @@
+"""Fingerprints of the behavior on which the stored results of a built-in system depend.
+
+A fingerprint hashes the syntax of the system's own code, and what the harness and the checkers do with a few fixed
+inputs. It ignores their source and their wording, so a refactoring keeps it. The inputs are a sample: a change that
+affects none of them goes unnoticed until `benchmarks/stored.py` recomputes the results.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from functools import cache
+from hashlib import blake2b
+from typing import Final, TypeAlias
+
+import msgspec
+
+from ..checkers.verdict import verdict_name
+from ..harness.campaigns.checking import apply_checker
+from ..harness.plan import plain, read_plan
+from ..harness.simulator.run import Run, run_plan
+from ..harness.system import System, kebab
+from ..histories.errors import UpheldError
+from .claim import Claim, Trials
+from .digests import PACKAGE_PATH
+from .registry import BUILT_IN, Registry, load
+
+CORPUS: Final = PACKAGE_PATH / "histories" / "corpus"
+"""The regression corpus: shrunk failing plans by system."""
+
+Probe: TypeAlias = Callable[[System, Registry], Iterable[object]]
+"""A function that yields the JSON values to hash for a system."""
+
+
+@cache
+def fingerprint(probe: Probe, system: str) -> str:
+    """Return the digest of what `probe` observes of a built-in system. The claims of users and plug-ins are ignored."""
+    registry = Registry(tuple(map(load, BUILT_IN)))
+    observed = list(probe(registry.system(system), registry))
+    return blake2b(msgspec.json.encode(observed, enc_hook=plain, order="deterministic"), digest_size=16).hexdigest()
+
+
+def mutant_runs(system: System) -> Iterator[Run]:
+    """Run the corpus plan of each mutant of the reference. Adding other plans to the corpus changes no fingerprint."""
+    for mutant in system.variant("reference").mutants:
+        name = "+".join(kebab(each.__name__) for each in (mutant, *getattr(mutant, "masked_by", ())))
+        if (path := CORPUS / system.name / "refuted" / f"{name}.plan.json").exists():
+            yield run_plan(read_plan(path), system)
+
+
+def verdicts_on(run: Run, claims: Iterable[Claim]) -> dict[str, str]:
+    """Return the names of the verdicts of the claims about a run's workload, except those that reject it as input."""
+    verdicts = {}
+    for claim in claims:
+        if isinstance(claim.by, Trials) and claim.by.workload == run.plan.workload:
+            with suppress(UpheldError):  # for example, a trace mapping that needs a fixed membership
+                verdicts[claim.id] = verdict_name(apply_checker(claim.id, claim.by.checker, run.evidence))
+    return verdicts
