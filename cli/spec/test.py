@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Annotated, Final
 
 import click
 
-from ..options import STORE, StoreOption, parse_nanoseconds, parse_seconds
 from ..output import Output, command
 from ..parameters import Argument, Option
+from ..shared_options import SharedOptions, Use, takes_shared_options
 from ..specifications import parse_bounds
-from ..status import Status, status_of
+from ..status import Status
 from .parameters import BoundsOption, MutantOption, protocols
 
 if TYPE_CHECKING:
@@ -22,6 +22,13 @@ _DRIVER_COMMAND: Final = "upheld.driver_command"
 """The key in click's context of the words after `--`."""
 
 
+@takes_shared_options(
+    runs=Use("Each is a behavior of --paths random. Default: 1000.", aliases=("--behaviors",)),
+    max_time=Use(aliases=("--timeout",)),
+    jobs="the behaviors are played in order through one driver",
+    faults="only the actions of the specification are played; model a fault as an action",
+    keep_going="the first failure decides the test's only verdict",
+)
 def spec_test(
     output: Output,
     specifications: Annotated[
@@ -41,17 +48,11 @@ def spec_test(
     paths: Annotated[
         str | None, Option(metavar="cover|random", help="Cover every transition (the default), or walk at random.")
     ] = None,
-    behaviors: Annotated[
-        int | None, Option(min=1, metavar="N", help="Number of random behaviors. Default: 1000.")
-    ] = None,
     steps: Annotated[int | None, Option(min=1, metavar="N", help="Steps per random behavior. Default: 50.")] = None,
     states: Annotated[int | None, Option(min=1, metavar="N", help="Most states to cover. Default: 1000000.")] = None,
     ignore: Annotated[
         list[str] | None,
         Option(metavar="NAME,...", help="Variables, or parts such as nodes.*.log, that the driver need not report."),
-    ] = None,
-    accept: Annotated[
-        list[str] | None, Option(metavar="NAME,...|all", help="Decide although these parts are not checked.")
     ] = None,
     action_variable: Annotated[
         str | None, Option(metavar="NAME", help="Variable of a trace or graph that records the last action.")
@@ -62,10 +63,9 @@ def spec_test(
     labels: Annotated[
         str | None, Option(metavar="FILE:NAME", help="Function of (action, before, after) that returns the arguments.")
     ] = None,
-    timeout: Annotated[str | None, Option(metavar="DURATION", help="Time limit for the test, such as 90s.")] = None,
-    step_timeout: Annotated[str, Option(metavar="DURATION", help="Time limit for each step.")] = "10s",
+    step_timeout: Annotated[float, Option(unit="s", help="Time limit for each step.")] = 10,
     details: Annotated[bool, Option("--details", help="List everything that was checked or set aside.")] = False,
-    store: StoreOption = STORE,
+    shared: SharedOptions,
 ) -> Status:
     """Test an implementation against a specification.
 
@@ -86,24 +86,18 @@ def spec_test(
             arguments_variable=arguments_variable,
             labels=labels,
             paths=paths,
-            behaviors=behaviors,
+            behaviors=shared.runs,
             steps=steps,
             seed=output.seed,
             states=states,
-            timeout_s=parse_seconds(timeout, "--timeout"),
-            step_timeout_s=_parse_step_timeout(step_timeout),
+            step_timeout_s=step_timeout,
             ignore=_split(ignore),
-            accept=_split(accept),
-            store=store,
+            accept=shared.accept,
+            store=shared.store,
+            control=output.control,
             on_progress=lambda progress: setattr(line, "text", f"{subject}: {progress}"),
         )
     return print_spec_test(output, result, details=details)
-
-
-def _parse_step_timeout(text: str) -> float:
-    if text.endswith("ms"):
-        return (parse_nanoseconds(text, "--step-timeout") or 0) / 1e9
-    return parse_seconds(text, "--step-timeout") or 0
 
 
 def _split(lists: list[str] | None) -> list[str]:
@@ -118,9 +112,7 @@ def print_spec_test(
     from ...reports.model_based import render_spec_test
 
     output.show(lambda: render_spec_test(result, details=details, is_replay=is_replay))
-    if output.json:
-        output.emit_json(result.to_json())
-    return status_of(verdict_name(result.verdict))
+    return output.conclude(verdict_name(result.verdict), result.to_json() if output.json else {})
 
 
 class _WithDriverCommand(click.Command):

@@ -5,15 +5,18 @@ from __future__ import annotations
 import os
 import shlex
 from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from ...checkers.verdict import Refuted, Verdict
+from ...checkers.verdict import Refuted, Verdict, finding_fields
 from ...histories.errors import UpheldError, UsageError
-from ...usercode.blame import as_usage_error, locate
+from ...usercode.blame import as_usage_error, is_stop, locate
 from ...usercode.loading import load_object
 from ...usercode.naming import source_of
+from ..stopped_runs import stopped_verdict
+from ..stopping import RunControl
 from .drivers.driver import STEP_TIMEOUT_S, Driver
 from .drivers.implementation import Implementation
 from .drivers.loading import load_driver
@@ -47,6 +50,8 @@ def check_implementation(
     folder: Path | str = ".",
     store: Path | str | None = None,
     on_progress: Callable[[Progress], None] | None = None,
+    control: RunControl | None = None,
+    keep_going: bool = False,
 ) -> SpecTestResult:
     """Play the behaviors of a specification against an implementation, and compare their states after each step.
 
@@ -72,11 +77,16 @@ def check_implementation(
         folder: The directory to which file names are relative, and in which the command runs.
         store: The directory in which to save a failure. If None, nothing is saved.
         on_progress: Is called several times a second.
+        control: Receives the announcement of a failure. An interrupt or its time limit then ends the test with the
+            result so far. Without it, `KeyboardInterrupt` is raised, after a failure has been saved.
+        keep_going: Must be false, because the first failure decides the test's only verdict.
 
     Raises:
         UsageError: There is a mistake in the specification or the driver, or an argument has no effect.
         MalformedHistory: A trace or a graph cannot be read.
     """
+    if keep_going:
+        raise UsageError("keep_going has no meaning here: the first failure decides the test's only verdict")
     folder = Path(folder).absolute()
     words = _words(command, folder)
     if (driver is None) is (not words):
@@ -112,7 +122,9 @@ def check_implementation(
             )
             loaded = load_files(kind, given, folder, label_options)
         factory, name = (
-            load_driver(str(driver), folder) if isinstance(driver, str | Path) else (driver, source_of(driver))
+            load_driver(str(driver), folder)
+            if isinstance(driver, str | Path)
+            else (driver, "" if words else source_of(driver))
         )
         target = Driver(
             factory=factory,
@@ -123,15 +135,18 @@ def check_implementation(
             step_timeout_s=step_timeout_s,
             accept=_names(accept),
         )
-        result = _play(target, lambda connection: run_behaviors(loaded.source, connection, options, on_progress))
+        with nullcontext(control) if control else RunControl() as active:
+            result = _play(
+                target, lambda each: run_behaviors(loaded.source, each, options, on_progress, active), active
+            )
+            outcome = SpecTestResult(
+                specification=loaded.title, driver=target, verdict=result.verdict, counterexample=result.counterexample
+            )
+            return outcome if store is None or not result.counterexample else _save(outcome, Path(store), loaded.name)
     except Exception as error:
-        if isinstance(error, UpheldError) or not locate(error):
+        if isinstance(error, UpheldError) or is_stop(error) or not locate(error):
             raise
         raise as_usage_error(error, "the specification") from error
-    outcome = SpecTestResult(
-        specification=loaded.title, driver=target, verdict=result.verdict, counterexample=result.counterexample
-    )
-    return outcome if store is None or result.counterexample is None else _save(outcome, Path(store), loaded.name)
 
 
 def _words(command: Sequence[str | Path] | str, folder: Path) -> tuple[str, ...]:
@@ -166,26 +181,36 @@ def _refuse_unused(kind: SourceKind, paths: str, given: Mapping[str, Any]) -> No
     for names, is_unused, reason in rules:
         for name in names:
             if is_unused and given[name] is not None:
-                raise UsageError(f"--{name.removesuffix('_max').replace('_', '-')} has no effect {reason}")
+                option = "runs or --behaviors" if name == "behaviors" else name.removesuffix("_max").replace("_", "-")
+                raise UsageError(f"--{option} has no effect {reason}")
 
 
-def _play(driver: Driver, run: Callable[[Implementation], Result]) -> Result:
+def _play(driver: Driver, run: Callable[[Implementation], Result], control: RunControl) -> Result:
     """Run the test. A mismatch of a process is played once more in a new process, for its standard error."""
     results: list[Result] = []
 
     def play(connection: Implementation) -> Verdict:
         results.append(run(connection))
+        if control.stopped_by == "interrupt":
+            connection.close()  # a process may be in the middle of a step, so do not wait for its exit status
         return results[0].verdict
 
-    verdict, counterexample = driver.run(play), results[0].counterexample
-    if driver.command and counterexample and isinstance(verdict, Refuted) and verdict.anomaly.kind == "mismatch":
-        again = ModelBasedWorld(driver).run(counterexample)
-        if isinstance(again, Refuted):
-            verdict = replace(verdict, anomaly=again.anomaly)
-        else:
-            note = "the behavior did not fail in a new process; does the driver keep state after a `start` request?"
-            verdict = replace(verdict, notes=(*verdict.notes, note))
-    return Result(verdict, counterexample)
+    verdict = None
+    with control.stoppable(enforces_limit=False):
+        verdict, counterexample = driver.run(play), results[0].counterexample
+        is_mismatch = isinstance(verdict, Refuted) and verdict.anomaly.kind == "mismatch"
+        if driver.command and counterexample and is_mismatch and not control.stopped_by:
+            again = ModelBasedWorld(driver).run(counterexample)
+            if isinstance(again, Refuted):
+                verdict = Refuted(again.anomaly, **finding_fields(verdict))
+            else:
+                note = "the behavior did not fail in a new process; does the driver keep state after a `start` request?"
+                verdict = replace(verdict, notes=(*verdict.notes, note))
+    if not results:
+        raise KeyboardInterrupt
+    return Result(
+        stopped_verdict(results[0].verdict, control) if verdict is None else verdict, results[0].counterexample
+    )
 
 
 def _save(result: SpecTestResult, store: Path, name: str) -> SpecTestResult:

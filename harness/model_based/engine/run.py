@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator
+from contextlib import nullcontext
 from dataclasses import dataclass
 from typing import Any, Final, Literal, NamedTuple
 
@@ -16,6 +17,7 @@ from ....checkers.verdict import Verdict, conclude
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError
 from ....histories.text import counted
+from ...stopping import RunControl
 from ..drivers.implementation import Implementation
 from ..sources.source import Source
 from ..values.parts import parse_parts
@@ -27,6 +29,7 @@ from .gaps import UNCHANGED, gaps
 from .graph import EnumeratedGraph, Graph, Step, TooManyStates
 from .ignored import ignored_parts
 from .player import Chooser, Played, Player
+from .shrink import Shrinker
 from .tally import Tally
 
 __all__ = ["Counterexample", "ExpectedStep", "Options", "Progress", "Result", "replay", "run_behaviors"]
@@ -122,13 +125,17 @@ def run_behaviors(
     implementation: Implementation,
     options: Options | None = None,
     on_progress: Callable[[Progress], None] | None = None,
+    control: RunControl | None = None,
 ) -> Result:
     """Play behaviors of `source` against `implementation`, which the caller closes.
+
+    With a `control`, an interrupt or its time limit ends the test with the result so far.
 
     Raises:
         UsageError: There is a mistake in the specification, the driver or the options.
     """
-    return _Test(source, implementation, options or Options(), on_progress).run()
+    with nullcontext(control) if control else RunControl() as active:
+        return _Test(source, implementation, options or Options(), on_progress, active).run()
 
 
 class _Test:
@@ -140,9 +147,10 @@ class _Test:
         implementation: Implementation,
         options: Options,
         on_progress: Callable[[Progress], None] | None,
+        control: RunControl,
     ) -> None:
         self._source, self._implementation, self._options = source, implementation, options
-        self._on_progress = on_progress
+        self._on_progress, self._control = on_progress, control
         self._paths = "recorded" if source.recorded else options.paths
         self._deadline = math.inf if options.timeout_s is None else time.monotonic() + options.timeout_s
         self._next_report = 0.0
@@ -154,13 +162,18 @@ class _Test:
         self._ignored_parts = ignored_parts(options.ignore, source)
 
     def run(self) -> Result:
-        limit = ""
+        limit, failed = "", None
         try:
-            if failed := self._play_all():
+            with self._control.stoppable(enforces_limit=False):
+                failed = self._play_all()
+            if failed:
                 return self._refute(failed)
+            if self._control.stopped_by:
+                limit = f"{self._control.reason} while {self._progress}"
         except DeadlinePassed:
+            limit_s = self._control.time_limit_s if self._control.stopped_by else self._options.timeout_s
             limit = (
-                f"the time limit of {self._options.timeout_s:g} s was reached while {self._progress};"
+                f"the time limit of {limit_s:g} s was reached while {self._progress};"
                 " raise --timeout, or use smaller bounds or fewer behaviors"
             )
         except TooManyStates:
@@ -184,7 +197,7 @@ class _Test:
     def _tick(self) -> None:
         """Report the progress if it is due, and raise `DeadlinePassed` after the deadline."""
         now = time.monotonic()
-        if now >= self._deadline:
+        if self._control.should_stop() or now >= self._deadline:
             raise DeadlinePassed
         if self._on_progress is not None and now >= self._next_report:
             self._next_report = now + PROGRESS_INTERVAL_S
@@ -237,8 +250,14 @@ class _Test:
         self._progress, self._next_report = Progress("shrinking"), 0.0
         self._deadline = min(self._deadline, time.monotonic() + options.shrink_timeout_s)
         player = self._player(lambda: None)
-        shrinking = self._player(self._tick)
-        confirmed = confirm(failed, self._passed, player, shrinking, options.shrink_steps)
+        shrinker = Shrinker(self._player(self._tick), failed, options.shrink_steps)
+
+        def announce() -> None:
+            assert failed.failure is not None
+            original = explain(counterexample_of(failed, player, ()).steps, failed.failure, player.optional)
+            self._control.announce_failure("the implementation", self._tally.behaviors, original.explanation[0])
+
+        confirmed = confirm(failed, self._passed, player, shrinker, control=self._control, announce=announce)
         assert confirmed.played.failure is not None
         counterexample = counterexample_of(confirmed.played, player, self._ignored_parts)
         anomaly = explain(counterexample.steps, confirmed.played.failure, player.optional)
