@@ -24,5 +24,5 @@ def parse_duration(duration: str | float, name: str, *, unit: str = "s", require
     with suppress(TypeError, ValueError):
         if not (requires_unit or isnan(number := float(duration)) or number < 0):
             return number
-    problem = f"{duration!r} is not a duration; use a value such as 500ms, 90s, 2m or 1h"
+    problem = f"{duration!r} is not a duration; use a value such as 90s, 2m or 1h, or 500ms"
     raise UsageError(f"{name}: {problem}" if name else problem)

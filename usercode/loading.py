@@ -63,7 +63,7 @@ def load_module(name: str, folder: Path = Path()) -> ModuleType:
     """
     origin = resolve_origin(name, folder)
     if not is_module(origin):
-        raise UsageError(f"{name}: no such Python file or module")
+        raise UsageError(f"no module named {name}; name an importable module or a .py file")
     with reporting_import_errors(origin):
         return import_code(origin)
 

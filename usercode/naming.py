@@ -19,6 +19,8 @@ def source_of(target: Any) -> str:
 
     Return "" if there is none, as for a local class or a closure.
     """
+    if target is None:
+        return ""
     if isinstance(target, str):
         origin, _, name = target.rpartition(":")
         if not origin or origin.endswith(".py"):
