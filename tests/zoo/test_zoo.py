@@ -15,7 +15,7 @@ from upheld.histories.history import History
 from upheld.specs.consistency.lattice import weaker
 from upheld.specs.consistency.models import MODELS
 
-stores, single_copy, transactions = map(import_module, ("stores", "single_copy", "transactions"))
+stores, single_copy, transactions = map(import_module, ("stores", "single_copy", "transactional_stores"))
 
 Broken: TypeAlias = Callable[[int], History]
 
