@@ -4,20 +4,27 @@ from __future__ import annotations
 
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import TYPE_CHECKING, Annotated, Any, Final
 
 from ..histories.errors import UsageError
-from .options import STORE, StoreOption
 from .output import Output
 from .parameters import Argument, Option
-from .status import Status, status_of
+from .shared_options import SharedOptions, Use, takes_shared_options
+from .status import Status
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
 
     from ..harness.threads import StressResult
 
+RUNS: Final = 1000
 
+
+@takes_shared_options(
+    runs=Use(default=RUNS),
+    jobs=Use("Default: one for each core; 1 with --model or --allow."),
+    faults="stress only switches threads and cancels tasks; see --preemptions and --no-cancel",
+)
 def stress(
     output: Output,
     factory: Annotated[
@@ -57,7 +64,6 @@ def stress(
     ] = None,
     threads: Annotated[int, Option(min=1, help="Number of concurrent threads or tasks.")] = 3,
     operations: Annotated[int, Option(min=1, help="Maximum operations per thread.")] = 4,
-    runs: Annotated[int, Option(min=1, help="Maximum number of runs.")] = 1000,
     preemptions: Annotated[
         int | None, Option(min=0, metavar="N", help="Run all schedules with up to N preemptions.")
     ] = None,
@@ -65,38 +71,46 @@ def stress(
     cancel_safe: Annotated[
         list[str] | None, Option(metavar="A,B", help="Methods that must have no effect if cancelled.")
     ] = None,
-    accept: Annotated[list[str] | None, Option(metavar="A,B", help="Unchecked methods to accept, or all.")] = None,
     replay: Annotated[
         Path | None, Option(metavar="FILE", help="Replay a failure from its stress.json; runs its code.")
     ] = None,
-    store: StoreOption = STORE,
+    shared: SharedOptions,
 ) -> Status:
     """Find races in a Python object that threads or tasks share.
 
     Calls its methods under many schedules. The results must be those of some sequential order, on the object itself or
     on a model. A failure is shrunk and printed with its interleaving.
     """
+    from ..harness.campaigns.executors import available_cores
     from ..harness.threads.campaign import stress as run_stress
+    from ..harness.threads.campaign import undecided_result
     from ..harness.threads.world import ThreadsWorld
     from ..harness.world import ReplayOptions, find_plan
 
     if (factory is None) is (replay is None):
         raise UsageError(_usage_hint(factory, replay))
+    if replay and (shared.runs != RUNS or shared.jobs or shared.keep_going or shared.accept):
+        output.print_note("--runs, --jobs, --keep-going and --accept have no effect on a replay")
+    elif preemptions is not None and shared.jobs:
+        output.print_note("--jobs has no effect with --preemptions, where each schedule follows from earlier ones")
     with output.progress(f"stressing {factory or replay}"):
         if replay is not None:
             path = find_plan(replay).path if replay.is_dir() else replay
-            result = ThreadsWorld.replay(path, ReplayOptions(store=store, warn=output.print_error))
+            with output.control.stoppable():
+                result = ThreadsWorld.replay(path, ReplayOptions(store=shared.store, warn=output.print_error))
+            if output.control.stopped_by:
+                result = undecided_result(output.control.reason)
         else:
             result = run_stress(
                 factory or "",
                 model,
                 threads=threads,
                 operations=operations,
-                runs=runs,
+                runs=shared.runs or RUNS,
                 seed=output.seed or 0,
                 calls=_parse_calls(call or []),
                 invoke=invoke,
-                store=store,
+                store=shared.store,
                 consistency=consistency,
                 definite=definite or (),
                 methods=method or None,
@@ -107,7 +121,10 @@ def stress(
                 cancel=not no_cancel,
                 cancel_safe=cancel_safe or (),
                 preemptions=preemptions,
-                accept=accept or (),
+                accept=shared.accept,
+                jobs=shared.jobs or (1 if model or allow else available_cores()),  # processes could share a real server
+                keep_going=shared.keep_going,
+                control=output.control,
                 announce=lambda names: (
                     None if output.quiet or output.json else output.print_error(f"calling {', '.join(names)}")
                 ),
@@ -153,18 +170,19 @@ def print_stress_result(output: Output, subject: str, result: StressResult) -> S
     verdict: dict[str, Any] = describe(result.verdict)
     output.show(lambda: _render(subject, result))
     history = str(result.folder / "history.jsonl") if result.folder else None
-    output.emit_json(
+    return output.conclude(
+        verdict["verdict"],
         {
             **verdict,
             "object": subject,
             "runs": result.runs,
+            "failed_runs": result.failed_runs,
             "history": history,
             "replay": result.replay,
             "calls": dict(result.calls),
             "interleaving": result.interleaving,
-        }
+        },
     )
-    return status_of(verdict["verdict"])
 
 
 def _render(subject: str, result: StressResult) -> RenderableType:

@@ -2,30 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from functools import partial
 from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
-from ...checkers.verdict import Refuted, Undecided
+from ...checkers.verdict import Refuted, Undecided, finding_fields
+from ...histories.durations import parse_duration
 from ...histories.errors import UsageError
 from ...impl.node import Rng
 from ...specs.model import Model, model_name
 from ...usercode.naming import source_of
+from ..campaigns.lookahead import Lookahead
 from ..modules import resolve_model
-from .caller import SLEEP, Program, ProgramSource
+from ..stopping import RunControl
+from .caller import SLEEP, Program
 from .cancellation import effect_note
 from .control.patching import REPLACEMENTS_BY_ID
 from .coverage import WRITTEN_IN_C, Coverage
-from .failures import confirm, minimize
+from .delegation import SEQUENTIAL_RUNS, Delegation
+from .failures import minimize_and_confirm
 from .model_setup import levels_of
 from .modeled.subject import Invoke
 from .plan import StressPlan, ThreadOperation
 from .preparation import Prepared, load, prepare_with_model, prepare_without_model
 from .search.sampling import SCHEDULES_PER_PROGRAM, Sampler
 from .self_check import SelfCheck
+from .testbed import CheckedRun
 from .world import StressResult, report_failure
 
 UNDECIDED_MAX: Final = 3
@@ -36,6 +42,10 @@ DETERMINISM_PROGRAMS: Final = 10
 
 SLEEPS_S: Final = (1, 100, 10_000, 1_000_000)
 """The times that may pass before the threads start, so that they meet expired entries."""
+
+
+def _ignore(_names: Sequence[str]) -> None:
+    """Announce nothing. Unlike a lambda, it can be sent to a worker."""
 
 
 def stress(
@@ -60,7 +70,11 @@ def stress(
     cancel_safe: Collection[str] = (),
     preemptions: int | None = None,
     accept: Collection[str] = (),
-    announce: Callable[[Sequence[str]], None] = lambda _: None,
+    announce: Callable[[Sequence[str]], None] = _ignore,
+    time_limit: float | str | None = None,
+    jobs: int | None = None,
+    keep_going: bool = False,
+    control: RunControl | None = None,
 ) -> StressResult:
     """Call an object from several threads or asyncio tasks, until its results are not those of any sequential order.
 
@@ -88,91 +102,165 @@ def stress(
         preemptions: If given, run all schedules of each program with at most this many preemptions, and no others.
         accept: The names of unchecked methods that must not make the verdict undecided, or `all`.
         announce: Without a model, receives the names of the methods before any of them is called.
+        time_limit: The wall time for the whole test, in seconds or as text such as `2m`.
+        jobs: The maximum number of worker processes, which import the object's code from its files. Default: none.
+        keep_going: Whether to make all runs after a failure too, and count those that fail.
+        control: Receives messages, and records an interrupt or a failure to save instead of raising it.
 
     Raises:
+        KeyboardInterrupt: The test was interrupted, and has no `control`. Its smallest failure so far is saved first.
         UsageError: The object cannot be found, created or called, or it has a side effect that is not allowed.
     """
-    for name, number in {"threads": threads, "operations": operations}.items():
-        if number < 1:
+    for name, number in {"threads": threads, "operations": operations, "jobs": jobs}.items():
+        if number is not None and number < 1:
             raise UsageError(f"{name} must be at least 1, got {number}")
-    target = load(factory)
-    template = partial(StressPlan, factory=source_of(factory), scheduler=2, all_clocks=True)
-    if model is None:
-        _reject({"call": calls, "invoke": invoke, "consistency": consistency, "definite": definite}, "needs --model")
-        if id(target) in REPLACEMENTS_BY_ID:  # its calls would block in C
-            reason = f"nothing was proven: {WRITTEN_IN_C.format(target.__name__)}"
-            return StressResult(verdict=Undecided(reason, is_vacuous=True, checker="stress"), runs=0)
-        preparation = prepare_without_model(
-            template(
-                model="",
-                ignore_results=as_names(ignore_results),
-                allow=as_names(allow),
-                cancel_safe=as_names(cancel_safe),
-            ),
-            target,
-            methods=None if methods is None else as_names(methods),
-            exclude=as_names(exclude),
-            arguments=arguments,
-            seed=seed,
-            announce=announce,
-        )
-    else:
-        options = {
-            "method": methods,
-            "exclude": exclude,
-            "argument": arguments,
-            "ignore-result": ignore_results,
-            "cancel-safe": cancel_safe,
-        }
-        _reject(options, "cannot be used with --model, which decides the calls; see --call and --invoke")
-        resolved_model = resolve_model(model)
-        plan = template(
-            model=source_of(model) if isinstance(model, str) else model_name(model),
-            calls=dict(calls or {}),
-            invoke="" if invoke is None else source_of(invoke),
-            consistency=levels_of(resolved_model, consistency),
-            definite=tuple(filter(None, map(source_of, definite))),
-        )
-        preparation = prepare_with_model(plan, target, resolved_model, invoke, definite)
-    with preparation as prepared:
+    owns_control = control is None
+    with ExitStack() as stack:
+        control = control or stack.enter_context(RunControl())
+        if time_limit is not None:
+            limit_s = parse_duration(time_limit, "time_limit")
+            control.time_limit_s = limit_s if control.time_limit_s is None else min(limit_s, control.time_limit_s)
+        with control.stoppable():
+            target = load(factory)
+            template = partial(StressPlan, factory=source_of(factory), scheduler=2, all_clocks=True)
+            prepare: Callable[..., AbstractContextManager[Prepared]]
+            if model is None:
+                _reject(
+                    {"call": calls, "invoke": invoke, "consistency": consistency, "definite": definite}, "needs --model"
+                )
+                if id(target) in REPLACEMENTS_BY_ID:  # its calls would block in C
+                    return undecided_result(
+                        f"nothing was proven: {WRITTEN_IN_C.format(target.__name__)}", is_vacuous=True
+                    )
+                plan = template(
+                    model="",
+                    ignore_results=as_names(ignore_results),
+                    allow=as_names(allow),
+                    cancel_safe=as_names(cancel_safe),
+                )
+                prepare = partial(
+                    prepare_without_model,
+                    methods=None if methods is None else as_names(methods),
+                    exclude=as_names(exclude),
+                    arguments=arguments,
+                    seed=seed,
+                    announce=_ignore,
+                )
+                prepared = stack.enter_context(prepare(plan, target, announce=announce))
+            else:
+                options = {
+                    "method": methods,
+                    "exclude": exclude,
+                    "argument": arguments,
+                    "ignore-result": ignore_results,
+                    "cancel-safe": cancel_safe,
+                }
+                _reject(options, "cannot be used with --model, which decides the calls; see --call and --invoke")
+                resolved_model = resolve_model(model)
+                plan = template(
+                    model=source_of(model) if isinstance(model, str) else model_name(model),
+                    calls=dict(calls or {}),
+                    invoke="" if invoke is None else source_of(invoke),
+                    consistency=levels_of(resolved_model, consistency),
+                    definite=tuple(filter(None, map(source_of, definite))),
+                )
+                prepare = partial(prepare_with_model, model=model, invoke=invoke, definite=definite)
+                prepared = stack.enter_context(prepare(plan, target, model=resolved_model))
+        if control.stopped_by:
+            return undecided_result(control.reason)
         coverage = Coverage(prepared.testbed, prepared.programs, accept=as_names(accept))
-        sampler = Sampler(
-            draw=partial(_draw, prepared.programs, coverage),
+        new_sampler = partial(
+            _make_sampler,
             threads=threads,
             operations=operations,
             runs=runs,
             seed=seed,
             cancel=cancel,
             preemptions=preemptions,
-            explored=coverage.explored,
         )
-        return replace(search(prepared, sampler, coverage, store), calls=prepared.programs.calls)
+        # A worker that imported the main script would run this test again.
+        source = plan.factory if plan.factory and getattr(target, "__module__", "") != "__main__" else target
+        lookahead = stack.enter_context(Lookahead(jobs or 1, range(runs // SCHEDULES_PER_PROGRAM), control.notify))
+        delegate = Delegation(lookahead, coverage, runs, partial(prepare, plan, source), new_sampler)
+        sampler = replace(new_sampler(coverage), delegate=delegate)
+        result = search(prepared, sampler, coverage, store, control, keep_going=keep_going)
+        if owns_control and control.store_error:  # raising it would hide the failure
+            result, control.store_error = _with_note(result, control.store_error), ""
+        return replace(result, calls=prepared.programs.calls)
 
 
-def search(prepared: Prepared, sampler: Sampler, coverage: Coverage, store: Path | None) -> StressResult:
-    """Make the sampler's runs until one fails."""
-    testbed, checked = prepared.testbed, prepared.alone
-    if isinstance(testbed.oracle, SelfCheck):
-        count = SCHEDULES_PER_PROGRAM * min(DETERMINISM_PROGRAMS, sampler.runs)
-        for trial in islice(sampler.random("determinism"), 0, count, SCHEDULES_PER_PROGRAM):
-            if reason := testbed.oracle.why_nondeterministic(testbed.plan(trial.program), 1):
-                return StressResult(verdict=coverage.attach(Undecided(reason, checker="stress")), runs=0)
-    if checked is not None:
-        coverage.note_errors(checked.run)
-    trials = islice(sampler, sampler.runs)
-    while checked is None or not isinstance(checked.verdict, Refuted):
-        if coverage.undecided >= UNDECIDED_MAX or coverage.is_hopeless or (following := next(trials, None)) is None:
-            verdict = coverage.verdict()
-            if isinstance(testbed.oracle, SelfCheck) and (actions := testbed.oracle.effective_when_cancelled):
-                verdict = replace(verdict, notes=(*verdict.notes, effect_note(actions)))
-            return StressResult(verdict=verdict, runs=coverage.runs)
-        checked = testbed.run(testbed.plan(following.program), following.script)
-        coverage.add(checked, following.strategy)
-    checked = confirm(testbed, minimize(testbed, checked, sampler))
-    if isinstance(checked.verdict, Undecided):
-        return StressResult(verdict=coverage.attach(checked.verdict), runs=coverage.runs)
-    result = report_failure(checked, testbed, coverage.runs, store)
-    return replace(result, verdict=coverage.attach(result.verdict))
+def search(
+    prepared: Prepared,
+    sampler: Sampler,
+    coverage: Coverage,
+    store: Path | None,
+    control: RunControl,
+    *,
+    keep_going: bool,
+) -> StressResult:
+    """Make the sampler's runs until one fails, and shrink and save it. With `keep_going`, then make the other runs."""
+    testbed, failure, failures = prepared.testbed, None, _find_failures(prepared, sampler, coverage, control)
+    with control.stoppable():
+        if isinstance(testbed.oracle, SelfCheck):
+            count = SCHEDULES_PER_PROGRAM * min(DETERMINISM_PROGRAMS, sampler.runs)
+            for trial in islice(sampler.random("determinism"), 0, count, SCHEDULES_PER_PROGRAM):
+                if reason := testbed.oracle.why_nondeterministic(testbed.plan(trial.program), 1):
+                    return StressResult(verdict=coverage.attach(Undecided(reason, checker="stress")), runs=0)
+        failure = next(failures, None)
+    if failure is None:
+        verdict = coverage.verdict()
+        if isinstance(testbed.oracle, SelfCheck) and (actions := testbed.oracle.effective_when_cancelled):
+            verdict = replace(verdict, notes=(*verdict.notes, effect_note(actions)))
+        if control.stopped_by:
+            reason = f"{control.reason} after {coverage.runs:,} of {sampler.runs:,} runs, none of which failed"
+            verdict = Undecided(reason, **finding_fields(verdict))
+        return StressResult(verdict=verdict, runs=coverage.runs)
+    assert isinstance(failure.verdict, Refuted)
+    control.announce_failure(testbed.name, max(coverage.runs, 1), failure.verdict.anomaly.explanation[0])
+    if coverage.runs > SEQUENTIAL_RUNS:  # the effort of shrinking must not depend on which runs this process made
+        testbed.oracle.sequential_runs.clear()
+    failure = minimize_and_confirm(testbed, failure, sampler, control)
+    if isinstance(failure.verdict, Undecided):
+        return StressResult(verdict=coverage.attach(failure.verdict), runs=coverage.runs)
+    result = None
+    with control.saving(store or Path()):
+        result = report_failure(failure, testbed, coverage.runs, store)
+    result = result or report_failure(failure, testbed, coverage.runs, None)
+    if keep_going:
+        with control.stoppable():
+            for _ in failures:
+                pass  # the coverage counts them
+        result = _with_note(result, f"{coverage.failed:,} of {coverage.runs:,} runs failed; this is the first failure")
+    return replace(
+        result, verdict=coverage.attach(result.verdict), runs=coverage.runs, failed_runs=max(coverage.failed, 1)
+    )
+
+
+def _find_failures(
+    prepared: Prepared, sampler: Sampler, coverage: Coverage, control: RunControl
+) -> Iterator[CheckedRun]:
+    """Make the sampler's runs, and yield those that fail."""
+    testbed, trials = prepared.testbed, iter(sampler)
+    if prepared.alone is not None:
+        coverage.note_errors(prepared.alone.run)
+        if isinstance(prepared.alone.verdict, Refuted):
+            yield prepared.alone
+    while coverage.runs < sampler.runs and coverage.undecided < UNDECIDED_MAX and not coverage.is_hopeless:
+        if control.should_stop() or (trial := next(trials, None)) is None:
+            return
+        checked = testbed.run(testbed.plan(trial.program), trial.script)
+        coverage.add(checked, trial.strategy)
+        if isinstance(checked.verdict, Refuted):
+            yield checked
+
+
+def undecided_result(reason: str, *, is_vacuous: bool = False) -> StressResult:
+    """Return the result of a test that ended before its first run."""
+    return StressResult(verdict=Undecided(reason, is_vacuous=is_vacuous, checker="stress"), runs=0)
+
+
+def _with_note(result: StressResult, note: str) -> StressResult:
+    return replace(result, verdict=replace(result.verdict, notes=(*result.verdict.notes, note)))
 
 
 def as_names(names: Collection[str]) -> tuple[str, ...]:
@@ -187,9 +275,14 @@ def _reject(options: Mapping[str, object], reason: str) -> None:
             raise UsageError(f"--{name} {reason}")
 
 
-def _draw(programs: ProgramSource, coverage: Coverage, rng: Rng, threads: int, operations: int) -> Program:
+def _make_sampler(coverage: Coverage, **options: Any) -> Sampler:
+    return Sampler(draw=partial(_draw, coverage), explored=coverage.explored, **options)
+
+
+def _draw(coverage: Coverage, rng: Rng, threads: int, operations: int) -> Program:
     """Draw a program. Without a model, time may pass after its first operations."""
-    program = programs.draw(rng, threads=threads, operations=operations)
+    assert coverage.programs is not None
+    program = coverage.programs.draw(rng, threads=threads, operations=operations)
     if coverage.testbed.model or not coverage.uses_clock or rng.below(3):
         return program
     at = sum(each.first for each in program)

@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Any, Final
 
 from ...checkers.coverage import with_coverage
-from ...checkers.verdict import Undecided, Upheld, Verdict
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from ...histories.coverage import Coverage as VerdictCoverage
 from ...histories.coverage import CoverageEntry, OutcomeCounts, Treatment
 from ...histories.event import MISSING
@@ -46,6 +46,7 @@ class Coverage:
         has_commit: Whether a transaction that writes committed.
         errors: The first exception of each action.
         external_block: Where a thread blocked outside the scheduler's control.
+        failed: The number of refuted runs.
         undecided, undecided_reason: The number of undecided runs, and the reason for the first.
     """
 
@@ -68,12 +69,13 @@ class Coverage:
     uses_clock: bool = False
     errors: dict[str, str] = field(default_factory=dict)
     external_block: str = ""
+    failed: int = 0
     undecided: int = 0
     undecided_reason: str = ""
 
     def __post_init__(self) -> None:
         self._methods = self.programs if isinstance(self.programs, MethodPrograms) else None
-        self._unused = UnusedResults(self._methods) if self._methods else None
+        self.unused = UnusedResults(self._methods) if self._methods else None
 
     @property
     def is_hopeless(self) -> bool:
@@ -91,6 +93,7 @@ class Coverage:
     def add(self, checked: CheckedRun, strategy: str = "replay") -> None:
         run = checked.run
         self.runs += 1
+        self.failed += isinstance(checked.verdict, Refuted)
         self.strategies[strategy] += 1
         self.switches += sum(choice.place is not None for choice in run.log.choices)
         self.overlaps += sum(later.invoked < earlier.completed for earlier, later in pairwise(run.calls))
@@ -101,8 +104,8 @@ class Coverage:
             if call.operation.action != SLEEP:
                 self._add_call(call)
         self.note_errors(run)
-        if self._unused:
-            self._unused.add(run)
+        if self.unused:
+            self.unused.add(run)
         if isinstance(checked.verdict, Undecided):
             self.undecided += 1
             self.undecided_reason = self.undecided_reason or checked.verdict.reason
@@ -196,7 +199,7 @@ class Coverage:
             yield _entry("run", "blocked", "interpreted", f"real time decided the schedule {self.external_block}")
 
     def _result_entries(self) -> Iterator[CoverageEntry]:
-        unused, oracle = self._unused.found if self._unused else {}, self.testbed.oracle
+        unused, oracle = self.unused.found if self.unused else {}, self.testbed.oracle
         for action in sorted(self.by_identity):
             result = unused.get(action, "objects without __eq__")
             reason = f"returns {result}{', and' if action in unused else ','} whose contents are not compared"
@@ -251,8 +254,8 @@ class Coverage:
                 return f"nothing ever changed {name}: no {' or '.join(writes)} succeeded{advice}"
             if self.testbed.template.consistency and not self.has_commit:
                 return f"no transaction that writes committed{error}. Pass a factory for a working object"
-        if self._unused and self._unused.is_vacuous:
-            results = "; ".join(f"{action} returns {text}" for action, text in sorted(self._unused.found.items()))
+        if self.unused and self.unused.is_vacuous:
+            results = "; ".join(f"{action} returns {text}" for action, text in sorted(self.unused.found.items()))
             return f"{results}. To test {name}, {WRAPPER_ADVICE}"
         if not more:
             return ""

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from contextlib import suppress
 from itertools import chain, islice, pairwise
 from typing import Final
 
 from ...checkers.verdict import Refuted, Undecided
+from ...usercode.time_limits import TimeUp, time_limit
+from ..stopping import RunControl
 from .cancellation import failure_note
 from .control.choices import script_of
 from .plan import StressPlan
@@ -25,6 +29,9 @@ REPLAYS: Final = 3
 DETERMINISM_REPETITIONS: Final = 20
 """The number of times that the calls of a failure must give the same results when run alone."""
 
+GRACE_S: Final = 5.0
+"""The time for reproducing a failure after the test was stopped."""
+
 FREE_THREADED_NOTE: Final = "CPython does not switch threads there while it has the GIL; free-threaded builds do, and the language guarantees neither"
 LONGER_SCHEDULE_NOTE: Final = (
     "CPython does not switch threads there while it has the GIL, but a longer schedule also fails under the GIL"
@@ -40,9 +47,22 @@ NOT_REPRODUCED_NOTE: Final = (
 )
 
 
-def minimize(testbed: Testbed, failure: CheckedRun, sampler: Sampler) -> CheckedRun:
+def minimize_and_confirm(testbed: Testbed, failure: CheckedRun, sampler: Sampler, control: RunControl) -> CheckedRun:
+    """Return the failure to report. If the test is stopped, that is the smallest one so far."""
+    found = [failure]
+    with control.stoppable(), suppress(MemoryError):
+        return confirm(testbed, minimize(testbed, failure, sampler, found.append))
+    smallest = found[-1].with_note(f"shrinking stopped early: {control.reason or 'out of memory'}")
+    with control.stoppable(enforces_limit=False), suppress(TimeUp, MemoryError), time_limit(GRACE_S, repeat_s=0):
+        return confirm(testbed, smallest)
+    return with_interleaving(smallest.with_note("the failure was not rerun to confirm it"), testbed)
+
+
+def minimize(
+    testbed: Testbed, failure: CheckedRun, sampler: Sampler, keep: Callable[[CheckedRun], None] = lambda _: None
+) -> CheckedRun:
     """Shrink the failure. Prefer one that can occur under the GIL, unless it is clearly longer."""
-    shrunk = shrink(testbed, failure)
+    shrunk = shrink(testbed, failure, keep)
     if shrunk.is_possible_with_gil:
         return shrunk
     runs = min(GIL_RUNS_MAX, 1 + STEPS_MAX // 2 // (1 + failure.run.log.points))  # at most as long as shrinking

@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -18,6 +18,8 @@ from .plan import StressPlan
 from .recording import StressRun
 from .sequential.orders import find_mismatch
 from .sequential.runs import Inconclusive
+
+OUT_OF_MEMORY: Final = "a run ran out of memory; allow more, lower --operations, or --exclude the method that needs it"
 
 
 class CheckedRun(NamedTuple):
@@ -102,6 +104,11 @@ class Testbed:
             verdict = refutation("background-exception", first, errors, self.oracle.history(run))
         elif errors and isinstance(verdict, Refuted):
             verdict = with_explanation(verdict, errors)
+        raised = {*(type(call.error) for call in run.calls), *(type(error) for _, error in run.log.errors)}
+        if isinstance(verdict, Refuted) and any(
+            issubclass(each, MemoryError) for each in raised | sequential_runs.errors
+        ):
+            verdict = Undecided(OUT_OF_MEMORY, checker="stress")
         if verdict is not None and verdict.checker == "stress":
             return dataclasses.replace(verdict, model=self.model, method=self.method)
         return verdict

@@ -103,7 +103,7 @@ class SideEffectGuard:
             if name not in (known := (*EVENTS, "all")):
                 raise no_such("value", name, known, of="--allow")
         self._blocked = set() if "all" in allow else EVENTS.keys() - set(allow)
-        self._first_attempt = ""
+        self._first_attempt, self.has_changed_files = "", False
         self._open_dir_fds: dict[int, int | None] = {}
         self._undo = ExitStack()
 
@@ -151,6 +151,7 @@ class SideEffectGuard:
         if event not in FILES:
             return EVENTS[KINDS[event]][event].format(*arguments)
         for path in _changed_paths(event, arguments):
+            self.has_changed_files = True
             if path not in self._temporary:
                 return f"{FILES[event]} {str(path)!r}, which is in your project or outside the temporary folder"
         return ""
@@ -186,6 +187,11 @@ class SideEffectGuard:
                 if real in os.supports_dir_fd:
                     os.supports_dir_fd.add(wrapper)
                     self._undo.callback(os.supports_dir_fd.remove, wrapper)
+
+
+def has_changed_files() -> bool:
+    """Return whether the active guard has seen a change to a file, even a temporary one."""
+    return bool(_ACTIVE) and _ACTIVE[-1].has_changed_files
 
 
 def _preceded_by(check: Callable[..., None], real: Callable[..., Any]) -> Callable[..., Any]:

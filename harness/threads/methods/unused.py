@@ -25,6 +25,7 @@ class UnusedResults:
 
     Attributes:
         found: For each action that returned one, a description of the result.
+        has_evidence: Whether some call did more than obtain such a result, read a constant or close the object.
     """
 
     def __init__(self, programs: MethodPrograms) -> None:
@@ -33,12 +34,12 @@ class UnusedResults:
         self._passed_on = {name for method in programs.methods.values() for name in method.producers}
         self._descriptions: dict[type, str] = {}
         self._first_reads: dict[tuple[str, Value], Outcome | None] = {}
-        self._has_evidence = False
+        self.has_evidence = False
 
     @property
     def is_vacuous(self) -> bool:
         """Whether the runs only obtained unused results, read constants and closed the object."""
-        return bool(self.found) and not self._has_evidence
+        return bool(self.found) and not self.has_evidence
 
     def add(self, run: StressRun) -> None:
         counts: defaultdict[int, int] = defaultdict(int)
@@ -51,11 +52,11 @@ class UnusedResults:
                 counts[id(call.result)] += 1
                 # An object that is created on demand and then shared could have been created twice.
                 is_part = action in self._programs.reads and kind in self._programs.part_types
-                self._has_evidence |= counts[id(call.result)] > 1 and not is_part
+                self.has_evidence |= counts[id(call.result)] > 1 and not is_part
             elif action in self._programs.reads and outcome and not outcome.objects:
-                self._has_evidence |= self._first_reads.setdefault((action, run.argument), outcome) != outcome
+                self.has_evidence |= self._first_reads.setdefault((action, run.argument), outcome) != outcome
             else:
-                self._has_evidence = True
+                self.has_evidence = True
 
     def _describe(self, kind: type) -> str:
         if kind not in self._descriptions:

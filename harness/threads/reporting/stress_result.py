@@ -27,6 +27,7 @@ class StressResult:
         verdict: Refuted if a run failed, with a brief interleaving at the end of the explanation. Otherwise upheld, or
             undecided if the runs prove nothing.
         runs: The number of runs made.
+        failed_runs: How many of them failed. It is at most 1 without `keep_going`.
         history: The history of the shrunk failure, or None if no run failed.
         plan: The plan that reproduces the failure, or None if no run failed.
         folder: The folder in which the failure is saved, or None if it is not.
@@ -38,6 +39,7 @@ class StressResult:
 
     verdict: Verdict
     runs: int
+    failed_runs: int = 0
     history: History | None = None
     plan: StressPlan | None = None
     folder: Path | None = None
@@ -67,4 +69,12 @@ def result_of(checked: CheckedRun, verdict: Verdict, testbed: Testbed, runs: int
     """Return a result with the plan and history of a run and, if it failed, its interleaving."""
     rows = Interleaving(checked, testbed).full() if isinstance(verdict, Refuted) else ()
     history = testbed.oracle.history(checked.run)
-    return StressResult(verdict=verdict, runs=runs, history=history, plan=checked.plan, interleaving=tuple(rows))
+    failed_runs = int(isinstance(verdict, Refuted))
+    return StressResult(
+        verdict=verdict,
+        runs=runs,
+        failed_runs=failed_runs,
+        history=history,
+        plan=checked.plan,
+        interleaving=tuple(rows),
+    )

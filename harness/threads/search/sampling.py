@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
-from itertools import chain, count
+from itertools import chain, count, islice
 from typing import Final, NamedTuple
 
 from ....impl.node import Rng
@@ -16,7 +16,6 @@ from .exhaustive import Exploration
 from .strategies import Profile, draw_script
 
 SCHEDULES_PER_PROGRAM: Final = 3
-RANDOM_RUNS_PER_EXHAUSTIVE: Final = 3
 PREEMPTIONS: Final = 2
 WIDTH_MIN: Final = 50
 """One more preemption is explored if it adds at most this many schedules, or an eighth of the runs."""
@@ -44,6 +43,7 @@ class Sampler:
         draw: Returns a program, given the number of threads and the maximum number of operations of each.
         preemptions: If not None, every program is explored up to this bound, and none is scheduled at random.
         explored: The number of programs by the number of preemptions up to which all their schedules were run.
+        delegate: Given the number of a random program, returns whether its runs were made elsewhere.
     """
 
     draw: Callable[[Rng, int, int], Program]
@@ -54,27 +54,32 @@ class Sampler:
     cancel: bool
     preemptions: int | None
     explored: Counter[int] = field(default_factory=Counter)
+    delegate: Callable[[int], bool] = lambda _: False
 
     def __iter__(self) -> Iterator[Trial]:
         if self.preemptions is not None:
             yield from self._exhaustive(self.threads, self.operations, self.preemptions, self.runs)
             return
         exhaustive = self._exhaustive(min(self.threads, 2), 1, PREEMPTIONS, max(WIDTH_MIN, self.runs // 8))
-        for number, trial in enumerate(self.random("stress"), 1):
-            yield trial
-            if number % RANDOM_RUNS_PER_EXHAUSTIVE == 0 and (other := next(exhaustive, None)):
-                yield other
+        for number in count():
+            if not self.delegate(number):
+                yield from self.random_program(number)
+            yield from islice(exhaustive, 1)
 
     def random(self, purpose: str) -> Iterator[Trial]:
         """Yield random runs. The first ones cancel nothing, so that a failure that needs no cancellation comes first."""
-        for number in count(step=SCHEDULES_PER_PROGRAM):
-            rng, profile = SeededRng(stream(self.seed, purpose, str(number))), Profile()
-            is_early = number < min(SMALL_RUNS, self.runs // 4)
-            operations = min(self.operations, 2) if is_early or rng.happens(1, 3) else self.operations
-            program = self.draw(rng, self.threads, operations)
-            for _ in range(SCHEDULES_PER_PROGRAM):
-                name, script = draw_script(rng, profile, cancels=self.cancel and not is_early and rng.happens(2, 3))
-                yield Trial(program, script, name)
+        return chain.from_iterable(self.random_program(number, purpose) for number in count())
+
+    def random_program(self, number: int, purpose: str = "stress") -> Iterator[Trial]:
+        """Yield the runs of one random program. Each must have been run before the next is requested."""
+        first_run = number * SCHEDULES_PER_PROGRAM
+        rng, profile = SeededRng(stream(self.seed, purpose, str(first_run))), Profile()
+        is_early = first_run < min(SMALL_RUNS, self.runs // 4)
+        operations = min(self.operations, 2) if is_early or rng.happens(1, 3) else self.operations
+        program = self.draw(rng, self.threads, operations)
+        for _ in range(SCHEDULES_PER_PROGRAM):
+            name, script = draw_script(rng, profile, cancels=self.cancel and not is_early and rng.happens(2, 3))
+            yield Trial(program, script, name)
 
     def _exhaustive(self, threads: int, operations: int, bound: int, width_max: int) -> Iterator[Trial]:
         rng, seen, repeats = SeededRng(stream(self.seed, "exhaustive")), set(), 0

@@ -31,9 +31,9 @@ RUN_STEPS: Final = 30
 """The number of switch points, in sequential runs too, after which shrinking stops, and the cost of a run's setup."""
 
 
-def shrink(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
-    """Return a smaller run that fails with the same kind of anomaly."""
-    shrinker, previous = _Shrinker(testbed, failure), None
+def shrink(testbed: Testbed, failure: CheckedRun, keep: Callable[[CheckedRun], None] = lambda _: None) -> CheckedRun:
+    """Return a smaller run that fails with the same kind of anomaly. `keep` receives each improvement."""
+    shrinker, previous = _Shrinker(testbed, failure, keep), None
     while shrinker.best is not previous:
         shrinker.remove_parts()
         previous = shrinker.best
@@ -43,10 +43,10 @@ def shrink(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
 
 
 class _Shrinker:
-    def __init__(self, testbed: Testbed, failure: CheckedRun) -> None:
+    def __init__(self, testbed: Testbed, failure: CheckedRun, keep: Callable[[CheckedRun], None]) -> None:
         assert isinstance(failure.verdict, Refuted), "there is no failure to shrink"
         self._testbed, self.best, self._kind = testbed, failure, failure.verdict.anomaly.kind
-        self._gil_points_only, self._steps = failure.is_possible_with_gil, 0
+        self._gil_points_only, self._steps, self._keep = failure.is_possible_with_gil, 0, keep
         self._rng = SeededRng(stream(0, "shrinking"))
         self._places = {choice.place for choice in failure.run.log.choices}
 
@@ -59,6 +59,7 @@ class _Shrinker:
         is_same = isinstance(checked.verdict, Refuted) and checked.verdict.anomaly.kind == self._kind
         if is_same and _size(checked) < _size(self.best):
             self.best = checked
+            self._keep(checked)
         return is_same
 
     def remove_parts(self) -> None:
