@@ -13,10 +13,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, get_args
 
 from ..histories.errors import UsageError
-from .options import STORE, StoreOption
 from .output import Output, one_of
 from .parameters import Argument, Option
-from .status import Status, status_of
+from .shared_options import SharedOptions, Use, takes_shared_options
+from .status import Status
 
 if TYPE_CHECKING:
     from ..harness.maelstrom.plans import Setup
@@ -42,15 +42,14 @@ class MaelstromOptions:
     node_count: Annotated[
         int | None, Option(min=1, metavar="N", help="Number of nodes, named n0, n1, ... It overrides --nodes.")
     ] = None
-    nodes: Annotated[str, Option(metavar="NAMES", help="Names of the nodes, comma-separated.")] = "n1,n2,n3,n4,n5"
-    time_limit: Annotated[float, Option(min=0.001, metavar="S", help="Duration of the workload in seconds.")] = 60
+    nodes: Annotated[str, Option(metavar="NAMES", help="Names of the nodes, comma-separated, or their number.")] = (
+        "n1,n2,n3,n4,n5"
+    )
+    time_limit: Annotated[float, Option(min=0.001, unit="s", help="Duration of the workload; see --max-time.")] = 60
     rate: Annotated[float, Option(min=0, metavar="R", help="Total requests per second.")] = 5
     concurrency: Annotated[str, Option(metavar="N", help="Number of clients; 2n means two per node.")] = "1n"
-    nemesis: Annotated[
-        str, Option(metavar="FAULTS", help="Faults to inject, comma-separated: partition, kill, pause, wipe.")
-    ] = ""
-    nemesis_interval: Annotated[float, Option(min=0.001, metavar="S", help="Mean duration of a fault.")] = 10
-    latency: Annotated[float, Option(min=0, metavar="MS", help="Mean delay between nodes.")] = 0
+    nemesis_interval: Annotated[float, Option(min=0.001, unit="s", help="Mean duration of a fault.")] = 10
+    latency: Annotated[float, Option(min=0, unit="ms", help="Mean delay between nodes; a bare number is in ms.")] = 0
     latency_dist: Annotated[
         str, Option(metavar="D", help="Latency distribution: constant, uniform or exponential.")
     ] = "constant"
@@ -70,13 +69,13 @@ class MaelstromOptions:
     key_count: Annotated[int, Option(min=1, metavar="N", help="Keys in use at a time.")] = 3
     max_txn_length: Annotated[int, Option(min=1, metavar="N", help="Maximum steps per transaction.")] = 4
     max_writes_per_key: Annotated[int, Option(min=1, metavar="N", help="Writes before a key is replaced.")] = 16
-    recovery: Annotated[float, Option(min=0, metavar="S", help="Seconds to wait before the final reads.")] = 10
+    recovery: Annotated[float, Option(min=0, unit="s", help="Time to wait before the final reads.")] = 10
     client_timeout: Annotated[
         float | None,
         Option(
             min=0.001,
-            metavar="S",
-            help="Seconds until a request times out. Default: 5; less for lin-kv and with frequent kills.",
+            unit="s",
+            help="Time until a request times out. Default: 5s; less for lin-kv and with frequent kills.",
         ),
     ] = None
     step_timeout: Annotated[
@@ -85,27 +84,29 @@ class MaelstromOptions:
             "--step-timeout",
             "--patience",
             min=0.001,
-            metavar="S",
+            unit="s",
             help="Real time allowed to start or to handle one input.",
         ),
     ] = 30
     events_max: Annotated[int, Option(min=1, metavar="N", help="Stop a run after N events.")] = 5_000_000
 
-    def setup(self, arguments: list[str]) -> Setup:
+    def setup(self, arguments: list[str], faults: str) -> Setup:
         """Return the test setup for these options.
 
         Raises:
             UsageError: An option is invalid.
         """
         from ..checkers.maelstrom import consistency_ids
+        from ..harness.fault_names import split_faults
         from ..harness.maelstrom.operations import KeyLimits
-        from ..harness.maelstrom.plans import MaelstromSettings, Setup
+        from ..harness.maelstrom.plans import NEMESES, MaelstromSettings, Setup
         from ..harness.plan import Program
 
         consistency = consistency_ids(self.consistency_models) if self.consistency_models else None
-        names = () if self.node_count else tuple(self.nodes.replace(",", " ").split())
-        if not (nodes := self.node_count or len(names)):
-            raise UsageError("--nodes is empty; give names such as n1,n2,n3")
+        is_count = re.fullmatch(r"\s*\d{1,9}\s*", self.nodes)
+        names = () if self.node_count or is_count else tuple(self.nodes.replace(",", " ").split())
+        if not (nodes := self.node_count or (int(self.nodes) if is_count else len(names))):
+            raise UsageError("--nodes is empty; give a number of at least 1, or names such as n1,n2,n3")
         return Setup(
             workload=self.workload,
             program=Program(
@@ -121,7 +122,7 @@ class MaelstromOptions:
             clients=self._clients(nodes),
             limit_ns=nanoseconds("--time-limit", self.time_limit),
             rate=_finite("--rate", self.rate),
-            nemeses=tuple(dict.fromkeys(self.nemesis.replace(",", " ").split())),
+            nemeses=split_faults(faults.replace(",", " ").split(), NEMESES),
             interval_ns=nanoseconds("--nemesis-interval", self.nemesis_interval),
             latency_ns=nanoseconds("--latency", self.latency) // 1000,
             latency_shape=self.latency_dist,
@@ -164,6 +165,13 @@ def nanoseconds(option: str, seconds: float) -> int:
     return round(_finite(option, seconds) * 1e9)
 
 
+@takes_shared_options(
+    runs=Use("Also --test-count.", default=1, aliases=("--test-count",)),
+    max_time=Use(without="--time-limit"),
+    jobs=Use("Default: one for each core; 1 in real time."),
+    faults=Use("Also --nemesis: partition, kill, pause, wipe.", aliases=("--nemesis",)),
+    accept=Use("`undecided` accepts undecided runs."),
+)
 def maelstrom(
     output: Output,
     arguments: Annotated[
@@ -175,7 +183,6 @@ def maelstrom(
     ] = None,
     *,
     options: MaelstromOptions,
-    test_count: Annotated[int, Option(min=1, metavar="N", help="Number of seeds to try; stops at a failure.")] = 1,
     time: Annotated[
         str,
         Option(
@@ -188,7 +195,7 @@ def maelstrom(
     log_stderr: Annotated[bool, Option("--log-stderr", help="Print what the nodes wrote to standard error.")] = False,
     log_net_send: Annotated[bool, Option("--log-net-send", help="Print each message that was sent.")] = False,
     log_net_recv: Annotated[bool, Option("--log-net-recv", help="Print each message that was received.")] = False,
-    store: StoreOption = STORE,
+    shared: SharedOptions,
 ) -> Status:
     """Test a program that speaks Maelstrom's protocol.
 
@@ -205,7 +212,9 @@ def maelstrom(
     from ..reports.program_logs import error_lines, message_lines
 
     node_arguments, seed = arguments or [], output.seed or 0
-    setup = options.setup(node_arguments[1:] if node_arguments[:1] == ["test"] else node_arguments)
+    setup = options.setup(node_arguments[1:] if node_arguments[:1] == ["test"] else node_arguments, shared.faults or "")
+    for name in shared.accept:
+        one_of("--accept", name, ("undecided", "all"))
     modes: dict[str, Timing] = {time_mode_name(mode): mode for mode in get_args(Timing)}
     is_forced = one_of("--time", time_mode_name(time), ("auto", *modes)) != "auto"
     with output.progress(f"running {options.bin}") as line:
@@ -216,13 +225,19 @@ def maelstrom(
         result = run_campaign(
             setup,
             [modes[time_mode_name(time)]] if is_forced else time_modes(setup.program),
-            Store(store),
+            Store(shared.store),
             is_forced=is_forced,
-            seeds=range(seed, seed + test_count),
+            seeds=range(seed, seed + (shared.runs or 1)),
             starts_max=shrink_starts,
             progress=show_progress,
             trace="full" if log_net_send or log_net_recv else "notes",
+            control=output.control,
+            jobs=shared.jobs,
+            keep_going=shared.keep_going,
+            accepts_undecided=bool(shared.accept),
         )
+    if result is None:
+        return _print_stopped(output, setup)
     if log_net_send or log_net_recv or log_stderr:
         messages = message_lines(result.checked.run.evidence.trace, sent=log_net_send, received=log_net_recv)
         for text in chain(messages, error_lines(result.checked.logs if log_stderr else {})):
@@ -235,5 +250,13 @@ def print_maelstrom_result(output: Output, result: MaelstromResult) -> Status:
 
     fields = describe_result(result)
     output.show(lambda: render_result(result, fields))
-    output.emit_json(fields)
-    return status_of(fields["verdict"])
+    return output.conclude(fields["verdict"], fields)
+
+
+def _print_stopped(output: Output, setup: Setup) -> Status:
+    from ..checkers.verdict import Undecided, describe
+    from ..reports.verdicts import render_verdict
+
+    fields = describe(Undecided(f"{output.control.reason} during the first run", checker=setup.workload))
+    output.show(lambda: render_verdict(shlex.join(setup.program.command), fields))
+    return output.conclude("undecided", {**fields, "workload": setup.workload, "runs": 0})

@@ -31,7 +31,7 @@ def node(
         Path | None,
         Option(metavar="DIR", envvar="UPHELD_DISK", help="Directory for synced writes. Default: not persisted."),
     ] = None,
-    timeout: Annotated[float, Option(min=0.001, metavar="S", help="Seconds until a request fails with error 0.")] = 5,
+    timeout: Annotated[float, Option(min=0.001, unit="s", help="Time until a request fails with error 0.")] = 5,
 ) -> Status:
     """Run a Maelstrom node on standard input and output.
 

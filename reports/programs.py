@@ -42,6 +42,8 @@ def describe_result(result: MaelstromResult) -> dict[str, Any]:
         "repeats": result.repeats,
         "seed": run.plan.seed,
         "runs": result.runs,
+        "failed_runs": result.failed_runs,
+        "undecided_runs": result.undecided_runs,
         **checked.figures,
         "fired": run.fired,
         "plan_operations": run.plan.size[0],
@@ -49,9 +51,9 @@ def describe_result(result: MaelstromResult) -> dict[str, Any]:
         "shrink_starts": result.starts,
         "digest": run.digest,
         "expected": run.plan.expect.digest,
-        "plan": str(result.folder / "plan.json"),
-        "history": str(result.folder / "history.jsonl"),
-        "replay": short_replay(result.folder),
+        "plan": str(result.folder / "plan.json") if result.folder else None,
+        "history": str(result.folder / "history.jsonl") if result.folder else None,
+        "replay": short_replay(result.folder) if result.folder else "",
     }
 
 
@@ -77,6 +79,10 @@ def _notes(result: MaelstromResult) -> Iterator[str]:
     for word in checked.program.command:
         if word.startswith(("\N{EN DASH}", "\N{EM DASH}")):
             yield f"{word!r} starts with a long dash and was passed to the node; if it is an option, retype it with --"
+    if result.undecided_runs and result.runs > 1:
+        yield f"{result.undecided_runs:,} of {result.runs:,} runs were undecided"
+    if result.stop_reason:
+        yield f"shrinking stopped early: {result.stop_reason}"
     if result.hit_start_limit:
         yield f"shrinking stopped after {result.starts:,} process starts; raise --shrink-starts to continue"
 
@@ -111,6 +117,7 @@ def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> Render
     is_upheld, about = verdict["verdict"] == "upheld", ", ".join(counted(*size) for size in sizes)
     if result.runs > 1:
         about += f", in one of {result.runs:,} runs{', none of which failed' * is_upheld}"
+        about += f", {result.failed_runs:,} of which failed" * bool(result.failed_runs)
     if checked.verdict.checker == "isolation":
         upheld_levels = run.plan.settings.get("consistency") if is_upheld else None
         about = f"{upheld_levels or checked.verdict.consistency or 'isolation'}, {about}"
@@ -127,6 +134,8 @@ def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> Render
         parts.append(indented([f"faults: {fault_list}"]))
     if figures := format_figures(verdict):
         parts.append(indented(figures))
+    if result.folder is None:
+        return Group(*parts)
     if result.original_folder:
         parts.append(unwrapped(f"before shrinking: {display_path(result.original_folder)}", "dim"))
     if checked.anomaly and not run.plan.expect.anomaly:

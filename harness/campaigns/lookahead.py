@@ -55,7 +55,8 @@ class Lookahead(AbstractContextManager["Lookahead"]):
                     self._results[each.seed] = each.result
         except Exception as error:  # noqa: BLE001  # if it matters, the search raises it when it runs the seed
             self.disable(f"a worker raised {format_exception(error)}")
-        return self._results.pop(seed, None)
+        result: T | None = self._results.pop(seed, None)
+        return result
 
     def disable(self, reason: str) -> None:
         """Kill the workers, and leave all remaining seeds to the search."""

@@ -3,16 +3,22 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+import os
+import tempfile
+from collections import Counter
+from collections.abc import Callable, Generator, Sequence
+from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass
 from hashlib import blake2b
+from pathlib import Path
 from typing import Final, Literal
 
 from msgspec.structs import replace
 
-from ...checkers.verdict import Refuted, Upheld, Verdict, is_vacuous
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...histories.errors import NondeterministicRun, UsageError
+from ..campaigns.executors import available_cores
+from ..campaigns.lookahead import Lookahead
 from ..campaigns.store import Store, clear_running
 from ..plan import Plan, Timing, write_plan
 from ..programs.command import is_go_binary
@@ -20,6 +26,7 @@ from ..programs.go.build import forget_builds
 from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..shrinking.failure import Failure, Preconditions, allowed_sizes, anomaly_time_ns, recovery_ns
 from ..shrinking.shrink import CHEAP_STRATEGIES, shrink
+from ..stopping import RunControl
 from ..transactions import FRONTIER, with_levels
 from .plans import Setup, read_settings
 from .runs import ProgramRun
@@ -39,38 +46,118 @@ def run_campaign(
     starts_max: int,
     progress: Callable[[str], None] = lambda _: None,
     trace: Literal["notes", "full"] = "notes",
-) -> MaelstromResult:
+    control: RunControl | None = None,
+    jobs: int | None = 1,
+    keep_going: bool = False,
+    accepts_undecided: bool = False,
+) -> MaelstromResult | None:
     """Run the plan of each seed until one fails, using the first time mode that works. Every run is saved.
 
-    Unless `is_forced` is set, the program may request another time mode.
+    Unless `is_forced` is set, the program may request another time mode. If `jobs` is None, runs in virtual time use
+    all cores. Return None if `control` stopped the first run.
 
     Raises:
         UsageError: The setup is invalid, the program does not start, or no time mode works.
     """
     forget_builds()
-    chooser = _TimeModeChooser(list(modes), is_forced, store, progress, trace)
-    result = None
-    for runs, seed in enumerate(seeds, 1):
-        checked = chooser.run(setup.plan(seed))
-        if checked.anomaly == "not-started" and not checked.run.evidence.trace.of_kind("restart"):
-            assert isinstance(checked.verdict, Refuted)
-            raise UsageError(
-                "\n    ".join((f"the program does not start: {checked.verdict.anomaly}", *checked.log_tail))
-            )
-        folder = MaelstromWorld.save(checked, store.root, _name(checked))
-        if result is None or _replaces(checked.verdict, result.checked.verdict):
-            result = MaelstromResult(checked, folder)
-        result = dataclasses.replace(result, runs=runs, rejected_modes=tuple(chooser.rejected_modes))
-        if checked.anomaly:
-            return result if checked.program.time == "real" else _Shrinker(result, starts_max, progress).shrink(store)
-    assert result is not None, "seeds must not be empty"
-    return result
+    result, outcomes = None, Counter[type[Verdict]]()
+    with ExitStack() as stack:
+        control = control or stack.enter_context(RunControl())
+        chooser = _TimeModeChooser(list(modes), is_forced, store, progress, trace, control)
+        runs = stack.enter_context(closing(_run_seeds(setup, seeds, chooser, jobs)))
+        with control.stoppable():
+            for checked in runs:
+                outcomes[type(checked.verdict)] += 1
+                if result is None or _replaces(
+                    checked.verdict, result.checked.verdict, accepts_undecided=accepts_undecided
+                ):
+                    result = MaelstromResult(checked, None)
+                folder = _save(checked, store, control)
+                if result.checked is checked:
+                    result = dataclasses.replace(result, folder=folder)
+                if checked.anomaly:
+                    break
+        if not keep_going:
+            runs.close()  # ends the workers
+        if result is None:
+            return None
+        if result.checked.anomaly and result.checked.program.time != "real":
+            result = _Shrinker(result, starts_max, progress, control).shrink(outcomes.total())
+        if result.checked.anomaly:
+            if keep_going:
+                with control.stoppable():
+                    for checked in runs:
+                        outcomes[type(checked.verdict)] += 1
+                        _save(checked, store, control)
+            result = dataclasses.replace(result, folder=_save(result.checked, store, control))  # it becomes `latest`
+        elif control.stopped_by or control.store_error:
+            done = f"after {outcomes.total():,} of {len(seeds):,} runs, none of which failed"
+            reason = f"{control.reason} {done}" if control.stopped_by else "no run failed, but a run could not be saved"
+            verdict = Undecided(reason, **finding_fields(result.checked.verdict))
+            result = dataclasses.replace(result, checked=dataclasses.replace(result.checked, verdict=verdict))
+        return dataclasses.replace(
+            result,
+            runs=outcomes.total(),
+            failed_runs=outcomes[Refuted],
+            undecided_runs=outcomes[Undecided],
+            rejected_modes=tuple(chooser.rejected_modes),
+        )
 
 
-def _replaces(verdict: Verdict, earlier: Verdict) -> bool:
+def _run_seeds(setup: Setup, seeds: range, chooser: _TimeModeChooser, jobs: int | None) -> Generator[ProgramRun]:
+    """Yield the run of each seed, in order."""
+    control = chooser.control
+    with (
+        tempfile.TemporaryDirectory(prefix="upheld-", ignore_cleanup_errors=True) as temporary,
+        Lookahead(jobs or available_cores(), seeds, control.notify) as lookahead,
+    ):
+        for seed in seeds:
+            if control.should_stop():
+                return
+            checked, mode = None, chooser.modes[0]
+            if lookahead.is_worthwhile(seed) and (jobs or mode != "real"):
+                chooser.progress(f"seed {seed}")
+                world = MaelstromWorld(trace=chooser.trace, prefers_cooperative=not chooser.is_forced)
+                checked = lookahead.result(_Work(setup, mode, world, {**os.environ}, temporary), seed)
+            checked = checked or chooser.run(setup.plan(seed))
+            if checked.anomaly == "not-started" and not checked.run.evidence.trace.of_kind("restart"):
+                assert isinstance(checked.verdict, Refuted)
+                raise UsageError(
+                    "\n    ".join((f"the program does not start: {checked.verdict.anomaly}", *checked.log_tail))
+                )
+            yield checked
+
+
+@dataclass(frozen=True)
+class _Work:
+    """Runs one seed in a worker. The nodes get the parent's environment, and the parent removes the temporary folder."""
+
+    setup: Setup
+    mode: Timing
+    world: MaelstromWorld
+    environment: dict[str, str]
+    temporary: str
+
+    def __call__(self, seed: int) -> ProgramRun:
+        os.environ.clear()
+        os.environ.update(self.environment)
+        tempfile.tempdir = self.temporary
+        return self.world.run(replace(self.setup.plan(seed), program=replace(self.setup.program, time=self.mode)))
+
+
+def _save(checked: ProgramRun, store: Store, control: RunControl) -> Path | None:
+    """Save a run and return its folder, or None if the store cannot be written."""
+    with control.saving(store.root):
+        return MaelstromWorld.save(checked, store.root, _name(checked))
+    return None
+
+
+def _replaces(verdict: Verdict, earlier: Verdict, *, accepts_undecided: bool = False) -> bool:
     """Return whether a run decides the campaign instead of an earlier one. Vacuous runs only leave the count."""
     if isinstance(verdict, Refuted):
         return True
+    if accepts_undecided:
+        return isinstance(verdict, Upheld)
     return not is_vacuous(verdict) and (isinstance(earlier, Upheld) or is_vacuous(earlier))
 
 
@@ -90,6 +177,7 @@ class _TimeModeChooser:
     store: Store
     progress: Callable[[str], None]
     trace: Literal["notes", "full"]
+    control: RunControl
     rejected_modes: list[str] = dataclasses.field(default_factory=list)
 
     def run(self, plan: Plan) -> ProgramRun:
@@ -99,7 +187,10 @@ class _TimeModeChooser:
         program = replace(plan.program, time=mode)
         plan = replace(plan, program=program)
         try:
-            with self.store.stream(plan) as history:
+            with ExitStack() as stack:
+                history = None
+                with self.control.saving(self.store.root):
+                    history = stack.enter_context(self.store.stream(plan))
                 world = MaelstromWorld(
                     trace=self.trace,
                     prefers_cooperative=not self.is_forced,
@@ -127,9 +218,11 @@ class _TimeModeChooser:
 class _Shrinker:
     """Shrinks a failure within a limit on process starts."""
 
-    def __init__(self, result: MaelstromResult, starts_max: int, progress: Callable[[str], None]) -> None:
+    def __init__(
+        self, result: MaelstromResult, starts_max: int, progress: Callable[[str], None], control: RunControl
+    ) -> None:
         plan = result.checked.run.plan
-        self._result, self._progress = result, progress
+        self._result, self._progress, self._control = result, progress, control
         self._starts, self._starts_max = 0, starts_max
         self._latest = result.checked
         needs_final_reads = workload_named(plan.workload).converges and result.checked.verdict.checker not in {
@@ -142,12 +235,15 @@ class _Shrinker:
             reads_all=needs_final_reads,
         )
 
-    def shrink(self, store: Store) -> MaelstromResult:
+    def shrink(self, run: int) -> MaelstromResult:
         """Return the result with the shrunk failure, which is run once more to check that it is reproducible."""
         original = final = self._result.checked
+        assert isinstance(original.verdict, Refuted)
+        summary = original.verdict.anomaly.explanation[0]
+        self._control.announce_failure(original.run.plan.workload, run, summary, self._result.folder)
         depends_on_ratio = original.anomaly == "unavailable" and read_settings(original.run.plan).availability < 1
         shrinks, repeats = self._starts_max > 0 and not depends_on_ratio, False
-        with suppress(NondeterministicRun, UncontrolledTime):
+        with self._control.stoppable(), suppress(NondeterministicRun, UncontrolledTime, MemoryError):
             if shrinks:
                 shrink(
                     self._failure(original),
@@ -164,8 +260,8 @@ class _Shrinker:
         return dataclasses.replace(
             self._result,
             checked=final,
-            folder=MaelstromWorld.save(final, store.root, _name(final)),
-            repeats=repeats,
+            repeats=None if self._control.stopped_by else repeats,
+            stop_reason=self._control.reason,
             original_folder=None if self._latest is original else self._result.folder,
             starts=self._starts,
             hit_start_limit=shrinks and self._starts >= self._starts_max,

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import dataclasses
+import re
 import shlex
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal
+from typing import Final, Literal
 
 from msgspec.structs import replace
 
+from ...checkers.verdict import Undecided
 from ...histories.errors import UsageError
 from ...histories.history import History, HistoryBuilder
 from ..campaigns.store import Store
@@ -22,6 +25,11 @@ from .plans import read_settings
 from .runs import ProgramRun, run_program, save_run
 from .workloads import workload_named
 
+OUT_OF_MEMORY: Final = re.compile(
+    r"^MemoryError\b|OutOfMemoryError|NoMemoryError|(runtime:|heap) out of memory|memory allocation of \d+ bytes failed"
+)
+"""What the runtimes of Python, Java, Ruby, Go, Node.js and Rust print when they exit for lack of memory."""
+
 
 @dataclass(frozen=True)
 class MaelstromResult:
@@ -30,22 +38,27 @@ class MaelstromResult:
     Attributes:
         checked: The run that decides the verdict: the shrunk failure, else the first run that is undecided and not
             vacuous, else the last upheld run, else the first run.
-        folder: The folder in which that run is saved.
+        folder: The folder in which that run is saved, or None if the store cannot be written.
         runs: The number of seeds tried.
+        failed_runs, undecided_runs: How many of them were refuted, and how many were undecided.
         repeats: Whether running its plan again gave the same digest, or None if that was not tried.
         rejected_modes: The reason why each preferred time mode did not work.
         starts: The number of processes started while shrinking.
         hit_start_limit: Whether shrinking stopped at the limit on process starts.
+        stop_reason: Why else shrinking stopped early, or "".
         original_folder: The folder of the failure before shrinking, or None if it was not shrunk.
     """
 
     checked: ProgramRun
-    folder: Path
+    folder: Path | None
     runs: int = 1
+    failed_runs: int = 0
+    undecided_runs: int = 0
     repeats: bool | None = None
     rejected_modes: tuple[str, ...] = ()
     starts: int = 0
     hit_start_limit: bool = False
+    stop_reason: str = ""
     original_folder: Path | None = None
 
 
@@ -69,13 +82,17 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
     def run(self, plan: Plan, /) -> ProgramRun:
         # The simulator reports unknown kinds, with suggestions.
         self.check_faults(sorted(fault.fault for fault in plan.faults if fault.fault in FAULTS))
-        return run_program(
+        checked = run_program(
             plan,
             trace=self.trace,
             prefers_cooperative=self.prefers_cooperative,
             history=self.history,
             progress=self.progress,
         )
+        if line := next(filter(OUT_OF_MEMORY.search, checked.log_tail), None):
+            verdict = Undecided(f"a node ran out of memory: {line.strip()}", checker="protocol")
+            return dataclasses.replace(checked, verdict=verdict)
+        return checked
 
     @classmethod
     def save(cls, checked: ProgramRun, store: Path, name: str, /) -> Path:
@@ -99,7 +116,8 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
         folder = path.parent
         with options.saving():
             folder = cls.save(checked, options.store, f"replay-{checked.run.digest[:12]}")
-        return MaelstromResult(checked, folder, repeats=repeats)
+        failed, undecided = int(bool(checked.anomaly)), int(isinstance(checked.verdict, Undecided))
+        return MaelstromResult(checked, folder, failed_runs=failed, undecided_runs=undecided, repeats=repeats)
 
     @classmethod
     def requirements(cls, run: SavedRun, history: History, /) -> Requirements:
