@@ -6,12 +6,12 @@ import dataclasses
 import os
 import tempfile
 from collections import Counter
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass
 from hashlib import blake2b
 from pathlib import Path
-from typing import Final, Literal
+from typing import Any, Final, Literal
 
 from msgspec.structs import replace
 
@@ -20,7 +20,7 @@ from ...histories.errors import NondeterministicRun, UsageError
 from ..campaigns.executors import available_cores
 from ..campaigns.lookahead import Lookahead
 from ..campaigns.store import Store, clear_running
-from ..plan import Plan, Timing, write_plan
+from ..plan import Plan, Program, Timing, write_plan
 from ..programs.command import is_go_binary
 from ..programs.go.build import forget_builds
 from ..programs.time_control import UncontrolledTime, time_mode_name
@@ -114,12 +114,16 @@ def _run_seeds(setup: Setup, seeds: range, chooser: _TimeModeChooser, jobs: int 
         for seed in seeds:
             if control.should_stop():
                 return
-            checked, mode = None, chooser.modes[0]
-            if lookahead.is_worthwhile(seed) and (jobs or mode != "real"):
+            program = replace(setup.program, time=chooser.modes[0])
+            checked, plan = None, replace(setup.plan(seed), program=program)
+            if lookahead.is_worthwhile(seed) and (jobs or program.time != "real"):
                 chooser.progress(f"seed {seed}")
                 world = MaelstromWorld(trace=chooser.trace, prefers_cooperative=not chooser.is_forced)
-                checked = lookahead.result(_Work(setup, mode, world, {**os.environ}, temporary), seed)
-            checked = checked or chooser.run(setup.plan(seed))
+                checked = lookahead.result(_Work(setup, program, plan.settings, world, {**os.environ}, temporary), seed)
+            if checked is None:
+                checked = chooser.run(plan)
+            else:  # msgspec recognizes defaults by identity, so an unpickled plan would be saved with other bytes
+                checked = dataclasses.replace(checked, run=dataclasses.replace(checked.run, plan=plan))
             if checked.anomaly == "not-started" and not checked.run.evidence.trace.of_kind("restart"):
                 assert isinstance(checked.verdict, Refuted)
                 raise UsageError(
@@ -133,7 +137,8 @@ class _Work:
     """Runs one seed in a worker. The nodes get the parent's environment, and the parent removes the temporary folder."""
 
     setup: Setup
-    mode: Timing
+    program: Program
+    settings: Mapping[str, Any]
     world: MaelstromWorld
     environment: dict[str, str]
     temporary: str
@@ -142,7 +147,7 @@ class _Work:
         os.environ.clear()
         os.environ.update(self.environment)
         tempfile.tempdir = self.temporary
-        return self.world.run(replace(self.setup.plan(seed), program=replace(self.setup.program, time=self.mode)))
+        return self.world.run(replace(self.setup.plan(seed), program=self.program, settings=self.settings))
 
 
 def _save(checked: ProgramRun, store: Store, control: RunControl) -> Path | None:

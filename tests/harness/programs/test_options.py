@@ -1,0 +1,29 @@
+"""The shared options of `upheld maelstrom`, and a node that runs out of memory."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+
+def test_node_count_units_and_fault_synonyms(upheld, script):
+    options = "--nodes 2 --time-limit 600ms --latency 0.002s --faults crash --json"
+    result = json.loads(upheld("maelstrom", "-w", "echo", "--bin", script("pass"), *options.split()).out)
+    plan = json.loads(Path(result["plan"]).read_text())
+    assert (plan["nodes"], plan["links"]["n0>n1"]["delay"]["min_ns"]) == (2, 2_000_000)
+    assert 600_000_000 in plan["phases"].values()
+    assert {fault["fault"] for fault in plan["faults"]} == {"crash"}
+
+
+def test_a_node_that_runs_out_of_memory_is_undecided(maelstrom, script):
+    result = maelstrom("echo", script("raise MemoryError"), "--node-count 1")
+    assert (result["verdict"], result["reason"]) == ("undecided", "a node ran out of memory: MemoryError")
+
+
+def test_undecided_runs_can_be_accepted(maelstrom, script, tmp_path):
+    marker = tmp_path / "failed"
+    command = script(f"if not os.path.exists(r'{marker}'): open(r'{marker}', 'w'); raise MemoryError")
+    for option, verdict in {"": "undecided", "--accept undecided": "upheld"}.items():
+        marker.unlink(missing_ok=True)
+        result = maelstrom("echo", command, f"--node-count 1 --time-limit 1 --runs 2 {option}")
+        assert (result["verdict"], result["undecided_runs"]) == (verdict, 1)

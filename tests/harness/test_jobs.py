@@ -1,0 +1,134 @@
+"""The results of `stress` and `maelstrom` do not depend on the number of jobs."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sys
+from pathlib import Path
+
+import pytest
+
+from upheld import Upheld, stress
+from upheld.harness.campaigns import lookahead
+from upheld.harness.stopping import RunControl
+from upheld.harness.threads import delegation
+from upheld.harness.threads.testbed import Testbed as ThreadTestbed
+
+pytestmark = pytest.mark.slow
+
+OBJECTS = """
+import threading, time
+
+class Safe:
+    def __init__(self):
+        self._lock, self._count = threading.Lock(), 0
+
+    def add(self):
+        with self._lock:
+            self._count += 1
+            return self._count, time.time() > 0
+
+class Rare(Safe):
+    def add(self):
+        with self._lock:
+            self._count = count = self._count + 1
+        return self._count if count > 6 else count
+"""
+
+HERMIT = """
+import json, sys
+kept = []
+for line in sys.stdin:
+    message = json.loads(line)
+    body = message["body"]
+    kept += [body["message"]] if body["type"] == "broadcast" else []
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+    reply.update({"messages": kept} if body["type"] == "read" else {})
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)
+"""
+
+
+@pytest.fixture(autouse=True)
+def _eager_workers(monkeypatch, tmp_path):
+    monkeypatch.setattr(lookahead, "START_AFTER_S", 0)
+    monkeypatch.setattr(delegation, "SEQUENTIAL_RUNS", 0)
+    monkeypatch.setattr("upheld.harness.threads.campaign.SEQUENTIAL_RUNS", 0)
+    (tmp_path / "jobs_objects.py").write_text(OBJECTS)
+    (tmp_path / "hermit.py").write_text(HERMIT)
+
+
+@pytest.fixture
+def delivered(monkeypatch):
+    """The seeds for which a worker returned a result."""
+    seeds, result = [], lookahead.Lookahead.result
+
+    def record(self, work, seed):
+        found = result(self, work, seed)
+        seeds.extend([seed] * (found is not None))
+        return found
+
+    monkeypatch.setattr(lookahead.Lookahead, "result", record)
+    return seeds
+
+
+@pytest.mark.parametrize(
+    ("command", "verdict"),
+    [
+        pytest.param("stress jobs_objects.py:Safe --runs 40", "upheld", id="stress, correct"),
+        pytest.param("stress queue:Queue --model queue --runs 40", "upheld", id="stress, with a model"),
+        pytest.param("stress jobs_objects.py:Rare", "refuted", id="stress, late failure"),
+        pytest.param("stress jobs_objects.py:Rare --runs 80 -k", "refuted", id="stress, keep going"),
+        pytest.param("maelstrom --nodes 1 --runs 3", "upheld", id="maelstrom, correct"),
+        pytest.param("maelstrom --nodes 2 --runs 3 -k --faults crash", "refuted", id="maelstrom, keep going"),
+    ],
+)
+def test_two_jobs_give_the_result_of_one(upheld, delivered, command, verdict):
+    words = command.split()
+    if words[0] == "maelstrom":
+        words += ["-w", "broadcast", "--bin", f"{sys.executable} -S hermit.py", "--time-limit=2s", "--shrink-starts=4"]
+
+    def run(jobs):
+        shutil.rmtree("runs", ignore_errors=True)
+        result = json.loads(upheld(*words, "--jobs", jobs, "--json").out)
+        files = {path: path.read_bytes() for path in Path("runs").glob("*/*/*")}
+        return {**result, "timing": None}, files, Path("runs/latest").resolve()
+
+    alone = run(1)
+    assert (alone[0]["verdict"], delivered) == (verdict, [])
+    assert run(2) == alone
+    assert delivered
+    assert "-k" not in words or alone[0]["failed_runs"] > 1
+
+
+def test_workers_make_most_runs(tmp_path, monkeypatch):
+    own_runs, run = [], ThreadTestbed.run
+    monkeypatch.setattr(ThreadTestbed, "run", lambda *arguments: own_runs.append(1) or run(*arguments))
+    assert stress(f"{tmp_path}/jobs_objects.py:Safe", runs=80, jobs=2).runs == 80
+    assert len(own_runs) < 40
+
+
+def test_a_local_factory_runs_in_one_process():
+    class Constant:
+        def read(self):
+            return len(vars(self))
+
+    messages = []
+    result = stress(Constant, runs=20, jobs=2, control=RunControl(notify=messages.append))
+    assert result.verdict == stress(Constant, runs=20).verdict
+    assert messages == [
+        "continuing in one process: another process cannot load the factory, the model or the arguments"
+    ]
+
+
+class Patched:
+    def read(self):
+        return len(vars(self))
+
+
+def test_workers_are_not_used_if_they_run_other_code(monkeypatch):
+    monkeypatch.setattr(Patched, "read", lambda self: [len(vars(self)) for _ in range(9)])
+    messages = []
+    result = stress(Patched, runs=20, jobs=2, control=RunControl(notify=messages.append))
+    assert isinstance(result.verdict, Upheld)
+    assert messages == ["continuing in one process: the object behaves differently in another process"]
