@@ -6,7 +6,6 @@ them before the campaign, so that a checker never sees a trace that lacks a kind
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Final
@@ -16,6 +15,7 @@ import msgspec
 from ..harness.campaigns.executors import Job
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import RunGroup
+from ..harness.campaigns.runner import running
 from ..histories.trace import LIFECYCLE
 from .claim import Claim
 from .conformance.preflight import run_preflight
@@ -55,17 +55,19 @@ def split_applicable(
 ) -> tuple[list[Claim], list[NotApplicable]]:
     """Return the claims that apply, and the others with their reasons. Claims outside a suite always apply.
 
-    If the time limit ends the search for notes, no claim is ruled out for lack of one. The caller must have set
-    `options.started_s`, so that the campaign then makes no run and leaves them undecided.
+    If an interrupt or the time limit ends the search for notes, no claim is ruled out for lack of one. The campaign then
+    makes no run and leaves them undecided.
 
     Raises:
         UsageError: The nodes fail the checks of `run_preflight`.
     """
     of_suites = [claim for claim in claims if isinstance(claim, SuiteClaim)]
-    run_preflight(run_groups([each for each in of_suites if not each.not_applicable], registry, options), options)
-    recorded, was_killed = _recorded_kinds(
-        [each for each in of_suites if each.notes and not each.not_applicable], registry, options
-    )
+    recorded, was_killed = None, False
+    with running(options) as runner:
+        tested = [each for each in of_suites if not each.not_applicable]
+        if not runner.control.should_stop():
+            run_preflight(run_groups(tested, registry, options), options)
+            recorded, was_killed = _recorded_kinds([each for each in tested if each.notes], registry, options)
     others: dict[str, NotApplicable] = {}
     for claim in of_suites:
         missing = (
@@ -87,34 +89,26 @@ def describe_missing(kinds: Iterable[str]) -> str:
     return f"record the note{'s' * (len(names) > 1)} {', '.join(names)}" if names else ""
 
 
-def _recorded_kinds(claims: Sequence[SuiteClaim], registry: Registry, options: Options) -> tuple[set[str] | None, bool]:
+def _recorded_kinds(claims: Sequence[SuiteClaim], registry: Registry, options: Options) -> tuple[set[str], bool]:
     """Run the groups of these claims until every note that they need has appeared.
 
-    Return the kinds recorded, or None if the time limit ends the search, and whether a killed run ended it.
+    Return the kinds recorded, and whether a killed run ended the search.
     """
     recorded: set[str] = set()
-    groups, deadline = run_groups(claims, registry, options), options.deadline(time.time())
-    try:
-        for seeds in PROBE_ROUNDS:
-            for group in groups:
-                needed = {kind for claim in claims if claim.id in group.claims for kind in claim.notes}
-                for seed in seeds:
-                    if needed <= recorded:
-                        break
-                    job = Job(f"looking for notes in {group.name}", partial(_kinds, group), (seed,), until=deadline)
-                    if job.is_expired:
-                        return None, False
-                    options.engine.submit(job)
-                    results = list(options.engine.completed())
-                    if not results:
-                        return None, False
-                    if results[0].lost:
-                        return recorded, True
-                    recorded.update(results[0].result)
-            if recorded <= set(LIFECYCLE):
-                break
-    finally:
-        options.engine.cancel()
+    groups = run_groups(claims, registry, options)
+    for seeds in PROBE_ROUNDS:
+        for group in groups:
+            needed = {kind for claim in claims if claim.id in group.claims for kind in claim.notes}
+            for seed in seeds:
+                if needed <= recorded:
+                    break
+                options.engine.submit(Job(f"looking for notes in {group.name}", partial(_kinds, group), (seed,)))
+                (probe,) = options.engine.completed()
+                if probe.lost:
+                    return recorded, True
+                recorded.update(probe.result)
+        if recorded <= set(LIFECYCLE):
+            break
     return recorded, False
 
 

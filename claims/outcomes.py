@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, verdict_name
 from ..harness.campaigns.campaign import Campaign, ClaimTally
 from ..harness.campaigns.checking import require_verdict
+from ..harness.campaigns.options import Options
 from ..harness.plan import Plan
 from ..harness.system import AS_STATED
 from ..usercode.blame import blaming
@@ -43,16 +44,15 @@ class Outcomes:
         registry: The registry of the claims.
         campaigns: The campaigns, in the order in which they ran.
         examined: The verdicts of examinations, by claim and variant.
-        share_min, accepts_undecided: See `Options`.
+        options: The options with which they ran.
         cut_short: Why testing stopped early, or "" if it did not.
     """
 
     registry: Registry
     campaigns: Sequence[Campaign]
     examined: Mapping[tuple[str, str], Verdict] = field(default_factory=dict)
-    share_min: float = 0.0
+    options: Options
     cut_short: str = ""
-    accepts_undecided: bool = False
 
     def result(self, claim: Claim, variant: str) -> ClaimResult:
         """Return the result of a claim for a variant."""
@@ -94,16 +94,16 @@ class Outcomes:
         return row
 
     def _of_runs(self, claim: Claim, variant: str) -> ClaimResult:
-        """Build a result from the campaign in which the claim failed, or else from its last campaign."""
+        """Build a result from the last campaign in which the claim failed, or else from its last campaign."""
         campaigns = [each for each in self.campaigns if each.group.variant == variant and claim.id in each.tallies]
-        campaign = next((each for each in campaigns if each.tallies[claim.id].failures), campaigns[-1])
+        campaign = next((each for each in reversed(campaigns) if each.tallies[claim.id].failures), campaigns[-1])
         system, tally = campaign.group.system.name, campaign.tallies[claim.id]
         account = RunAccount(
             claim=claim,
             campaign=campaign,
             corpus=[each for each in campaigns if each is not campaign and each.group.saved_plans],
             registry=self.registry,
-            accepts_undecided=self.accepts_undecided,
+            accepts=self.options.accepts,
         )
         outcome, reason = self._decide(claim, campaign, account)
         failures = failures_of(claim.id, campaign, self.registry.command_line_origin(system))
@@ -161,12 +161,14 @@ class Outcomes:
             return f"no witness in {_runs(tally)}{notes}"
         if tally.runs < (needed := self._needed(campaign)):
             return f"only {_runs(tally)} of the {needed} needed{notes}"
-        if campaign.unfired_kinds and not self.accepts_undecided:
-            missed = f"these faults never had an effect: {', '.join(campaign.unfired_kinds)}"
+        if not campaign.is_over and self.options.control and self.options.control.stopped_by == "interrupt":
+            return f"no violation in {_runs(tally)}{notes}"
+        if unfired := [kind for kind in campaign.unfired_kinds if not self.options.accepts(kind)]:
+            missed = f"these faults never had an effect: {', '.join(unfired)}"
             return f"{missed}{self._cut_short_note(campaign)}\n{unfired_advice(campaign)}"
-        if campaign.completed < self.share_min * campaign.taken:
+        if campaign.completed < (share_min := self.options.share_min) * campaign.taken:
             share = f"{100 * campaign.completed / campaign.taken:.1f}% of {campaign.taken:,} runs"
-            return f"only {share} completed enough operations during faults; {100 * self.share_min:g}% required"
+            return f"only {share} completed enough operations during faults; {100 * share_min:g}% required"
         return ""
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -31,14 +31,14 @@ class RunAccount:
         campaign: The campaign that decides it.
         corpus: The campaigns over saved plans that ran before it.
         registry: The registry of the claim.
-        accepts_undecided: Whether the user accepts undecided and killed runs, and faults that never had an effect.
+        accepts: Returns whether the user accepts the entry with a given name.
     """
 
     claim: Claim
     campaign: Campaign
     corpus: Sequence[Campaign]
     registry: Registry
-    accepts_undecided: bool
+    accepts: Callable[[str], bool]
 
     @property
     def unresolved(self) -> int:
@@ -80,32 +80,33 @@ class RunAccount:
         A corpus plan was shrunk to the least on which other code fails, so it often lacks what a verdict on this code
         needs. It is an addition to the seeds, and only its being killed counts against the claim.
         """
-        treatment = self._treatment(is_accepted=self.accepts_undecided)
         for campaign in (self.campaign, *self.corpus):
             tally = campaign.tallies[self.claim.id]
             killed, undecided = tally.killed, tally.undecided
             if campaign.group.saved_plans:
-                yield _runs_entry("corpus-killed", treatment, killed.runs, f"in the corpus, {killed.reason}")
+                yield _runs_entry(
+                    "corpus-killed", self._treatment("corpus-killed"), killed.runs, f"in the corpus, {killed.reason}"
+                )
                 yield _runs_entry("corpus-undecided", "ignored", undecided.runs, undecided.reason)
                 continue
             if killed.runs:
                 command = self._rerun_command(killed, is_for_claim=False)
-                yield _runs_entry("killed", treatment, killed.runs, killed.reason, command)
+                yield _runs_entry("killed", self._treatment("killed"), killed.runs, killed.reason, command)
             if undecided.runs:
                 reason, command = f"seed {undecided.seed}: {undecided.reason}", self._rerun_command(undecided)
-                yield _runs_entry("undecided", treatment, undecided.runs, reason, command)
+                yield _runs_entry("undecided", self._treatment("undecided"), undecided.runs, reason, command)
 
-    def _treatment(self, *, is_accepted: bool) -> Treatment:
+    def _treatment(self, name: str, *, is_required: bool = True) -> Treatment:
         """Return the treatment of something that could hide a failure. Nothing can hide one that was found."""
         if self.campaign.tallies[self.claim.id].failures:
             return "ignored"
-        return "accepted" if is_accepted else "unchecked"
+        return "unchecked" if is_required and not self.accepts(name) else "accepted"
 
     def _fault_entries(self) -> Iterator[CoverageEntry]:
         campaign = self.campaign
         for kind in campaign.group.kinds:
             if not campaign.fired[kind]:
-                treatment = self._treatment(is_accepted=self.accepts_undecided or kind not in campaign.unfired_kinds)
+                treatment = self._treatment(kind, is_required=kind in campaign.unfired_kinds)
                 remedy = f"raise --runs, or pass {_fired_faults_option(campaign)}"
                 yield CoverageEntry(
                     kind="fault", name=kind, treatment=treatment, reason="never had an effect", remedy=remedy

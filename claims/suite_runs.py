@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection, Sequence
-from dataclasses import replace
 from fnmatch import fnmatchcase
 from functools import partial
 from typing import Final
@@ -21,7 +19,7 @@ from .conformance.exceptions import NO_EXCEPTIONS
 from .conformance.suite import TIERS, SuiteClaim, tier_of
 from .registry import Registry, load
 from .results import ClaimResult
-from .verification import Interrupted, check_fault_budget, verify
+from .verification import check_fault_budget, verify
 
 SHRUNK_MAX: Final = 3
 """The number of failures that are shrunk. One bug often refutes many claims, and shrinking takes longer than finding."""
@@ -69,11 +67,9 @@ def run_suite(
 
     Raises:
         UsageError: The implementation cannot be loaded, or a claim, tier, mutant or fault is unknown.
-        Interrupted: The user interrupted the run. It holds the `SuiteResult` so far.
     """
     if tier not in {None, *TIERS}:
         raise no_such("tier", str(tier), TIERS)
-    options = replace(options, started_s=options.started_s or time.time())
     registry = Registry((load(origin),))
     system, everything = registry.system(origin), registry.select()
     system.variant(options.variant, options.mutants)
@@ -87,28 +83,20 @@ def run_suite(
         raise UsageError("the options leave no claim to test")
     applicable, others = split_applicable(selected, registry, options)
     lacks_requested = any(each.is_undecided or each.id in named or (tier and each.missing_notes) for each in others)
-
-    def result(rows: list[ClaimResult]) -> SuiteResult:
-        source, suffix = split_origin(origin)
-        name, _, suite = suffix.partition("@")
-        verdicts = [row.verdict for row in rows if row.required]
-        return SuiteResult(
-            suite=suite,
-            implementation=source + name,
-            verdict=most_severe_name([*verdicts, *(["undecided"] if lacks_requested or not verdicts else [])]),
-            claims=sorted(rows, key=_rank),
-            tiers={claim.id: tier_of(claim) for claim in applicable},
-            not_applicable=others,
-            skipped=[claim.id for claim in everything if claim not in selected],
-            notes={claim.id: claim.notes for claim in applicable if isinstance(claim, SuiteClaim) and claim.notes},
-        )
-
-    try:
-        return result(
-            verify(applicable, registry, options, select=None if named else partial(_worth_shrinking, applicable))
-        )
-    except Interrupted as stopped:
-        raise Interrupted(result(stopped.results)) from None
+    rows = verify(applicable, registry, options, select=None if named else partial(_worth_shrinking, applicable))
+    source, suffix = split_origin(origin)
+    name, _, suite = suffix.partition("@")
+    verdicts = [row.verdict for row in rows if row.required]
+    return SuiteResult(
+        suite=suite,
+        implementation=source + name,
+        verdict=most_severe_name([*verdicts, *(["undecided"] if lacks_requested or not verdicts else [])]),
+        claims=sorted(rows, key=_rank),
+        tiers={claim.id: tier_of(claim) for claim in applicable},
+        not_applicable=others,
+        skipped=[claim.id for claim in everything if claim not in selected],
+        notes={claim.id: claim.notes for claim in applicable if isinstance(claim, SuiteClaim) and claim.notes},
+    )
 
 
 def _matching(names: Collection[str], claims: Sequence[Claim]) -> set[str]:

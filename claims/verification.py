@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import zip_longest
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 import msgspec
 
@@ -17,7 +17,7 @@ from ..harness.campaigns.handler_errors import find_fatal_error
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.results_file import open_results_file
 from ..harness.campaigns.run_group import Property, RunGroup
-from ..harness.campaigns.runner import Runner, SelectFailures
+from ..harness.campaigns.runner import SelectFailures, running
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
 from ..harness.faults import kinds_of
@@ -27,7 +27,7 @@ from ..harness.plan import read_plan
 from ..harness.simulator.run import Run, run_plan
 from ..harness.swarm import kinds_within
 from ..harness.system import System
-from ..histories.coverage import Coverage
+from ..histories.coverage import ACCEPT_ALL, Coverage
 from ..histories.errors import UpheldError, UsageError
 from ..histories.files import read_history
 from ..histories.history import History
@@ -49,14 +49,6 @@ SUITE_FAULT_WAIT: Final = 100
 
 SUITE_KILLED_MAX: Final = 2
 """The number of killed runs that ends a conformance suite. No claim can be upheld then, and each hang takes minutes."""
-
-
-class Interrupted(KeyboardInterrupt):
-    """Raised on a keyboard interrupt; `results` holds the results obtained so far."""
-
-    def __init__(self, results: Any) -> None:
-        super().__init__()
-        self.results = results
 
 
 class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
@@ -105,18 +97,14 @@ def verify(
 
     Raises:
         NondeterministicRun: A system is not deterministic.
-        Interrupted: The user interrupted the run.
+        UsageError: None of `options.faults` is within the fault budget of a system.
     """
     by_variant = _with_premises(claims, variants, registry)
-    groups = [
-        group
-        for variant in by_variant
-        for group in run_groups(by_variant[variant], registry, replace(options, variant=variant))
-    ]
-    regressions = list(map(_corpus_campaign, corpus_groups(groups)))
+    groups = [group for variant, tested in by_variant.items() for group in _groups(tested, registry, options, variant)]
+    regressions = [] if options.faults else list(map(_corpus_campaign, corpus_groups(groups)))
     campaigns = [_campaign_until_decided(group, set(), options) for group in groups]
     examined: dict[tuple[str, str], Verdict] = {}
-    with Runner(options) as runner:
+    with running(options) as runner:
         for claim, tested in ((claim, variant) for variant in by_variant for claim in by_variant[variant]):
             if isinstance(claim.by, Examination):
                 work = partial(examine, registry.origin_of_claim(claim.id), claim.id, tested, tuple(options.mutants))
@@ -125,22 +113,30 @@ def verify(
         runner.check_determinism(groups)
         runner.run(regressions)
         failed = {(campaign.group.name, claim) for campaign in regressions for claim in campaign.failed}
-        campaigns = [_campaign_until_decided(group, failed, options) for group in groups]
+        if not options.keeps_going:
+            campaigns = [_campaign_until_decided(group, failed, options) for group in groups]
         runner.run(campaigns, select)
         runner.finish()
     outcomes = Outcomes(
         registry=registry,
         campaigns=[*regressions, *campaigns],
+        options=runner.options,
         examined=examined,
         cut_short=runner.cut_short,
-        accepts_undecided=options.accepts_undecided,
     )
-    results = [
+    return [
         outcomes.result(claim, variant) for claim in claims for variant in variants if registry.is_about(claim, variant)
     ]
-    if runner.is_interrupted:
-        raise Interrupted(results)
-    return results
+
+
+def _groups(claims: Sequence[Claim], registry: Registry, options: Options, variant: str) -> list[RunGroup]:
+    """Return the run groups of a variant. `options.faults` does not apply to the claims about fault-free runs."""
+    options = replace(options, variant=variant)
+    calm = [claim for claim in claims if options.faults and isinstance(claim.by, Trials) and claim.by.faults == "calm"]
+    groups = run_groups([claim for claim in claims if claim not in calm], registry, options)
+    for group in groups:
+        check_fault_budget(group.system, options)
+    return [*groups, *run_groups(calm, registry, replace(options, faults=None))]
 
 
 def _corpus_campaign(group: RunGroup) -> Campaign:
@@ -153,11 +149,12 @@ def _campaign_until_decided(group: RunGroup, failed: Container[tuple[str, str]],
     claims = [claim for claim in group.claims if (group.name, claim) not in failed]
     needed = options.runs or group.system.variant(group.variant).runs
     is_suite = names_suite(group.origin)
-    fault_wait = SUITE_FAULT_WAIT if is_suite and not options.accepts_undecided else 0
+    fault_wait = SUITE_FAULT_WAIT if is_suite and not options.accepts(ACCEPT_ALL) else 0
     seeds = range(options.seed, options.seed + max(needed * SEEDS_PER_RUN, fault_wait))
-    killed_max = SUITE_KILLED_MAX if is_suite and not options.accepts_undecided else None
+    killed_max = SUITE_KILLED_MAX if is_suite and not options.accepts("killed") else None
+    until: Final = "enough" if options.keeps_going else "decided"
     return Campaign(
-        group, claims, seeds, needed=needed, until="decided", first=1, fault_wait_min=fault_wait, killed_max=killed_max
+        group, claims, seeds, needed=needed, until=until, first=1, fault_wait_min=fault_wait, killed_max=killed_max
     )
 
 
@@ -193,7 +190,6 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     Raises:
         UsageError: The system, variant, mutant, workload or profile does not exist, there is no claim to check, or the
             results file belongs to another campaign.
-        Interrupted: The user interrupted the run.
     """
     system = registry.system(name)
     system.variant(options.variant, options.mutants)
@@ -214,7 +210,7 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     runs = system.variant(options.variant).runs if names_service(groups[0].origin) else RUNS
     seeds = range(options.seed, options.seed + (options.runs or runs))
     campaigns = [_campaign_over_seeds(seeds, group, options) for group in groups]
-    with Runner(options) as runner:
+    with running(options) as runner:
         if not options.keeps_going:
             runner.run_until_failure(campaigns)
         elif options.results is None:
@@ -222,21 +218,12 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
         else:
             with open_results_file(options.results, provenance(groups, registry, seeds), seeds) as journal:
                 runner.run_to_end(campaigns, journal)
-    outcomes = Outcomes(
-        registry=registry,
-        campaigns=campaigns,
-        share_min=options.share_min,
-        cut_short=runner.cut_short,
-        accepts_undecided=options.accepts_undecided,
-    )
-    result = SystemResult(
+    outcomes = Outcomes(registry=registry, campaigns=campaigns, options=runner.options, cut_short=runner.cut_short)
+    return SystemResult(
         claims=[outcomes.result(claim, options.variant) for claim in checked],
         groups=outcomes.groups(),
         states=state_coverage(campaigns, registry),
     )
-    if runner.is_interrupted:
-        raise Interrupted(result)
-    return result
 
 
 def _applies_to(claim: Claim, options: Options) -> bool:

@@ -1,16 +1,17 @@
-"""The options and the progress reporting that `upheld verify` and `upheld run` share."""
+"""The options and the progress reporting that `upheld run`, `verify` and `conform` share."""
 
 from __future__ import annotations
 
-import os
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from time import monotonic, time
+from time import monotonic
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast, get_args
 
-from .options import STORE, StoreOption, parse_seconds, parse_size
-from .output import Output, one_of, print_error
+from .options import parse_size
+from .output import Output, one_of
 from .parameters import Option
+from .shared_options import SharedOptions, Use
+from .status import Status
 
 if TYPE_CHECKING:
     from ..harness.campaigns.options import CampaignProgress, Options, Report
@@ -20,12 +21,18 @@ if TYPE_CHECKING:
 NAMED_MAX: Final = 3
 """Maximum number of variants, and of claims per variant, that the progress line names."""
 
+CAMPAIGN_USES: Final = {
+    "jobs": Use("Default: one per core."),
+    "faults": Use("A profile, or kinds. Default: each claim's own."),
+    "accept": Use("These are undecided or killed runs, and faults that never had an effect."),
+}
+"""What the three commands say about the shared options."""
+
 
 @dataclass(frozen=True, kw_only=True)
 class CampaignOptions:
-    """The command-line options that both commands accept."""
+    """The command-line options that the three commands accept, besides the shared ones."""
 
-    jobs: Annotated[int | None, Option("--jobs", "-j", min=1, help="Worker processes. Default: one per core.")] = None
     executor: Annotated[
         str,
         Option(
@@ -41,13 +48,8 @@ class CampaignOptions:
     memory: Annotated[
         str, Option("--memory", metavar="SIZE", help="Memory limit per worker; a run that exceeds it is killed.")
     ] = "4G"
-    run_timeout: Annotated[
-        str, Option("--run-timeout", metavar="DURATION", help="Wall time per run; a run that exceeds it is killed.")
-    ] = "120s"
-    time_limit: Annotated[
-        str | None,
-        Option("--time-limit", "--budget", metavar="DURATION", help="Stop after this wall time, such as 2m."),
-    ] = None
+    run_timeout: Annotated[float, Option(unit="s", help="Wall time per run; a run that exceeds it is killed.")] = 120
+    beyond_budget: Annotated[bool, Option(help="Also inject faults outside the system's fault budget.")] = False
     determinism: Annotated[
         str,
         Option(
@@ -57,24 +59,16 @@ class CampaignOptions:
             help="If a node uses the system clock or RNG: fail (strict) or simulate the call (virtual).",
         ),
     ] = "strict"
-    accept_undecided: Annotated[
-        bool,
-        Option(
-            "--accept-undecided",
-            help="Uphold a claim although a fault never had an effect, or some runs were undecided or killed. "
-            "The failure rate counts such runs as failures.",
-        ),
-    ] = False
+    accept_undecided: Annotated[bool, Option("--accept-undecided", help="The same as --accept all.")] = False
     details: Annotated[bool, Option("--details", help="Show the evidence for each claim, and run statistics.")] = False
-    store: StoreOption = STORE
 
-    def to_options(self, output: Output, progress_line: ProgressLine, **extra: Any) -> Options:
+    def to_options(self, output: Output, shared: SharedOptions, progress_line: ProgressLine, **extra: Any) -> Options:
         """Return the runner's options, including the command-specific ones in `extra`.
 
         Raises:
             UsageError: An option has an invalid value.
         """
-        from ..harness.campaigns.executors import create_executor
+        from ..harness.campaigns.executors import available_cores, create_executor
         from ..harness.campaigns.options import Options
         from ..harness.campaigns.store import Store
         from ..harness.plan import Fences
@@ -82,25 +76,34 @@ class CampaignOptions:
         return Options(
             engine=create_executor(
                 self.executor,
-                jobs=self.jobs or _cores(),
+                jobs=shared.jobs or available_cores(),
                 scheduler=self.scheduler,
                 memory_max=parse_size(self.memory, "--memory"),
-                hang_s=cast("float", parse_seconds(self.run_timeout, "--run-timeout")),
+                hang_s=self.run_timeout,
             ),
             seed=output.seed or 0,
             fences=cast("Fences", one_of("--determinism", self.determinism, get_args(Fences))),
-            store=Store(self.store),
-            time_limit_s=parse_seconds(self.time_limit, "--time-limit"),
-            started_s=time(),
+            runs=shared.runs,
+            faults=shared.faults,
+            beyond_budget=self.beyond_budget,
+            keeps_going=shared.keep_going,
+            store=Store(shared.store),
+            control=output.control,
             progress=progress_reporter(progress_line),
+            accept=shared.accept,
             accepts_undecided=self.accept_undecided,
             **extra,
         )
 
 
-def _cores() -> int:
-    """Return the number of cores that this process may use."""
-    return (len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()) or 1
+def conclude(output: Output, verdicts: Iterable[str], result: Mapping[str, Any]) -> Status:
+    """Conclude with the most severe verdict. The time limit is no stop if every claim had the runs that it needs."""
+    from ..checkers.verdict import most_severe_name
+
+    verdict = most_severe_name(["upheld", *verdicts])
+    if verdict == "upheld" and output.control.stopped_by == "time-limit":
+        output.control.stopped_by = None
+    return output.conclude(verdict, result)
 
 
 def progress_reporter(line: ProgressLine) -> Report:
@@ -111,9 +114,6 @@ def progress_reporter(line: ProgressLine) -> Report:
     started = monotonic()
 
     def report(progress: CampaignProgress) -> None:
-        if progress.news:
-            line.clear()
-            print_error(progress.news, prefix="note")
         rate = (progress.done - progress.resumed) / max(monotonic() - started, 0.001)
         parts = [f"{progress.done:,} of {progress.planned:,} runs"] if progress.planned else []
         parts += [f"{rate:,.0f}/s"] if progress.done < progress.planned else []

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING, Annotated
 
-from .campaigns import CampaignOptions
+from .campaigns import CAMPAIGN_USES, CampaignOptions, conclude
 from .options import name_completer
 from .output import Output, print_error
 from .parameters import Argument, Option
-from .status import Status, status_of
+from .shared_options import SharedOptions, Use, takes_shared_options
+from .status import Status
 
 if TYPE_CHECKING:
     from ..claims.claim import Claim
@@ -17,6 +18,11 @@ if TYPE_CHECKING:
     from ..harness.campaigns.options import Options
 
 
+@takes_shared_options(
+    runs=Use("Counts the conclusive runs of each claim. Default: set by the suite."),
+    keep_going=Use("A refuted claim gets all its runs."),
+    **CAMPAIGN_USES,
+)
 def conform(
     output: Output,
     suite: Annotated[
@@ -35,19 +41,10 @@ def conform(
     ] = None,
     claim: Annotated[list[str] | None, Option(help="Test only this claim. Repeatable.")] = None,
     skip: Annotated[list[str] | None, Option(metavar="CLAIM", help="Leave out this claim. Repeatable.")] = None,
-    runs: Annotated[
-        int | None, Option(min=1, help="Runs per claim, not counting vacuous ones. Default: set by the suite.")
-    ] = None,
-    faults: Annotated[
-        str | None,
-        Option(
-            autocompletion=name_completer("profiles", "faults"), help="Fault profile, or comma-separated fault kinds."
-        ),
-    ] = None,
     nodes: Annotated[int | None, Option(min=1, help="Cluster size. Default: random for each run.")] = None,
-    beyond_budget: Annotated[bool, Option(help="Also inject the --faults that are outside the fault budget.")] = False,
     mutant: Annotated[str | None, Option(metavar="A+B", help="Mutants (planted bugs) to apply.")] = None,
     options: CampaignOptions,
+    shared: SharedOptions,
 ) -> Status:
     """Run a conformance suite on your Raft, Paxos, store or CRDT.
 
@@ -61,7 +58,6 @@ def conform(
     from ..claims.conformance.catalog import suite_named
     from ..claims.conformance.loading import skeleton_hint, suite_origin
     from ..claims.suite_runs import run_suite
-    from ..claims.verification import Interrupted
     from ..histories.errors import UsageError
     from ..reports.conformance import render_suite
     from ..reports.tables import claims_table
@@ -73,19 +69,13 @@ def conform(
         raise UsageError(f"name the file with your implementation, or pass --reference; {skeleton_hint(chosen)}")
     origin, mutants = suite_origin(chosen, source or chosen.reference), mutant.split("+") if mutant else []
     with output.progress(f"running the suite {suite}") as line:
-        settings = options.to_options(
-            output, line, runs=runs, mutants=mutants, faults=faults, nodes=nodes, beyond_budget=beyond_budget
-        )
-        try:
-            result, status = run_suite(origin, settings, only=claim or (), skip=skip or (), tier=tier), None
-        except Interrupted as stopped:
-            result, status = stopped.results, Status.INTERRUPTED
+        settings = options.to_options(output, shared, line, mutants=mutants, nodes=nodes)
+        result = run_suite(origin, settings, only=claim or (), skip=skip or (), tier=tier)
     output.show(lambda: render_suite(result, has_hints=not options.details))
     if options.details:
         first = next((row for row in result.claims if row.verdict == "refuted"), None)
         output.show(lambda: claims_table(result.claims, mutants, explained=first))
-    output.emit_json(asdict(result))
-    return status or status_of(result.verdict)
+    return conclude(output, [result.verdict], asdict(result))
 
 
 def applicable_claims(

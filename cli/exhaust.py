@@ -8,21 +8,29 @@ from typing import TYPE_CHECKING, Annotated
 
 from ..histories.errors import UsageError
 from .listing import registry_of
-from .options import STORE, StoreOption, name_completer, parse_seconds
+from .options import name_completer
 from .output import Output
 from .parameters import Argument, Option
+from .shared_options import SharedOptions, Use, takes_shared_options
 from .specifications import parse_bounds
-from .status import Status, status_of
+from .status import Status
 
 if TYPE_CHECKING:
     from ..claims.exhaustive.exhaust import ExhaustResult
     from ..claims.exhaustive.scoping import SearchProblem
     from ..claims.exhaustive.stored import StoredSearch
     from ..claims.registry import Registry
-    from ..harness.campaigns.store import Store
     from ..harness.exhaustive.search import SearchOptions
 
 
+@takes_shared_options(
+    runs="every schedule within --bounds is tried; --states limits their number",
+    max_time=Use(aliases=("--timeout",)),
+    jobs="the search is one breadth-first pass over states in one process",
+    faults=Use("Decides on crash and duplication; loss and delay are always explored. Default: set by the scope."),
+    keep_going=Use("The search is repeated for the claims that are not refuted."),
+    accept="a search sets no runs or faults aside",
+)
 def exhaust(
     output: Output,
     system: Annotated[
@@ -49,9 +57,8 @@ def exhaust(
     ] = None,
     reduce: Annotated[bool, Option(help="Skip schedules that are equivalent to explored ones.")] = True,
     states: Annotated[int, Option(min=1, metavar="N", help="Stop after N states.")] = 2_000_000,
-    timeout: Annotated[str | None, Option(metavar="DURATION", help="Stop after this wall time, such as 90s.")] = None,
     renew: Annotated[bool, Option("--renew", help="Recompute the stored results that ship with upheld.")] = False,
-    store: StoreOption = STORE,
+    shared: SharedOptions,
 ) -> Status:
     """Model-check a system: try every schedule within small bounds.
 
@@ -64,11 +71,11 @@ def exhaust(
     from ..harness.exhaustive.schedule import ScheduledPlan
     from ..harness.exhaustive.search import SearchOptions
 
-    options = SearchOptions(reduces=reduce, states_max=states, seconds_max=parse_seconds(timeout, "--timeout"))
+    options = SearchOptions(reduces=reduce, states_max=states, control=output.control)
     if renew:
-        if any((system, scope, bounds, mutant, claim, output.seed, variant != "reference")):
+        if any((system, scope, bounds, mutant, claim, shared.faults, output.seed, variant != "reference")):
             raise UsageError("--renew recomputes all built-in scopes unchanged; omit it to choose a system or scope")
-        return _renew(output, options, Store(store))
+        return _renew(output, options, shared)
     if system is None:
         raise UsageError("name a system or its file; see `upheld list systems`")
     mutants = tuple(mutant.split("+")) if mutant else ()
@@ -76,20 +83,23 @@ def exhaust(
         system=system, variant=variant, mutants=mutants, claims=tuple(claim or ()), seed=output.seed or 0, schedule=()
     )
     registry = registry_of([system])
-    problem = resolve_scope(plan, registry, scope, parse_bounds(bounds or []))
+    problem = resolve_scope(plan, registry, scope, parse_bounds(bounds or []), shared.faults)
     command = ["upheld", "exhaust", system, "--scope", problem.scope]
     command += ["--variant", variant] if variant != "reference" else []
     command += [word for each in bounds or () for word in ("--bounds", each)]
     command += [word for each in claim or () for word in ("--claim", each)]
     command += ["--seed", str(output.seed)] if output.seed else []
+    command += ["--faults", shared.faults] if shared.faults else []
+    command += ["--keep-going"] if shared.keep_going else []
     command += [] if reduce else ["--no-reduce"]
-    result, stored = _search(output, problem, registry, options, Store(store), command=shlex.join(command))
-    if stored.verdicts and not mutants:
-        try:
-            save_search(stored, Store(store))
-        except OSError as error:
-            output.print_error(f"cannot save the result in {store}: {error.strerror}; pass another --store")
-    return _finish(output, [result])
+    searches = _search(output, problem, registry, options, shared, command=shlex.join(command))
+    try:
+        for _, stored in searches:
+            if stored.verdicts and not mutants:
+                save_search(stored, Store(shared.store))
+    except OSError as error:
+        output.print_error(f"cannot save the result in {shared.store}: {error.strerror}; pass another --store")
+    return _finish(output, [result for result, _ in searches])
 
 
 def _search(
@@ -97,13 +107,14 @@ def _search(
     problem: SearchProblem,
     registry: Registry,
     options: SearchOptions,
-    store: Store,
+    shared: SharedOptions,
     *,
     command: str = "",
-) -> tuple[ExhaustResult, StoredSearch]:
-    """Search one scope and show the result."""
+) -> list[tuple[ExhaustResult, StoredSearch]]:
+    """Search one scope and show the result. With `--keep-going`, search again for the claims that are not refuted."""
     from ..claims.exhaustive import exhaust as searching
     from ..claims.exhaustive.stored import sources_of
+    from ..harness.campaigns.store import Store
     from ..reports.schedules import render_exhaust_result
 
     sources = sources_of(problem.system.name, registry)
@@ -112,12 +123,16 @@ def _search(
         def progress(states: int, steps: int) -> None:
             line.text = f"searching {problem.system.name}: {states:,} states, depth {steps}"
 
-        result = searching.exhaust(problem, replace(options, progress=progress), store)
+        result = searching.exhaust(problem, replace(options, progress=progress), Store(shared.store))
     output.show(lambda: render_exhaust_result(result))
-    return result, result.to_stored(sources.with_later_imports(problem.origin), command)
+    searches = [(result, result.to_stored(sources.with_later_imports(problem.origin), command))]
+    rest = problem.without([row.id for row in result.claims if row.verdict == "refuted"])
+    if shared.keep_going and result.verdict == "refuted" and rest.claims and not output.control.should_stop():
+        searches += _search(output, rest, registry, options, shared, command=command)
+    return searches
 
 
-def _renew(output: Output, options: SearchOptions, store: Store) -> Status:
+def _renew(output: Output, options: SearchOptions, shared: SharedOptions) -> Status:
     """Search all built-in scopes. The packaged file is written only if all are upheld."""
     from ..claims.exhaustive.builtin_scopes import SCOPES
     from ..claims.exhaustive.scoping import resolve_scope
@@ -125,24 +140,20 @@ def _renew(output: Output, options: SearchOptions, store: Store) -> Status:
     from ..harness.exhaustive.schedule import ScheduledPlan
     from ..reports.text import unwrapped
 
-    registry, searches, stored = registry_of(()), [], []
-    for system, scopes in SCOPES.items():
-        for scope in scopes:
-            problem = resolve_scope(ScheduledPlan(system=system, schedule=()), registry, scope.name)
-            result, to_store = _search(output, problem, registry, options, store)
-            searches.append(result)
-            stored.append(to_store)
-            if result.verdict != "upheld":
-                return _finish(output, searches)
-    write_searches(SHIPPED, stored)
-    output.show(lambda: unwrapped(f"stored in {SHIPPED}"))
-    return _finish(output, searches)
+    registry = registry_of(())
+    searches: list[tuple[ExhaustResult, StoredSearch]] = []
+    for system, scope in [(system, scope) for system, scopes in SCOPES.items() for scope in scopes]:
+        problem = resolve_scope(ScheduledPlan(system=system, schedule=()), registry, scope.name)
+        searches += _search(output, problem, registry, options, shared)
+        if searches[-1][0].verdict != "upheld" and (output.control.stopped_by or not shared.keep_going):
+            break
+    if all(result.verdict == "upheld" for result, _ in searches):
+        write_searches(SHIPPED, [stored for _, stored in searches])
+        output.show(lambda: unwrapped(f"stored in {SHIPPED}"))
+    return _finish(output, [result for result, _ in searches])
 
 
 def _finish(output: Output, searches: list[ExhaustResult]) -> Status:
-    """Print the JSON and return the exit status. All searches but the last are upheld."""
-    from ..harness.exhaustive.search import INTERRUPTED
+    from ..checkers.verdict import most_severe_name
 
-    last = searches[-1]
-    output.emit_json({"verdict": last.verdict, "searches": searches})
-    return Status.INTERRUPTED if last.cut_short == INTERRUPTED else status_of(last.verdict)
+    return output.conclude(most_severe_name(each.verdict for each in searches), {"searches": searches})

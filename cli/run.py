@@ -6,18 +6,22 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
-from .campaigns import CampaignOptions
+from .campaigns import CAMPAIGN_USES, CampaignOptions, conclude
 from .conform import applicable_claims
 from .listing import registry_of
 from .options import name_completer
 from .output import Output, one_of
 from .parameters import Argument, Option
-from .status import Status, most_severe, status_of
+from .shared_options import SharedOptions, Use, takes_shared_options
+from .status import Status
 
 if TYPE_CHECKING:
     from ..claims.claim import Claim
 
 
+@takes_shared_options(
+    runs=Use("Default: at most 1000, or a service's `runs`."), keep_going=Use("All seeds are run."), **CAMPAIGN_USES
+)
 def run(
     output: Output,
     system: Annotated[
@@ -34,20 +38,10 @@ def run(
         Option(metavar="A+B", autocompletion=name_completer("mutants"), help="Mutants (planted bugs) to apply."),
     ] = None,
     workload: Annotated[str | None, Option(help="Workload to use. Default: each claim's own.")] = None,
-    faults: Annotated[
-        str | None,
-        Option(
-            autocompletion=name_completer("profiles", "faults"), help="Fault profile, or comma-separated fault kinds."
-        ),
-    ] = None,
     nodes: Annotated[int | None, Option(min=1, help="Cluster size. Default: random for each run.")] = None,
     claim: Annotated[
         list[str] | None, Option(autocompletion=name_completer("claims"), help="Check only this claim. Repeatable.")
     ] = None,
-    runs: Annotated[
-        int | None, Option(min=1, help="Maximum number of runs. Default: 1000, or a service's `runs`.")
-    ] = None,
-    keep_going: Annotated[bool, Option("--keep-going", "-k", help="Run all seeds, even after a failure.")] = False,
     results: Annotated[
         Path | None,
         Option(metavar="FILE", help="With --keep-going: record each seed's result; resume if FILE exists."),
@@ -63,7 +57,6 @@ def run(
             "enough operations during faults.",
         ),
     ] = 0.0,
-    beyond_budget: Annotated[bool, Option(help="Also inject faults outside the system's fault budget.")] = False,
     guide: Annotated[
         str | None,
         Option(
@@ -73,6 +66,7 @@ def run(
         ),
     ] = None,
     options: CampaignOptions,
+    shared: SharedOptions,
 ) -> Status:
     """Simulate one system until a claim fails, and shrink that run.
 
@@ -89,7 +83,7 @@ def run(
     from ..reports.summaries import leading_refutation, render_run
     from ..reports.tables import claims_table, groups_table
 
-    if not keep_going and (results or require_share or not shrink):
+    if not shared.keep_going and (results or require_share or not shrink):
         raise UsageError("--results, --no-shrink and --require-share require --keep-going")
     mutants = mutant.split("+") if mutant else []
     registry = registry_of([system])
@@ -97,15 +91,12 @@ def run(
     with output.progress(f"running {system}") as line:
         settings = options.to_options(
             output,
+            shared,
             line,
             variant=variant,
             mutants=mutants,
             workload=workload,
-            faults=faults,
             nodes=nodes,
-            beyond_budget=beyond_budget,
-            runs=runs,
-            keeps_going=keep_going,
             results=results,
             shrinks=shrink,
             share_min=require_share,
@@ -114,10 +105,7 @@ def run(
         )
         if names_suite(system):
             claims = applicable_claims(claims or registry.select(), registry, settings, claim or ())
-        try:
-            result, status = verification.run_system(system, registry, settings, claims), None
-        except verification.Interrupted as stopped:
-            result, status = stopped.results, Status.INTERRUPTED
+        result = verification.run_system(system, registry, settings, claims)
     output.show(lambda: render_run(result, has_details=options.details))
     if options.details:
         rows = with_kills_provenance(result.claims, registry)
@@ -125,7 +113,5 @@ def run(
         output.show(lambda: groups_table(result.groups))
         if states := result.states:
             output.show(lambda: render_coverage(states))
-    output.emit_json(
-        {"claims": result.claims, "groups": result.groups, **({"states": result.states} if result.states else {})}
-    )
-    return status or most_severe(status_of(row.verdict) for row in result.claims if row.required)
+    fields = {"claims": result.claims, "groups": result.groups, **({"states": result.states} if result.states else {})}
+    return conclude(output, (row.verdict for row in result.claims if row.required), fields)

@@ -5,13 +5,14 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
-from .campaigns import CampaignOptions
+from .campaigns import CAMPAIGN_USES, CampaignOptions, conclude
 from .conform import applicable_claims
 from .listing import registry_of
 from .options import name_completer
 from .output import Output, one_of
 from .parameters import Argument, Option
-from .status import Status, most_severe, status_of
+from .shared_options import SharedOptions, Use, takes_shared_options
+from .status import Status
 
 if TYPE_CHECKING:
     from ..claims.results import ClaimResult
@@ -19,6 +20,11 @@ if TYPE_CHECKING:
 VARIANTS: Final = ("reference", "as-written", "as-meant", "as-stated")
 
 
+@takes_shared_options(
+    runs=Use("Counts the conclusive runs of each claim. Default: set by each system."),
+    keep_going=Use("A refuted claim gets all its runs."),
+    **CAMPAIGN_USES,
+)
 def verify(
     output: Output,
     names: Annotated[
@@ -37,11 +43,8 @@ def verify(
             "as-stated (the guide's statements taken literally), or all."
         ),
     ] = "all",
-    runs: Annotated[
-        int | None,
-        Option(min=1, help="Runs per claim, not counting vacuous or undecided ones. Default: set by each system."),
-    ] = None,
     options: CampaignOptions,
+    shared: SharedOptions,
 ) -> Status:
     """Test claims in the simulator and report the verdicts.
 
@@ -65,20 +68,18 @@ def verify(
         if not any(registry.is_about(claim, each) for claim in registry.select([name]) for each in variants):
             raise UsageError(f"no claim of {name} applies to the variant {variant}; see `upheld list claims`")
     with output.progress("verifying") as line:
-        try:
-            settings = options.to_options(output, line, runs=runs)
-            claims = applicable_claims(registry.select(names or ()), registry, settings, names or ())
-            results, status = verification.verify(claims, registry, settings, variants), None
-        except verification.Interrupted as stopped:
-            results, status = stopped.results, Status.INTERRUPTED
-    results = with_kills_provenance(with_stored_searches(results, registry, Store(options.store)), registry)
+        settings = options.to_options(output, shared, line)
+        claims = applicable_claims(registry.select(names or ()), registry, settings, names or ())
+        results = verification.verify(claims, registry, settings, variants)
+    results = with_kills_provenance(with_stored_searches(results, registry, Store(shared.store)), registry)
     output.show(lambda: render_verify(results))
     if options.details:
         output.show(lambda: overview(results))
-    path = _report(output, results, options.store)
-    output.show(lambda: unwrapped(f"report: {path}"))
-    output.emit_json({"claims": results, "report": path and str(path.absolute())})
-    return status or reference_status(results)
+    path = _report(output, results, shared.store)
+    if path:
+        output.show(lambda: unwrapped(f"report: {path}"))
+    verdicts = [row.verdict for row in results if row.variant == "reference" and row.required]
+    return conclude(output, verdicts, {"claims": results, "report": path and str(path.absolute())})
 
 
 def _report(output: Output, results: list[ClaimResult], store: Path) -> Path | None:
@@ -95,8 +96,3 @@ def _report(output: Output, results: list[ClaimResult], store: Path) -> Path | N
         output.print_error(f"cannot write the report: {error}")
         return None
     return path
-
-
-def reference_status(results: list[ClaimResult]) -> Status:
-    """Return the most severe status among the required claims about references."""
-    return most_severe(status_of(row.verdict) for row in results if row.variant == "reference" and row.required)

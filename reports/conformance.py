@@ -16,7 +16,7 @@ from ..histories.text import counted
 from ..usercode.ownership import display_path
 from .findings import group_by_reason
 from .run_coverage import first_screen_lines
-from .summaries import format_names, render_failure, replay_command
+from .summaries import failure_kinds, format_names, render_failure, replay_command
 from .text import SIGNS, STYLES, Headed, Indented, StyledLine, indented, plain, tally, verdict_word
 
 
@@ -28,7 +28,8 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
     head = Text.assemble(verdict_word(result.verdict), "  ", (plain(display_path(result.implementation)), "bold"))
     parts: list[RenderableType] = [Headed(head, f"suite {result.suite}: {counts}")]
     if first is not None:
-        parts += [indented([f"{first.id}: {first.statement}"]), *render_failure(first, is_whole=True), Text()]
+        parts += [indented([f"{first.id}: {first.statement}"]), *render_failure(first, is_whole=True)]
+        parts += [*failure_kinds(first), Text()]
     for tier in TIERS:
         parts += _tier(tier, result, first)
     if caution := _describe_reliance_on_notes(result):

@@ -50,7 +50,7 @@ NAMED_MAX: Final = 12
 """Maximum number of further refuted or undecided claims that are named."""
 
 SHOW_HINT: Final = "next: `upheld show latest` draws the run"
-UNSAVED_HINT: Final = "no run was saved (--no-shrink or an early interrupt saves none)"
+UNSAVED_HINT: Final = "no run was saved (because of --no-shrink, an interrupt or an unwritable store)"
 DETAILS_HINT: Final = "; --details lists every claim"
 
 
@@ -70,7 +70,7 @@ def render_run(result: SystemResult, *, has_details: bool = False) -> Renderable
             _head(first, result),
             indented([f"Claim: {first.statement}"]),
             *render_failure(first),
-            *_failure_kinds(first),
+            *failure_kinds(first),
             *_render_other_refutations(sorted(others, key=failure_rank)),
             *(Text(plain(line), "yellow") for line in first_screen_lines(result.claims)),
             Text(hint + ("\n" if has_details else DETAILS_HINT), style="dim"),
@@ -189,7 +189,7 @@ def render_failure(row: ClaimResult | FailureResult, *, is_whole: bool = False) 
         yield command_line(replay)
 
 
-def _failure_kinds(row: ClaimResult) -> Iterator[RenderableType]:
+def failure_kinds(row: ClaimResult) -> Iterator[RenderableType]:
     """Yield each kind of failure with its count, if `--keep-going` found more than one failing run."""
     if sum(failure.runs for failure in row.failures) > 1:
         for failure in row.failures:
@@ -243,6 +243,7 @@ def _render_failures(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     for row in rows:
         yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id}: {row.statement}")
         yield from render_failure(row) if row.story else [indented([row.reason])]
+        yield from failure_kinds(row)
 
 
 def _render_undecided(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[RenderableType]:

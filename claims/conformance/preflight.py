@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
 from functools import partial
 from typing import Final
@@ -26,13 +25,9 @@ def run_preflight(groups: Sequence[RunGroup], options: Options) -> None:
     groups = [group for group in groups if group.system.variant(group.variant).checks_message_values]
     if not groups:
         return
-    try:
-        work, deadline = partial(_try_nodes, tuple(groups)), options.deadline(time.time())
-        options.engine.submit(Job(f"trying {groups[0].name}", work, (0,), until=deadline))
-        for _ in options.engine.completed():
-            pass
-    finally:
-        options.engine.cancel()
+    options.engine.submit(Job(f"trying {groups[0].name}", partial(_try_nodes, tuple(groups)), (0,)))
+    for _ in options.engine.completed():
+        pass
 
 
 def _try_nodes(groups: Sequence[RunGroup], _seed: int) -> None:

@@ -20,6 +20,7 @@ from ...harness.exhaustive.replay import run_schedule
 from ...harness.exhaustive.schedule import Move, ScheduledPlan, read_scheduled
 from ...harness.plan import Expectation
 from ...harness.simulator.run import Run
+from ...harness.stopping import RunControl
 from ...harness.system import System
 from ...harness.world import ReplayOptions, World
 from ...histories.errors import NondeterministicRun, UsageError
@@ -109,8 +110,10 @@ def check_schedule(claim: Claim, evidence: Evidence) -> Verdict:
     return dataclasses.replace(verdict, anomaly=dataclasses.replace(verdict.anomaly, explanation=lines))
 
 
-def save_counterexample(problem: SearchProblem, schedule: tuple[Move, ...], store: Store) -> dict[str, ClaimResult]:
-    """Save the run of a failing schedule, and return the results of the claims that it refutes.
+def save_counterexample(
+    problem: SearchProblem, schedule: tuple[Move, ...], store: Store, control: RunControl
+) -> dict[str, ClaimResult]:
+    """Save the run of a failing schedule if possible, and return the results of the claims that it refutes.
 
     Raises:
         UsageError: A checker cannot decide the schedule as a whole.
@@ -129,9 +132,15 @@ def save_counterexample(problem: SearchProblem, schedule: tuple[Move, ...], stor
     name = f"{'+'.join((run.plan.variant, *run.plan.mutants))}-{problem.scope}-{run.digest[:8]}"
     expect = Expectation(run.digest, {claim: verdict.anomaly.kind for claim, verdict in refuted.items()})
     plan = store.with_source(replace(run.plan, claims=tuple(refuted), expect=expect), name, problem.origin)
-    folder = ExhaustiveWorld.save(CheckedSchedule(dataclasses.replace(run, plan=plan), refuted), store.root, name)
-    path = str(folder / "plan.json")
-    paths = {"plan": path, "history": str(folder / "history.jsonl"), "replay": shlex.join(["upheld", "replay", path])}
+    paths: dict[str, str] = {}
+    with control.saving(store.root):
+        folder = ExhaustiveWorld.save(CheckedSchedule(dataclasses.replace(run, plan=plan), refuted), store.root, name)
+        path = str(folder / "plan.json")
+        paths = {
+            "plan": path,
+            "history": str(folder / "history.jsonl"),
+            "replay": shlex.join(["upheld", "replay", path]),
+        }
     return {
         each.id: replace(result_of_replay(each, plan, refuted[each.id], run.digest), **paths)
         for each in problem.claims

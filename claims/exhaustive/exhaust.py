@@ -116,7 +116,7 @@ def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> Exh
     if _needs_thorough_search(problem, _failing_schedule(explored)):
         explored = search(plan, problem.system, problem.bounds, checkers, replace(options, is_thorough=True))
     schedule = _failing_schedule(explored)
-    refuted = save_counterexample(problem, schedule, store) if explored.is_refuted else {}
+    refuted = save_counterexample(problem, schedule, store, options.control) if explored.is_refuted else {}
     verdicts = _verdicts(problem, explored)
     return ExhaustResult(
         system=plan.system,

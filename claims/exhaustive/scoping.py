@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections import Counter
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping, Sequence
 from itertools import chain, zip_longest
 from typing import Final
 
@@ -12,10 +12,11 @@ from msgspec.structs import asdict, replace
 
 from ...harness.exhaustive.observers import is_understood
 from ...harness.exhaustive.schedule import ANY_NODE, ScheduleBounds, ScheduledPlan
+from ...harness.faults import PROFILES, kinds_of
 from ...harness.modules import import_origin
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import generate_plan, kinds_within
-from ...harness.system import System
+from ...harness.system import System, Variant
 from ...histories.errors import UsageError, no_such
 from ...histories.values import freeze, identity
 from ...impl.node import Invocation
@@ -28,8 +29,14 @@ from .scope import Scope
 DEFAULT_SIZES: Final = {"clients": 2, "operations": 2}
 """Default numbers of clients and operations to draw from the workload if a scope lists no operations."""
 
+BOUNDED_FAULTS: Final = {"crash": "crashes", "duplication": "duplicates"}
+"""The bound of each fault kind that a search can leave out."""
 
-@dataclass(frozen=True, kw_only=True)
+IMPLICIT_FAULTS: Final = (*PROFILES["partitions"], "loss", "delay", "reordering", "heavy-tail", "pause")
+"""The fault kinds that every search covers, because a schedule need not deliver a message."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
 class SearchProblem:
     """A fully resolved model checking problem.
 
@@ -50,6 +57,13 @@ class SearchProblem:
     bounds: ScheduleBounds
     claims: tuple[Claim, ...]
     left_out: tuple[str, ...]
+
+    def without(self, claim_ids: Collection[str]) -> SearchProblem:
+        """Return the problem for the other claims."""
+        claims = tuple(claim for claim in self.claims if claim.id not in claim_ids)
+        return dataclasses.replace(
+            self, claims=claims, plan=replace(self.plan, claims=tuple(each.id for each in claims))
+        )
 
     @property
     def all_bounds(self) -> dict[str, int]:
@@ -125,9 +139,15 @@ def _setup(by: Trials) -> str:
 
 
 def resolve_scope(
-    request: ScheduledPlan, registry: Registry, scope_name: str | None = None, bounds: Mapping[str, int] | None = None
+    request: ScheduledPlan,
+    registry: Registry,
+    scope_name: str | None = None,
+    bounds: Mapping[str, int] | None = None,
+    faults: str | None = None,
 ) -> SearchProblem:
     """Resolve a plan that names a system, and optionally a variant, mutants, claims, a seed and a determinism mode.
+
+    `faults` overrides the scope's bounds on crashes and duplicates, and `bounds` overrides both.
 
     Raises:
         UsageError: A name is unknown, or the bounds do not fit the scope.
@@ -148,7 +168,8 @@ def resolve_scope(
             f"{', '.join(names)} differ in workload, settings or nodes; name them one at a time with --claim"
         )
     first_trials, budget = trials[0], system.budget
-    limits = _validate_bounds({**scope.bounds, **(bounds or {})}, scope)
+    fault_bounds = {} if faults is None else _fault_bounds(faults, system, variant, scope)
+    limits = _validate_bounds({**scope.bounds, **fault_bounds, **(bounds or {})}, scope)
     nodes = limits.pop("nodes", first_trials.nodes or min(system.sizes, key=lambda size: abs(size - 3)))
     allows_crashes = all("crash" in kinds_within(budget, variant, each.faults, beyond_budget=False) for each in trials)
     limits.setdefault(
@@ -173,6 +194,18 @@ def resolve_scope(
         claims=claims,
         left_out=tuple(name for name in available if name not in plan.claims),
     )
+
+
+def _fault_bounds(faults: str, system: System, variant: Variant, scope: Scope) -> dict[str, int]:
+    """Return the bounds that allow exactly these faults. Of a profile, only those within the fault budget count."""
+    allowed = kinds_within(system.budget, variant, faults, beyond_budget=False)
+    for kind in () if faults in PROFILES else kinds_of(faults):
+        if kind not in {*BOUNDED_FAULTS, *IMPLICIT_FAULTS}:
+            raise UsageError(f"an exhaustive search cannot inject {kind}; use `upheld run`")
+        if kind in BOUNDED_FAULTS and kind not in allowed:
+            advice = f"pass --bounds {BOUNDED_FAULTS[kind]}=1 to explore it anyway"
+            raise UsageError(f"fault {kind!r} is outside the fault budget of {system.name}; {advice}")
+    return {name: (scope.bounds.get(name) or 1) if kind in allowed else 0 for kind, name in BOUNDED_FAULTS.items()}
 
 
 def _validate_bounds(bounds: dict[str, int], scope: Scope) -> dict[str, int]:

@@ -131,7 +131,7 @@ class ClaimTally:
 class Campaign:
     """The state of a campaign for one run group, which consumes results in seed order.
 
-    A claim is closed at its first failure, unless the campaign runs all seeds. The campaign is over when each claim is
+    A claim is closed at its first failure, unless the campaign keeps going. The campaign is over when each claim is
     closed, has enough runs or cannot get enough, and every fault kind has fired. Later results are ignored, so that the
     outcome does not depend on the executor.
 
@@ -158,7 +158,7 @@ class Campaign:
         seeds: Sequence[int],
         *,
         needed: int,
-        until: Literal["decided", "failed", "end"],
+        until: Literal["decided", "enough", "failed", "end"],
         first: int = ROUND_MIN,
         fault_wait_min: int = 0,
         killed_max: int | None = None,
@@ -170,8 +170,8 @@ class Campaign:
             claims: The claims of the group to check.
             seeds: The seeds, in order.
             needed: The number of conclusive runs required per claim.
-            until: When to stop checking a claim: once it has failed or has enough runs ("decided"), once it has failed
-                ("failed"), or after the last seed ("end").
+            until: When to stop checking a claim: once it has failed or has enough runs ("decided"), once it has enough
+                runs ("enough"), once it has failed ("failed"), or after the last seed ("end").
             first: The number of seeds in the first round. Use 1 if many groups are waiting.
             fault_wait_min: The number of seeds for which to wait for a fault kind, however few runs are needed.
             killed_max: The number of killed runs that ends the campaign, or None for no limit.
@@ -186,6 +186,7 @@ class Campaign:
         self.unproven: Counter[str] = Counter()
         self.search = GuidedSearch()
         self._until, self._killed_max = until, killed_max
+        self._runs_all_seeds = until in {"failed", "end"}
         self._fault_wait = max(FAULT_WAIT_FACTOR * needed, fault_wait_min)
         self._kinds = () if until == "failed" else group.kinds
         self._sometimes = {each.claim for each in group.properties if each.is_sometimes}
@@ -194,8 +195,9 @@ class Campaign:
 
     @property
     def open_claims(self) -> tuple[str, ...]:
-        """The claims still being checked: those without a failure, or all if the campaign runs every seed."""
-        return tuple(claim for claim, tally in self.tallies.items() if self._until == "end" or not tally.failures)
+        """The claims still being checked: those without a failure, and the refuted ones if the campaign keeps going."""
+        kept = {"end": self.tallies, "enough": self.refuted}.get(self._until, {})
+        return tuple(claim for claim, tally in self.tallies.items() if claim in kept or not tally.failures)
 
     @property
     def unfired_kinds(self) -> tuple[str, ...]:
@@ -212,7 +214,7 @@ class Campaign:
         """The expected number of runs, assuming that none is refuted or vacuous."""
         if self.is_over:
             return self.taken
-        return max(self.needed, self._submitted) if self._until == "decided" else len(self.seeds)
+        return len(self.seeds) if self._runs_all_seeds else max(self.needed, self._submitted)
 
     @property
     def failed(self) -> dict[str, ClaimTally]:
@@ -238,7 +240,7 @@ class Campaign:
 
         Yields:
             The claim and anomaly kind of each claim's first failure, or of the first failure of each kind if the
-                campaign runs all seeds.
+                campaign keeps going.
 
         Raises:
             UsageError: A handler of the user's raised a programming error.
@@ -257,7 +259,7 @@ class Campaign:
         Workers finish the seeds that they hold when the campaign ends, so a last round that is too large wastes runs.
         """
         runs = min((self.tallies[claim].runs for claim in self.open_claims), default=0)
-        if self._until != "decided" or not runs or not self._sometimes.isdisjoint(self.open_claims):
+        if self._runs_all_seeds or not runs or not self._sometimes.isdisjoint(self.open_claims):
             return self._submitted
         return min(self._submitted, ceil((self.needed - runs) * self.taken / runs))
 
@@ -297,7 +299,7 @@ class Campaign:
 
         It cannot if, after `needed` seeds, its rate of conclusive runs projects to less than half of `needed`.
         """
-        if self._until != "decided" or claim in self._sometimes:
+        if self._runs_all_seeds or claim in self._sometimes:
             return False
         runs = self.tallies[claim].runs
         is_hopeless = self.taken >= self.needed and 2 * runs * len(self.seeds) < self.needed * self.taken

@@ -1,18 +1,28 @@
-"""Shrinking and saving the failures of a run group. A smaller plan must fail in the same way."""
+"""Shrinking and saving the failures of a run group. A smaller plan must fail in the same way.
+
+A worker shrinks a failure in slices. Each slice returns the smallest run so far, which the runner saves, so that little
+is lost if the worker is stopped. The worker keeps the paused search for the next slice. If another worker gets that
+slice, it repeats the search from the start; the search is deterministic, so the result does not depend on the slices.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
+from time import monotonic
+from typing import Any, Final, NamedTuple
 
 import msgspec
 
-from ...checkers.verdict import Refuted, describe
+from ...checkers.verdict import Refuted, Verdict, describe
 from ...histories.errors import NondeterministicRun, UpheldError
 from ...histories.evidence import Evidence
+from ...histories.formats import trace
+from ...histories.formats.json import jsonl
 from ...histories.history import History
-from ..plan import Expectation, Plan
+from ..plan import Expectation, Plan, write_plan
 from ..shrinking.failure import (
     NO_PRECONDITIONS,
     Failure,
@@ -23,11 +33,18 @@ from ..shrinking.failure import (
     recovery_ns,
 )
 from ..shrinking.services import SERVICE_REPLAYS_MAX, SERVICE_STRATEGIES
-from ..shrinking.shrink import ShrinkResult, shrink
-from ..simulator.run import Run
+from ..shrinking.shrink import REPLAYS_MAX, STRATEGIES, ShrinkResult, ShrinkSearch
+from ..simulator.run import Run, Simulator
+from ..world import HISTORY_FILE, PLAN_FILE, TRACE_FILE
 from .checking import apply_checker
 from .run_group import Property, RunGroup
 from .store import Store
+
+SLICE_S: Final = 0.5
+"""The least duration of a slice of shrinking. It goes on until it has a smaller failure to return."""
+
+_PAUSED: Final[dict[str, Iterator[ShrinkStep]]] = {}
+"""The search that this process paused last, by its id."""
 
 
 class ShrunkFailure(msgspec.Struct, frozen=True, kw_only=True):
@@ -52,67 +69,128 @@ class ShrunkFailure(msgspec.Struct, frozen=True, kw_only=True):
     folder: Path | None = None
 
 
-def reproduce_failure(group: RunGroup, claim: str, kind: str, store: Store | None, seed: int) -> ShrunkFailure:
-    """Reproduce the failure of a seed and save it without shrinking.
+class EncodedRun(NamedTuple):
+    """A run as a worker returns it to be saved. It is encoded there, because pickling a plan changes its JSON."""
+
+    system: str
+    name: str
+    world: str
+    files: dict[str, bytes]
+    verdicts: list[dict[str, Any]]
+
+    @classmethod
+    def of(cls, name: str, run: Run, verdicts: Mapping[str, Verdict]) -> EncodedRun:
+        files = {
+            PLAN_FILE: write_plan(run.plan),
+            HISTORY_FILE: b"".join(jsonl.write(run.evidence.history)),
+            TRACE_FILE: b"".join(trace.write(run.evidence.trace)),
+        }
+        described = [{"claim": claim, **describe(verdict)} for claim, verdict in verdicts.items()]
+        return cls(run.plan.system, name, "services" if run.plan.python else Simulator.name, files, described)
+
+    def save(self, store: Store) -> Path:
+        return store.write(self.system, self.name, self.files, world=self.world, verdicts=self.verdicts)
+
+
+class ShrinkProgress(NamedTuple):
+    """The smallest failure so far, which has no folder yet, its run, and whether shrinking is over."""
+
+    failure: ShrunkFailure
+    run: EncodedRun
+    is_final: bool
+
+    def save(self, store: Store | None) -> ShrunkFailure:
+        """Save the run if there is a store, and return the failure with its folder."""
+        return msgspec.structs.replace(self.failure, folder=self.run.save(store) if store else None)
+
+
+class ShrinkStep(NamedTuple):
+    """The smallest result after a candidate, the number of replays that it took to find, and whether it is the last."""
+
+    result: ShrinkResult
+    found_after: int
+    is_final: bool = False
+
+
+def reproduce_failure(group: RunGroup, claim: str, kind: str, store: Store | None, seed: int) -> ShrinkProgress:
+    """Reproduce the failure of a seed without shrinking.
 
     Raises:
         NondeterministicRun: The plan does not fail again.
     """
     reproduction, plan = _reproduction(group, claim, kind), group.plan(seed)
     failure = reproduction.reproduce_original(plan)
-    return _save(reproduction, ShrinkResult(failure.plan, failure.run, 0), plan.seed, store)
+    return _rerun(reproduction, ShrinkStep(ShrinkResult(failure.plan, failure.run, 0), 0), plan.seed, store)
 
 
-def shrink_failure(
-    group: RunGroup, claim: str, kind: str, store: Store | None, seed: int, *, until: float | None = None
-) -> ShrunkFailure:
+def shrink_failure(group: RunGroup, claim: str, kind: str, store: Store | None, seed: int) -> ShrunkFailure:
     """Shrink the failure of a seed and save it under the original seed, even if shrinking changed the plan's seed.
-
-    Shrinking stops at the Unix time `until`, if given.
 
     Raises:
         NondeterministicRun: The plan does not fail again.
     """
     reproduction, plan = _reproduction(group, claim, kind), group.plan(seed)
-    return _save(reproduction, reproduction.minimize(plan, until=until), plan.seed, store)
+    last = next(step for step in reproduction.minimize(plan) if step.is_final)
+    return _rerun(reproduction, last, plan.seed, store).save(store)
 
 
-def save_handler_error(group: RunGroup, store: Store, seed: int) -> Path:
-    """Save the run of a seed in which a handler raised a programming error, without verdicts, and return its folder."""
+def shrink_slice(
+    group: RunGroup, claim: str, kind: str, store: Store | None, seed: int, *, search_id: str, replays: int
+) -> ShrinkProgress:
+    """Continue to shrink the failure of a seed, after the earlier slices of this search have made `replays` replays.
+
+    Raises:
+        NondeterministicRun: The plan does not fail again.
+    """
+    reproduction, plan = _reproduction(group, claim, kind), group.plan(seed)
+    steps = _PAUSED.pop(search_id, None) or reproduction.minimize(plan)
+    _PAUSED.clear()
+    started_s = monotonic()
+    step = next(each for each in steps if each.result.replays > replays or each.is_final)
+    pause_s = monotonic() + max(SLICE_S, monotonic() - started_s)  # repeated work takes at most half of the time
+    while not step.is_final and (step.found_after <= replays or monotonic() < pause_s):
+        step = next(steps)
+    if not step.is_final:
+        _PAUSED[search_id] = steps
+    return _rerun(reproduction, step, plan.seed, store)
+
+
+def rerun_handler_error(group: RunGroup, store: Store, seed: int) -> EncodedRun:
+    """Return the run of a seed in which a handler raised a programming error, without verdicts."""
     plan = group.plan(seed)
     name = f"{plan.variant}-error-{plan.seed}"
     plan = store.with_source(msgspec.structs.replace(plan, claims=plan.claims or group.claims), name, group.origin)
-    return store.save(name, group.run(plan, trace="full"), [])
+    return EncodedRun.of(name, group.run(plan, trace="full"), {})
 
 
-def save_undecided(group: RunGroup, claim: str, store: Store, seed: int) -> Path:
-    """Save the run of a seed for which the claim is undecided, and return its folder."""
+def rerun_undecided(group: RunGroup, claim: str, store: Store, seed: int) -> EncodedRun:
+    """Return the run of a seed for which the claim is undecided."""
     plan = group.plan(seed)
     name = f"{plan.variant}-{claim}-undecided-{plan.seed}"
     plan = store.with_source(msgspec.structs.replace(plan, claims=(claim,)), name, group.origin)
     run, prop = group.run(plan, trace="full"), next(each for each in group.properties if each.claim == claim)
-    return store.save(name, run, [{"claim": claim, **describe(group.check(prop, run))}])
+    return EncodedRun.of(name, run, {claim: group.check(prop, run)})
 
 
 def _reproduction(group: RunGroup, claim: str, kind: str) -> Reproduction:
     prop = next(each for each in group.properties if each.claim == claim)
-    return Reproduction(group=group, prop=prop, kind=kind)
+    return Reproduction(group=replace(group, store=None), prop=prop, kind=kind)  # replays stream no history
 
 
-def _save(reproduction: Reproduction, shrunk: ShrinkResult, seed: int, store: Store | None) -> ShrunkFailure:
-    """Rerun the shrunk plan with a full trace, save it if there is a store, and return a summary."""
-    group, claim = reproduction.group, reproduction.prop.claim
+def _rerun(reproduction: Reproduction, step: ShrinkStep, seed: int, store: Store | None) -> ShrinkProgress:
+    """Rerun the shrunk plan with a full trace, as it is to be saved in the store."""
+    group, claim, shrunk = reproduction.group, reproduction.prop.claim, step.result
     label = "+".join((shrunk.plan.variant, *shrunk.plan.mutants))
     name = f"{label}-{claim}-{seed}"
     minimal = msgspec.structs.replace(shrunk.plan, claims=(claim,), expect=reproduction.expected(shrunk.run))
     if store is not None:
         minimal = store.with_source(minimal, name, group.origin)
-    run = replace(group, store=None).run(minimal, trace="full")
+    run = group.run(minimal, trace="full")
     verdict = group.check(reproduction.prop, run)
     if not isinstance(verdict, Refuted):
         raise NondeterministicRun(minimal.system, f"seed {seed} refuted {claim} once, but not when rerun")
     operations, faults = minimal.size
-    return ShrunkFailure(
+    failure = ShrunkFailure(
         kind=reproduction.kind,
         story=verdict.anomaly.explanation,
         seed=seed,
@@ -120,8 +198,8 @@ def _save(reproduction: Reproduction, shrunk: ShrinkResult, seed: int, store: St
         faults=faults,
         replays=shrunk.replays,
         digest=run.digest,
-        folder=store.save(name, run, [{"claim": claim, **describe(verdict)}]) if store else None,
     )
+    return ShrinkProgress(failure, EncodedRun.of(name, run, {claim: verdict}), step.is_final)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -172,19 +250,23 @@ class Reproduction:
             raise NondeterministicRun(plan.system, message)
         return failure
 
-    def minimize(self, plan: Plan, *, until: float | None = None) -> ShrinkResult:
-        """Return the smallest plan found that fails in the same way. An already shrunk plan is returned unchanged.
+    def minimize(self, plan: Plan) -> Iterator[ShrinkStep]:
+        """Shrink a plan one candidate at a time. An already shrunk plan is left unchanged.
 
         Raises:
             NondeterministicRun: The plan does not fail again.
         """
-        failure = self.reproduce_original(plan)
-        if failure.plan == plan and self.is_expected(failure):
-            return ShrinkResult(plan, failure.run, 1)
-        prepared = self.prepare_shrinking(failure, plan)
-        if plan.python:
-            return shrink(*prepared, until=until, strategies=SERVICE_STRATEGIES, replays_max=SERVICE_REPLAYS_MAX)
-        return shrink(*prepared, until=until)
+        smallest, found_after = self.reproduce_original(plan), 0
+        if smallest.plan == plan and self.is_expected(smallest):
+            yield ShrinkStep(ShrinkResult(plan, smallest.run, 1), 0, is_final=True)
+            return
+        smallest, reproduce = self.prepare_shrinking(smallest, plan)
+        search = ShrinkSearch(smallest, reproduce, SERVICE_REPLAYS_MAX if plan.python else REPLAYS_MAX)
+        for failure in search.steps(SERVICE_STRATEGIES if plan.python else STRATEGIES):
+            if failure is not smallest:
+                smallest, found_after = failure, search.replays
+            yield ShrinkStep(ShrinkResult(smallest.plan, smallest.run, search.replays), found_after)
+        yield ShrinkStep(search.confirm(), found_after, is_final=True)
 
     def prepare_shrinking(self, failure: Failure, original: Plan) -> tuple[Failure, Reproduction]:
         """Return the failure and predicate for shrinking, restricted to plans that keep the claim's preconditions.

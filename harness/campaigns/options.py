@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TypeAlias
 
 import msgspec
 
+from ...histories.coverage import ACCEPT_ALL
+from ...histories.errors import no_such
+from ..fault_names import split_faults
+from ..faults import FAULTS
 from ..plan import Fences
+from ..stopping import RunControl
 from .executors import Executor, Inline
 from .store import Store
 
@@ -22,7 +27,6 @@ class CampaignProgress(msgspec.Struct, frozen=True):
         doing: The current activity, in a few words.
         failures: The number of refuting runs so far, by system and variant (`bank as-written`) and then by claim.
         resumed: The number of runs that were read from a results file.
-        news: A message to print once, immediately: a failure, or the reason for stopping early.
     """
 
     done: int
@@ -30,7 +34,6 @@ class CampaignProgress(msgspec.Struct, frozen=True):
     doing: str
     failures: Mapping[str, Mapping[str, int]] = {}
     resumed: int = 0
-    news: str = ""
 
 
 Report: TypeAlias = Callable[[CampaignProgress], None]
@@ -50,17 +53,21 @@ class Options:
         seed: The first seed of every run group.
         engine: The executor. It is stopped at the end.
         store: Where to save shrunk failures, or None to save nothing.
-        time_limit_s: The wall time limit. Claims with too few runs by then are undecided.
-        started_s: The Unix time from which the limit counts, or None for the start of the campaign.
+        control: The time limit, and the receiver of announcements. The caller enters it, and reports the results inside
+            it. With None, an interrupt or an unwritable store raises an exception in place of the results.
         progress: Called periodically with a progress report.
-        keeps_going: Whether to run all seeds even after a failure.
+        keeps_going: Whether to keep checking a claim after its first failure.
         results: With `keeps_going`, the journal file for the result of each seed. An existing one is resumed.
         shrinks: With `keeps_going`, whether to shrink the first failure of each kind at the end.
         share_min: The fraction of runs that must reach `Workload.minimum` for any claim to be upheld.
         counts_states: Whether to measure the coverage of the specification's states. Ignored with `results`.
         is_guided: Whether to use coverage-guided search, which mutates the plans that reach new states.
-        accepts_undecided: Whether a claim may be upheld although some runs were undecided or killed, or a kind of fault
-            never had an effect. The bound on the failure rate then counts such runs as failures.
+        accept: What does not keep a claim from being upheld: `undecided` runs, `killed` runs, a kind of fault that never
+            had an effect, or `all`. The bound on the failure rate then counts such runs as failures.
+        accepts_undecided: The same as `accept=["all"]`.
+
+    Raises:
+        UsageError: A name in `accept` is unknown.
     """
 
     variant: str = "reference"
@@ -74,7 +81,7 @@ class Options:
     seed: int = 0
     engine: Executor = field(default_factory=Inline)
     store: Store | None = None
-    time_limit_s: float | None = None
+    control: RunControl | None = None
     progress: Report = lambda _: None
     keeps_going: bool = False
     results: Path | None = None
@@ -82,9 +89,18 @@ class Options:
     share_min: float = 0.0
     counts_states: bool = False
     is_guided: bool = False
+    accept: Collection[str] = ()
     accepts_undecided: bool = False
-    started_s: float | None = None
 
-    def deadline(self, now_s: float) -> float | None:
-        """Return the Unix time at which the time limit is reached, or None if there is no limit."""
-        return None if self.time_limit_s is None else (self.started_s or now_s) + self.time_limit_s
+    def __post_init__(self) -> None:
+        known = (ACCEPT_ALL, "undecided", "killed", "corpus-killed", *FAULTS)
+        object.__setattr__(self, "accept", split_faults(self.accept, FAULTS))
+        if self.faults is not None:
+            object.__setattr__(self, "faults", ",".join(split_faults(self.faults, FAULTS)))
+        for name in self.accept:
+            if name not in known:
+                raise no_such("name", name, known, of="--accept")
+
+    def accepts(self, name: str) -> bool:
+        """Return whether the user accepts the coverage entry with this name."""
+        return self.accepts_undecided or not {ACCEPT_ALL, name, name.removeprefix("corpus-")}.isdisjoint(self.accept)

@@ -7,6 +7,7 @@ run if its antecedent occurred, so that the run could have refuted it.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias
@@ -231,16 +232,18 @@ class RunGroup:
 
     def _complete(self, run: Run, trace: Literal["notes", "full"] = "notes") -> Run:
         """Return the run, or its repetition if it was cut off. A plan that was saved from the cut-off run keeps it."""
+        if any(error.type.endswith("MemoryError") for error in run.errors):
+            raise MemoryError  # in a machine of a service; as a crash it could refute a claim
         if not run.is_cut_off or run.digest == run.plan.expect.digest:
             return run
         return self._run_once(run.plan, trace, EVENTS_FACTOR * EVENTS_MAX)
 
     def _run_once(self, plan: Plan, trace: Literal["notes", "full"] = "notes", events_max: int | None = None) -> Run:
-        """Run a plan, streaming its history to the store if there is one."""
-        if self.store is None:
-            return run_plan(plan, self.system, trace=trace, events_max=events_max)
-        with Store(self.store).stream(plan) as history:
-            return run_plan(plan, self.system, trace=trace, history=history, events_max=events_max)
+        """Run a plan, streaming its history to the store if there is one. The runner reports an unwritable store."""
+        if self.store is not None:
+            with suppress(OSError), Store(self.store).stream(plan) as history:
+                return run_plan(plan, self.system, trace=trace, history=history, events_max=events_max)
+        return run_plan(plan, self.system, trace=trace, events_max=events_max)
 
     def result(self, claims: Sequence[str], seed: int) -> RunResult:
         """Run a seed and check the given claims.

@@ -3,25 +3,26 @@
 from __future__ import annotations
 
 import shlex
-import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
-from types import TracebackType
-from typing import Any, Final, Self, TypeAlias
+from tempfile import TemporaryFile
+from typing import Any, Final, TypeAlias
+from uuid import uuid4
 
 import msgspec
 
 from ...histories.errors import UpheldError, UsageError
 from ...usercode.ownership import display_path
+from ...usercode.time_limits import Stop, TimeUp
 from ..modules import names_service, split_origin
+from ..stopping import RunControl
 from . import hash_seeds
 from .campaign import Campaign, HandlerFailed
 from .determinism import check_digests
 from .executors import Job, NoWorkers, SeedResult
-from .failures import ShrunkFailure, reproduce_failure, save_handler_error, save_undecided, shrink_failure
+from .failures import EncodedRun, ShrinkProgress, reproduce_failure, rerun_handler_error, rerun_undecided, shrink_slice
 from .options import CampaignProgress, Options
 from .results_file import ResultsFile
 from .run_group import RunGroup, RunResult
@@ -36,57 +37,60 @@ SHRINK_TIMEOUT_FACTOR: Final = 30
 SHRUNK_MAX: Final = 5
 """Maximum number of failures that `--keep-going` shrinks. It takes the first of each claim and anomaly kind."""
 
-
 ANNOUNCED_MAX: Final = 3
-"""Maximum number of systems for which a failure is announced before the end."""
+"""Maximum number of systems for which a failure is announced, apart from those of the variant under test."""
 
-TIME_IS_UP: Final = "the time limit was reached"
+FailureKey: TypeAlias = tuple[Campaign, str, str]
+"""A campaign, a claim and an anomaly kind."""
 
 SelectFailures: TypeAlias = Callable[[Collection[str]], Iterable[str]]
 """A function from the ids of the refuted claims to those whose failures are worth shrinking."""
 
 
-class Runner:
-    """Runs campaigns and auxiliary jobs on one executor, within a time limit.
+@contextmanager
+def running(options: Options) -> Iterator[Runner]:
+    """Yield a runner. An interrupt or the time limit only ends the block, so that the caller can report partial results.
 
-    Use it as a context manager. On exit it stops the executor and removes the files of unfinished runs. It also
-    suppresses a keyboard interrupt, so that the caller can report the partial results.
-
-    Attributes:
-        cut_short: Why the campaigns stopped early, or "" if they did not: the time limit, the
-            loss of all workers, or an interrupt.
-        is_interrupted: Whether the user interrupted the run.
+    Failures that were found are then still saved, without further shrinking. At the end, the executor is stopped and
+    the files of unfinished runs are removed.
     """
+    with nullcontext(options.control) if options.control else RunControl() as control:
+        runner = Runner(replace(options, control=control))
+        try:
+            with control.stoppable():
+                yield runner
+            with control.stoppable(enforces_limit=False):
+                runner.save_remaining_failures()
+        except HandlerFailed as error:
+            runner.save_handler_error(error)
+            raise
+        finally:
+            options.engine.cancel()
+            if options.store is not None:
+                with suppress(OSError):
+                    clear_running(options.store)
+
+
+class Runner:
+    """Runs campaigns and auxiliary jobs on one executor. Get one from `running`."""
 
     def __init__(self, options: Options) -> None:
-        self.options, self.cut_short, self.is_interrupted = options, "", False
+        self.options, self.control = options, options.control or RunControl()
         self._executor, self._report = options.engine, options.progress
-        self._deadline = options.deadline(time.time())
         self._callbacks: dict[str, Callable[[Any], None]] = {}
         self._required_jobs: set[str] = set()
         self._expendable_jobs: set[str] = set()
         self._progress = CampaignProgress(0, 0, "")
         self._announced: set[str] = set()
         self._activities: dict[str, str] = {}
-        self._check_time_limit()
+        self._no_workers = ""
+        self._shrunk: list[FailureKey] = []
+        self._failures_to_shrink: Callable[[], Sequence[FailureKey]] = tuple
 
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> bool:
-        try:
-            if isinstance(error, HandlerFailed) and self.options.store is not None:
-                self._save_handler_error(error, self.options.store)
-        finally:
-            self._executor.cancel()
-            if self.options.store is not None:
-                clear_running(self.options.store)
-        self.is_interrupted = isinstance(error, KeyboardInterrupt)
-        if self.is_interrupted:
-            self.cut_short = "interrupted by the user"
-        return self.is_interrupted
+    @property
+    def cut_short(self) -> str:
+        """Why the campaigns stopped early, or "": the time limit, an interrupt or the loss of all workers."""
+        return self.control.reason or self._no_workers
 
     def submit(
         self,
@@ -98,25 +102,20 @@ class Runner:
         timeout_factor: int = 1,
         is_needed: bool = True,
         may_be_lost: bool = False,
-        outlasts_limit: bool = False,
     ) -> None:
         """Submit an auxiliary job ahead of all others, in the current or next round. `on_result` receives its result.
 
-        If the verdicts do not depend on the job, or if it `may_be_lost`, its loss is only announced. The time limit
-        ends the job without a result, unless it `outlasts_limit`.
+        If the verdicts do not depend on the job, or if it `may_be_lost`, its loss is only announced.
 
         Raises (from the round):
             UsageError: The verdicts depend on this job, and it killed its worker or took `timeout_factor` times the
                 timeout of a run.
             NoWorkers: No workers are left, and the verdicts depend on this job.
         """
-        if self.cut_short == TIME_IS_UP and not outlasts_limit:
-            return
         self._callbacks[key] = on_result
         self._required_jobs |= {key} if is_needed else set()
         self._expendable_jobs |= {key} if may_be_lost or not is_needed else set()
-        until = None if outlasts_limit else self._deadline
-        self._executor.submit(Job(key, work, (number,), timeout_factor, until), first=True)
+        self._executor.submit(Job(key, work, (number,), timeout_factor), first=True)
 
     def check_determinism(self, groups: Sequence[RunGroup]) -> dict[str, str]:
         """Submit jobs that check that the first seed of each group gives the same run every time.
@@ -137,34 +136,29 @@ class Runner:
     def run(self, campaigns: Sequence[Campaign], select: SelectFailures | None = None) -> None:
         """Run until each campaign is over, shrinking the first failure of each claim along the way.
 
-        The first failures of the first few systems are announced immediately. With `select`, shrinking waits until the
-        end, and is limited to the claims that it returns when given the refuted ones. After the time limit, only the
-        first of them is saved.
+        With `select`, the first failure is announced immediately, but shrinking waits until the end. It is limited to
+        the claims that `select` returns when given the refuted ones.
         """
 
-        def on_failure(campaign: Campaign, claim: str, kind: str) -> None:
-            system = campaign.group.system.name
-            if claim in campaign.refuted and len(self._announced) < ANNOUNCED_MAX and system not in self._announced:
-                self._announced.add(system)
-                self._announce(campaign, claim, kind)
-            if select is None:
-                self._shrink(campaign, claim, kind)
-
-        while any(not campaign.is_over for campaign in campaigns) and not self.cut_short:
-            self._run_round(campaigns, on_failure)
-        if select is not None:
+        def selected(select: SelectFailures) -> list[FailureKey]:
             refuted = {claim: campaign for campaign in campaigns for claim in campaign.refuted}
-            for claim in list(select(refuted.keys()))[: 1 if self.cut_short == TIME_IS_UP else None]:
-                self._shrink(refuted[claim], claim, next(iter(refuted[claim].tallies[claim].failures)))
+            return [
+                (refuted[each], each, next(iter(refuted[each].tallies[each].failures)))
+                for each in select(refuted.keys())
+            ]
+
+        self._begin(campaigns, partial(selected, select) if select else tuple)
+        while any(not campaign.is_over for campaign in campaigns) and not self._no_workers:
+            self._run_round(campaigns, self._announce_first if select else self._shrink)
+        self._shrink_selected()
 
     def run_until_failure(self, campaigns: Sequence[Campaign]) -> None:
         """Run until each campaign is over or a claim fails, then save and shrink the most specific failure."""
+        self._begin(campaigns, lambda: _failures(campaigns)[:1])
         self.check_determinism([campaign.group for campaign in campaigns])
-        while any(not campaign.is_over for campaign in campaigns) and not (_failures(campaigns) or self.cut_short):
+        while any(not campaign.is_over for campaign in campaigns) and not (_failures(campaigns) or self._no_workers):
             self._run_round(campaigns)
-        for failure in _failures(campaigns)[:1]:
-            self._save_original(*failure)
-            self._shrink(*failure)
+        self._shrink_selected()
         if not _failures(campaigns) and self.options.store is not None:
             self._save_undecided(campaigns, self.options.store)
         self.finish()
@@ -177,47 +171,84 @@ class Runner:
         Raises:
             UsageError: The journal was started with a system that behaved differently.
         """
+        self._begin(campaigns, lambda: _failures(campaigns)[: SHRUNK_MAX if self.options.shrinks else 0])
         digests = self.check_determinism([campaign.group for campaign in campaigns])
         self.finish()
         if journal is not None:
             self._resume(campaigns, journal, digests)
         self._run_remaining_seeds(campaigns, journal)
-        for failure in _failures(campaigns)[:SHRUNK_MAX] if self.options.shrinks else ():
-            self._shrink(*failure)
+        self._shrink_selected()
         self.finish()
 
     def finish(self) -> None:
         """Run all outstanding auxiliary jobs."""
         self._run_round(())
 
+    def save_remaining_failures(self) -> None:
+        """After an early stop, drop all other work, and save the failures that were to be shrunk but have no run yet."""
+        if self.control.stopped_by is None:
+            return
+        for activity in dict.fromkeys(self._activity(key, ()) for key in self._callbacks):
+            self.control.notify(f"stopped {activity}: {self.control.reason}")
+        self._drop_jobs()
+        for failure in dict.fromkeys((*self._shrunk, *self._failures_to_shrink())):
+            self._reproduce(failure, partial(self._save, failure))
+        self.finish()
+
+    def save_handler_error(self, error: HandlerFailed) -> None:
+        """Drop all other work, save the run that raised `error`, and add its replay command to the message."""
+        if (store := self.options.store) is None:
+            return
+
+        def add_replay(run: EncodedRun) -> None:
+            command = shlex.join(["upheld", "replay", display_path(run.save(store))])
+            error.args = (f"{error}\nTo repeat the run: {command}",)
+
+        self._drop_jobs()
+        work = partial(rerun_handler_error, replace(error.group, store=None), store)
+        self.submit("saving the run", work, error.seed, add_replay, is_needed=False)
+        with suppress(OSError, UpheldError):  # the handler's error matters more
+            self.finish()
+
+    def _begin(self, campaigns: Sequence[Campaign], failures_to_shrink: Callable[[], Sequence[FailureKey]]) -> None:
+        """Note which failures to shrink when the campaigns end, and whether the store can hold their runs."""
+        self._check_stop(campaigns)
+        self._failures_to_shrink = failures_to_shrink
+        if (store := self.options.store) is not None:
+            with self.control.saving(store.root):
+                for folder in dict.fromkeys(store.root / each.group.system.name for each in campaigns):
+                    folder.mkdir(parents=True, exist_ok=True)
+                    TemporaryFile(dir=folder).close()
+
     def _run_round(
-        self, campaigns: Sequence[Campaign], on_failure: Callable[[Campaign, str, str], None] = lambda *_: None
+        self, campaigns: Sequence[Campaign], on_failure: Callable[[FailureKey], None] = lambda _: None
     ) -> None:
         """Run one round of each unfinished campaign, and all auxiliary jobs."""
+        self._check_stop(campaigns)
         active = {campaign.group.name: campaign for campaign in campaigns if not campaign.is_over}
         for campaign in active.values():
-            self._executor.submit(replace(campaign.next_round(), until=self._deadline))
+            self._executor.submit(campaign.next_round())
         if self._callbacks and not active:
             self._report(msgspec.structs.replace(self._progress, doing=self._activity(next(iter(self._callbacks)), ())))
         for seed_result in self._completed():
             if seed_result.key in active:
                 campaign = active[seed_result.key]
                 for claim, kind in campaign.take(seed_result):
-                    on_failure(campaign, claim, kind)
+                    on_failure((campaign, claim, kind))
                 if campaign.is_over:
                     self._executor.cancel(seed_result.key)
             else:
                 self._finish_job(seed_result)
-            self._check_time_limit(active)
             self._report_progress(campaigns, seed_result)
-        self._check_time_limit()
-        if self.cut_short == TIME_IS_UP:
-            self._drop_unfinished_jobs()
+            self._check_stop(campaigns)
 
-    def _drop_unfinished_jobs(self) -> None:
-        """Announce and forget the auxiliary jobs that the time limit ended."""
-        for activity in dict.fromkeys(self._activity(key, ()) for key in self._callbacks):
-            self._report(msgspec.structs.replace(self._progress, news=f"stopped {activity}: {TIME_IS_UP}"))
+    def _check_stop(self, campaigns: Sequence[Campaign]) -> None:
+        """End the block of `running` if the test was stopped before it, or if a node has caught the interruption."""
+        if not all(campaign.is_over for campaign in campaigns) and self.control.should_stop():
+            raise TimeUp
+
+    def _drop_jobs(self) -> None:
+        self._executor.cancel()
         self._callbacks.clear()
         self._required_jobs.clear()
 
@@ -232,10 +263,9 @@ class Runner:
         except NoWorkers as error:
             if self._required_jobs:
                 raise
-            if self.cut_short != str(error):
-                news = f"{error}; stopping with partial results"
-                self._report(msgspec.structs.replace(self._progress, news=news))
-            self.cut_short = str(error)
+            if not self._no_workers:
+                self.control.notify(f"{error}; stopping with partial results")
+            self._no_workers = str(error)
 
     def _resume(self, campaigns: Sequence[Campaign], journal: ResultsFile, digests: Mapping[str, str]) -> None:
         """Load the results in a journal, after checking that the systems still produce the same first runs."""
@@ -252,93 +282,117 @@ class Runner:
 
     def _run_remaining_seeds(self, campaigns: Sequence[Campaign], journal: ResultsFile | None) -> None:
         """Run all remaining seeds, and record them in order so that the journal has no gaps."""
-        if self.cut_short:
+        self._check_stop(campaigns)
+        if self._no_workers:
             return
         first = campaigns[0]
         work = partial(_run_all, [partial(each.group.result, each.open_claims) for each in campaigns])
-        self._executor.submit(Job(first.group.name, work, first.seeds[first.taken :], until=self._deadline))
+        self._executor.submit(Job(first.group.name, work, first.seeds[first.taken :]))
         buffered: dict[int, SeedResult] = {}
         for seed_result in self._completed():
+            if seed_result.key in self._callbacks:
+                self._finish_job(seed_result)
+                continue
             buffered[seed_result.seed] = seed_result
             while not first.is_over and (next_result := buffered.pop(first.seeds[first.taken], None)):
                 if journal:
                     journal.write(next_result)
-                _distribute(campaigns, next_result.seed, next_result.result, next_result.lost)
-            self._check_time_limit([first.group.name])
+                for failure in _distribute(campaigns, next_result.seed, next_result.result, next_result.lost):
+                    self._announce_first(failure)
             self._report_progress(campaigns, seed_result)
-        self._check_time_limit()
-
-    def _save_original(self, campaign: Campaign, claim: str, kind: str) -> None:
-        """Save and announce the first failure of this kind before shrinking it, which may take long."""
-        seed = campaign.tallies[claim].failures[kind]
-
-        def announce(failure: ShrunkFailure) -> None:
-            campaign.minimal[claim, kind] = failure
-            summary = failure.story[0].rstrip(":.") if failure.story else kind
-            where = f"; the original run is saved in {display_path(failure.folder)}" if failure.folder else ""
-            news = f"{claim} was refuted in run {1 + campaign.seeds.index(seed):,}: {summary}. Shrinking{where}"
-            self._report(msgspec.structs.replace(self._progress, news=news))
-
-        group = replace(campaign.group, store=None)
-        work = partial(reproduce_failure, group, claim, kind, self.options.store)
-        key = f"saving {kind} of {claim} of {_label(group)}"
-        self._activities[key] = f"saving a failure of {_subject(group)}"
-        self.submit(key, work, seed, announce, is_needed=False, outlasts_limit=True)
-        self.finish()
+            self._check_stop(campaigns)
 
     def _save_undecided(self, campaigns: Sequence[Campaign], store: Store) -> None:
         """Save the first undecided run of a service. It usually shows a hang, which the user needs to look at."""
 
-        def announce(folder: Path) -> None:
-            command = shlex.join(["upheld", "show", display_path(folder)])
-            self._report(msgspec.structs.replace(self._progress, news=f"saved an undecided run; to read it: {command}"))
+        def save(run: EncodedRun) -> None:
+            with self.control.saving(store.root):
+                command = shlex.join(["upheld", "show", display_path(run.save(store))])
+                self.control.notify(f"saved an undecided run; to read it: {command}")
 
         for campaign in campaigns:
             for claim, tally in campaign.tallies.items():
                 if tally.undecided.runs and names_service(campaign.group.origin) and not campaign.group.saved_plans:
-                    work = partial(save_undecided, replace(campaign.group, store=None), claim, store)
-                    self.submit("saving an undecided run", work, tally.undecided.seed, announce, is_needed=False)
+                    work = partial(rerun_undecided, replace(campaign.group, store=None), claim, store)
+                    self.submit("saving an undecided run", work, tally.undecided.seed, save, is_needed=False)
                     return
 
-    def _save_handler_error(self, error: HandlerFailed, store: Store) -> None:
-        """Drop all other work, save the run that raised `error`, and add its replay command to the message."""
+    def _announce_first(self, failure: FailureKey) -> None:
+        """Announce the first failure of campaigns that go on before any is shrunk."""
+        campaign, claim, kind = failure
 
-        def add_replay(folder: Path) -> None:
-            command = shlex.join(["upheld", "replay", display_path(folder)])
-            error.args = (f"{error}\nTo repeat the run: {command}",)
+        def announce(progress: ShrinkProgress) -> None:
+            summary = progress.failure.story[0].rstrip(":.") if progress.failure.story else kind
+            self.control.notify(f"{_subject(campaign.group)} violates {claim}: {summary}")
 
-        self._executor.cancel()
-        self._callbacks.clear()
-        self._required_jobs.clear()
-        work = partial(save_handler_error, replace(error.group, store=None), store)
-        self.submit("saving the run", work, error.seed, add_replay, is_needed=False, outlasts_limit=True)
-        with suppress(OSError, UpheldError):  # the handler's error matters more
-            self.finish()
+        if claim in campaign.refuted and not self._announced:
+            self._announced.add(campaign.group.system.name)
+            self._submit_for(failure, "explaining", reproduce_failure, announce)
 
-    def _announce(self, campaign: Campaign, claim: str, kind: str) -> None:
-        """Announce the first sentence of a failure's explanation as soon as it is available."""
-        group = replace(campaign.group, store=None)
+    def _shrink_selected(self) -> None:
+        for failure in self._failures_to_shrink():
+            self._shrink(failure)
 
-        def announce(failure: ShrunkFailure) -> None:
-            summary = failure.story[0].rstrip(":.") if failure.story else kind
-            self._report(msgspec.structs.replace(self._progress, news=f"{_subject(group)} violates {claim}: {summary}"))
+    def _shrink(self, failure: FailureKey) -> None:
+        """Submit the jobs that save, announce and shrink the first failure of this kind."""
+        campaign, claim, kind = failure
+        group, search_id = campaign.group, uuid4().hex
 
-        work = partial(reproduce_failure, group, claim, kind, None)
-        key = f"explaining {kind} of {claim} of {_label(group)}"
-        self._activities[key] = f"explaining a failure of {_subject(group)}"
-        self.submit(key, work, campaign.tallies[claim].failures[kind], announce, is_needed=False)
+        def submit_slice(replays: int) -> None:
+            work = partial(shrink_slice, search_id=search_id, replays=replays)
+            self._submit_for(failure, "shrinking", work, continue_after, SHRINK_TIMEOUT_FACTOR)
 
-    def _shrink(self, campaign: Campaign, claim: str, kind: str) -> None:
-        """Submit a job that shrinks the first failure of this kind."""
-        group = replace(campaign.group, store=None)  # only the last of the many runs is saved
-        work = partial(shrink_failure, group, claim, kind, self.options.store, until=self._deadline)
-        key = f"shrinking {kind} of {claim} of {_label(group)}"
-        self._activities[key] = f"shrinking a run of {_subject(group)}"
-        seed = campaign.tallies[claim].failures[kind]
-        on_result = partial(campaign.minimal.__setitem__, (claim, kind))
-        self.submit(
-            key, work, seed, on_result, timeout_factor=SHRINK_TIMEOUT_FACTOR, is_needed=False, outlasts_limit=True
-        )
+        def continue_after(progress: ShrinkProgress) -> None:
+            self._save(failure, progress)
+            if not progress.is_final:
+                submit_slice(progress.failure.replays)
+
+        def announce(progress: ShrinkProgress) -> None:
+            self._save(failure, progress)
+            original, number = campaign.minimal[claim, kind], 1 + campaign.seeds.index(_seed_of(failure))
+            subject = claim if is_under_test else f"{claim} ({group.variant})"
+            self.control.announce_failure(subject, number, next(iter(original.story), kind), original.folder)
+            submit_slice(0)
+
+        self._shrunk.append(failure)
+        is_under_test = group.variant == self.options.variant
+        is_among_first = len(self._announced) < ANNOUNCED_MAX and group.system.name not in self._announced
+        if claim in campaign.refuted and (is_under_test or is_among_first):
+            self._announced.add(group.system.name)
+            self._reproduce(failure, announce)
+        else:
+            submit_slice(0)
+
+    def _reproduce(self, failure: FailureKey, on_result: Callable[[ShrinkProgress], None]) -> None:
+        """Submit a job that reruns a failure, unless the result already has a run of it."""
+        if failure[1:] not in failure[0].minimal:
+            self._submit_for(failure, "saving", reproduce_failure, on_result)
+
+    def _submit_for(
+        self,
+        failure: FailureKey,
+        verb: str,
+        function: Callable[..., ShrinkProgress],
+        on_result: Callable[[ShrinkProgress], None],
+        timeout_factor: int = 1,
+    ) -> None:
+        campaign, claim, kind = failure
+        key = f"{verb} {kind} of {claim} of {_label(campaign.group)}"
+        self._activities[key] = f"{verb} a run of {_subject(campaign.group)}"
+        work = partial(function, campaign.group, claim, kind, self.options.store)
+        self.submit(key, work, _seed_of(failure), on_result, timeout_factor=timeout_factor, is_needed=False)
+
+    def _save(self, failure: FailureKey, progress: ShrinkProgress) -> None:
+        """Make this run the result for the failure, and save it if the store can be written."""
+        campaign, claim, kind = failure
+        campaign.minimal[claim, kind] = progress.failure
+        if (store := self.options.store) is not None:
+            with self.control.saving(store.root):
+                try:
+                    campaign.minimal[claim, kind] = progress.save(store)
+                except (KeyboardInterrupt, Stop):  # do not leave the files of two runs in one folder
+                    campaign.minimal[claim, kind] = progress.save(store)
+                    raise
 
     def _finish_job(self, seed_result: SeedResult) -> None:
         key, on_result = seed_result.key, self._callbacks.pop(seed_result.key)
@@ -346,15 +400,9 @@ class Runner:
         if not seed_result.lost:
             on_result(seed_result.result)
         elif key in self._expendable_jobs:
-            self._report(msgspec.structs.replace(self._progress, news=f"stopped {key}: {seed_result.lost}"))
+            self.control.notify(f"stopped {key}: {seed_result.lost}")
         else:
             raise UsageError(f"{key}: {seed_result.lost}. Check whether a node loops forever or exits the process")
-
-    def _check_time_limit(self, active: Iterable[str] = ()) -> None:
-        if self._deadline is not None and time.time() >= self._deadline and not self.cut_short:
-            self.cut_short = TIME_IS_UP
-            for key in active:
-                self._executor.cancel(key)
 
     def _activity(self, key: str, campaigns: Sequence[Campaign]) -> str:
         """Describe the job with this key for the progress line."""
@@ -400,16 +448,25 @@ def _run_all(functions: Sequence[Callable[[int], RunResult]], seed: int) -> tupl
     return tuple(work(seed) for work in functions)
 
 
-def _distribute(campaigns: Sequence[Campaign], seed: int, results: Sequence[RunResult] | None, lost: str) -> None:
-    """Pass each campaign its part of a seed's results."""
-    for number, campaign in enumerate(campaigns):
-        for _ in campaign.take(
+def _distribute(
+    campaigns: Sequence[Campaign], seed: int, results: Sequence[RunResult] | None, lost: str
+) -> list[FailureKey]:
+    """Pass each campaign its part of a seed's results, and return the failures of new kinds."""
+    return [
+        (campaign, *failure)
+        for number, campaign in enumerate(campaigns)
+        for failure in campaign.take(
             SeedResult(campaign.group.name, seed, None if lost or results is None else results[number], lost)
-        ):
-            pass
+        )
+    ]
 
 
-def _failures(campaigns: Sequence[Campaign]) -> list[tuple[Campaign, str, str]]:
+def _seed_of(failure: FailureKey) -> int:
+    campaign, claim, kind = failure
+    return campaign.tallies[claim].failures[kind]
+
+
+def _failures(campaigns: Sequence[Campaign]) -> list[FailureKey]:
     """Return (campaign, claim, anomaly kind) for each failure: the most specific claim first, then the lowest seed."""
     ranked = [
         (each.vagueness, seed, campaign, each.claim, kind)

@@ -15,9 +15,7 @@ import gc
 from collections import defaultdict, deque
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
-from math import inf
-from time import monotonic
+from dataclasses import dataclass, field
 from typing import Final, TypeAlias
 
 from ...checkers.verdict import RunChecker
@@ -25,6 +23,7 @@ from ...histories.errors import UsageError
 from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
 from ..plan import Plan
+from ..stopping import RunControl
 from ..system import System
 from .covering import ANY_ACTOR, Covering, ExactSet, Resources
 from .observer import RestartSearch
@@ -32,7 +31,10 @@ from .observers import observers_of
 from .schedule import ScheduleBounds, describe_schedule
 from .space import CONSUMABLE_BOUNDS, REFUTED, StateSpace, Transition
 
-INTERRUPTED: Final = "it was interrupted"
+STOP_REASONS: Final = {
+    "interrupt": "it was interrupted",
+    "time-limit": "the time limit was reached (a faster machine may get further); lower --bounds or raise --timeout",
+}
 
 Parts: TypeAlias = tuple[int, ...]
 """The state of each actor, followed by the combined state of the observers."""
@@ -44,7 +46,8 @@ class SearchOptions:
 
     Attributes:
         reduces: Whether to apply partial-order reduction and covering.
-        states_max, seconds_max: The limits at which the search stops.
+        states_max: The number of states at which the search stops.
+        control: The time limit, and the record of an interrupt or an unwritable store.
         progress: Called periodically with the number of states and the current depth.
         stops_at_errors: Whether a programming error in a handler ends the search with a `UsageError`.
         is_thorough: Whether trace mappings try every placement of their unlogged steps.
@@ -52,7 +55,7 @@ class SearchOptions:
 
     reduces: bool = True
     states_max: int = 2_000_000
-    seconds_max: float | None = None
+    control: RunControl = field(default_factory=RunControl)
     progress: Callable[[int, int], None] | None = None
     stops_at_errors: bool = False
     is_thorough: bool = False
@@ -93,7 +96,7 @@ class ScheduleSearch:
             state = self._parents[state - 1]
         return transitions[::-1]
 
-    def run(self, bounds: ScheduleBounds, deadline: float) -> None:
+    def run(self, bounds: ScheduleBounds) -> None:
         """Search until all states are visited, a claim is refuted, or a limit is reached."""
         self._begin(bounds)
         self._check_errors(0)
@@ -104,8 +107,7 @@ class ScheduleSearch:
                 return
             if not state % 64:
                 gc.collect(0)  # frees discarded actors; a full collection would scan every state
-                if monotonic() > deadline:
-                    self.cut_short = "the time limit was reached (a faster machine may get further); lower --bounds or raise --timeout"
+                if options.control.should_stop():
                     return
                 if options.progress:
                     options.progress(self.states, self.depth)
@@ -179,12 +181,11 @@ def search(
     observers = {
         claim: observers_of(checker, plan, is_thorough=options.is_thorough) for claim, checker in checkers.items()
     }
-    deadline = inf if options.seconds_max is None else monotonic() + options.seconds_max
     while True:  # restarts at most once for each dictionary of a monitor
         with suppress(RestartSearch), collector_paused(), determinism_guards(plan, (variant.nodes, variant.client)):
             result = ScheduleSearch(StateSpace(plan, variant, bounds, observers), options)
-            try:
-                result.run(bounds, deadline)
-            except KeyboardInterrupt:
-                result.cut_short = INTERRUPTED
+            with options.control.stoppable(enforces_limit=False):
+                result.run(bounds)
+            if options.control.stopped_by and not result.is_refuted:
+                result.cut_short = STOP_REASONS[options.control.stopped_by]
             return result

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from ...histories.errors import no_such
+from ..fault_names import split_faults
 from . import clocks, disks, links, membership, nodes, partitions
 from .kind import FaultKind
 
@@ -56,7 +57,7 @@ def kinds_of(profile: str) -> tuple[str, ...]:
     """
     if profile in PROFILES:
         return PROFILES[profile]
-    names = profile.split(",")
+    names = split_faults(profile, FAULTS) or (profile,)
     for name in names:
         if name not in FAULTS:
             raise no_such("fault or profile", name, (*PROFILES, *FAULTS))

@@ -9,6 +9,7 @@ from dataclasses import KW_ONLY, dataclass, field
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 from ...histories.errors import UsageError
+from ..fault_names import split_faults
 from .machine import Machine, ServiceCall
 
 if TYPE_CHECKING:
@@ -78,6 +79,7 @@ class Service:
             given = getattr(self, name)
             names = given.replace(",", " ").split() if isinstance(given, str) else given
             self._require(name, "a list of names", _is_list_of(names, lambda each: isinstance(each, str)))
+            names = split_faults(names, DEFAULT_FAULTS) if name == "faults" else names
             object.__setattr__(self, name, tuple(sorted(set(names))))
         if isinstance(self.definite, type):
             object.__setattr__(self, "definite", (self.definite,))

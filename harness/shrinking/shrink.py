@@ -11,10 +11,8 @@ ordinary passes. The result is accepted if it is smaller than the local minimum.
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import islice
 from typing import Final, NamedTuple, TypeAlias
 
 from ...histories.errors import NondeterministicRun, UsageError
@@ -105,28 +103,21 @@ def shrink(
     reproduce: Reproduce,
     *,
     replays_max: int = REPLAYS_MAX,
-    until: float | None = None,
     is_out_of_budget: Callable[[], bool] = lambda: False,
-    strategies: Sequence[Strategy] = (),
+    strategies: Sequence[Strategy] = STRATEGIES,
 ) -> ShrinkResult:
     """Return the smallest plan found that fails in the same way.
 
-    The search stops after `replays_max` replays, at the Unix time `until`, or when `is_out_of_budget` returns True.
-    Unix time is used because it is the only clock that processes and machines share. Two more replays confirm the
+    The search stops after `replays_max` replays, or when `is_out_of_budget` returns True. Two more replays confirm the
     result.
 
     Raises:
         NondeterministicRun: Two replays of the smallest plan differ.
     """
-    search = _Search(
-        failure, reproduce, replays_max, lambda: is_out_of_budget() or (until is not None and time.time() > until)
-    )
-    for strategy in strategies or STRATEGIES:
-        search.run_to_fixpoint(strategy)
-        while search.try_detours(strategy):
-            search.run_to_fixpoint(strategy)
-    plan = search.failure.plan
-    return ShrinkResult(plan, _confirm(plan, reproduce), search.replays + 2)
+    search = ShrinkSearch(failure, reproduce, replays_max, is_out_of_budget)
+    for _ in search.steps(strategies):
+        pass
+    return search.confirm()
 
 
 def weight(plan: Plan) -> int:
@@ -145,19 +136,11 @@ def severity(run: Run) -> int:
     return 0 if not down_max else 1 if 2 * down_max < len(nodes) else 2
 
 
-def _confirm(plan: Plan, reproduce: Reproduce) -> Run:
-    """Replay the plan twice, check that the runs are identical, and return the first."""
-    first, second = reproduce(plan), reproduce(plan)
-    if first is None or second is None or first.run.digest != second.run.digest:
-        raise NondeterministicRun(plan.system, "two replays of its minimal failure differ")
-    return first.run
-
-
-class _Search:
-    """The state of the search: the smallest failure so far and the remaining replays."""
+class ShrinkSearch:
+    """The state of the search: the current failure and the remaining replays."""
 
     def __init__(
-        self, failure: Failure, reproduce: Reproduce, replays_max: int, should_stop: Callable[[], bool]
+        self, failure: Failure, reproduce: Reproduce, replays_max: int, should_stop: Callable[[], bool] = lambda: False
     ) -> None:
         self.failure, self.replays, self._should_stop = failure, 0, should_stop
         self._reproduce, self._replays_max = reproduce, replays_max
@@ -169,41 +152,61 @@ class _Search:
     def is_out_of_budget(self) -> bool:
         return self.replays >= self._replays_max or self._should_stop()
 
-    def run_to_fixpoint(self, strategy: Strategy) -> None:
+    def steps(self, strategies: Sequence[Strategy]) -> Iterator[Failure]:
+        """Run the search, and yield the smallest failure so far after each candidate."""
+        for strategy in strategies:
+            yield from self._run_to_fixpoint(strategy)
+            while (yield from self._try_detours(strategy)):
+                yield from self._run_to_fixpoint(strategy)
+
+    def confirm(self) -> ShrinkResult:
+        """Replay the smallest plan twice, check that the runs are identical, and return the result of the search."""
+        plan = self.failure.plan
+        first, second = self._reproduce(plan), self._reproduce(plan)
+        if first is None or second is None or first.run.digest != second.run.digest:
+            raise NondeterministicRun(plan.system, "two replays of its minimal failure differ")
+        return ShrinkResult(plan, first.run, self.replays + 2)
+
+    def _run_to_fixpoint(self, strategy: Strategy) -> Iterator[Failure]:
         """Repeat the passes until none makes progress."""
         previous = None
         while previous != self.failure.plan and not self.is_out_of_budget:
             previous = self.failure.plan
             for simplify in strategy.passes:
                 for _ in self._run_pass(simplify):
-                    pass
+                    yield self.failure
 
-    def try_detours(self, strategy: Strategy) -> bool:
+    def _try_detours(self, strategy: Strategy) -> Generator[Failure, None, bool]:
         """Try the detours, and return whether one led to a smaller failure. An empty plan is already minimal."""
-        return self.failure.plan.size != (0, 0) and any(
-            self._try_detour(detour, strategy) for detour in strategy.detours
-        )
+        original = self.failure
+        for detour in strategy.detours if original.plan.size != (0, 0) else ():
+            for _ in self._try_detour(detour, strategy):
+                yield self.failure if weight(self.failure.plan) < weight(original.plan) else original
+            if self.failure is not original:
+                return True
+        return False
 
-    def _try_detour(self, detour: Simplify, strategy: Strategy) -> bool:
-        """Shrink the detour's failing candidates in turn, and return whether one led to a smaller plan."""
+    def _try_detour(self, detour: Simplify, strategy: Strategy) -> Iterator[object]:
+        """Shrink the detour's failing candidates in turn, until one leads to a smaller plan."""
         original, visited = self.failure, set(self._visited)
         overall_max, self._replays_max = self._replays_max, min(self._replays_max, self.replays + DETOUR_REPLAYS_MAX)
-        for _ in islice(self._run_pass(detour), DEAD_ENDS_MAX):
-            self.run_to_fixpoint(strategy)
-            if weight(self.failure.plan) < weight(original.plan):
-                break
-            self.failure, self._visited = original, set(visited)
+        attempts, dead_ends = self._run_pass(detour), 0
+        while dead_ends < DEAD_ENDS_MAX and (fails := next(attempts, None)) is not None:
+            yield None
+            if fails:
+                yield from self._run_to_fixpoint(strategy)
+                if weight(self.failure.plan) < weight(original.plan):
+                    break
+                self.failure, self._visited, dead_ends = original, set(visited), dead_ends + 1
         self._replays_max = overall_max
-        return self.failure is not original
 
-    def _run_pass(self, simplify: Simplify) -> Iterator[Plan]:
-        """Run a pass, and yield each of its candidates that fails in the same way."""
+    def _run_pass(self, simplify: Simplify) -> Iterator[bool]:
+        """Run a pass, and yield for each of its candidates whether it fails in the same way."""
         proposals = simplify(self.failure)
         candidate = next(proposals, None)
         while candidate is not None and not self.is_out_of_budget:
             fails = self._attempt(candidate)
-            if fails:
-                yield candidate
+            yield fails
             try:
                 candidate = proposals.send(fails)
             except StopIteration:

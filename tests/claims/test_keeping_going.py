@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import json
+from contextlib import nullcontext
 from importlib.util import find_spec
 from itertools import count
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -19,6 +19,7 @@ from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.store import Store
 from upheld.harness.plan import Phases, Plan, PlannedOperation
 from upheld.harness.simulator.run import run_plan
+from upheld.harness.stopping import RunControl
 from upheld.harness.system import System, Variant
 from upheld.histories.errors import UsageError
 
@@ -225,7 +226,7 @@ def test_a_lack_of_memory_in_a_node_ends_the_run_and_is_no_finding(registry: Reg
 
 
 def test_a_campaign_whose_time_is_up_before_its_first_run_ends_at_once(registry: Registry) -> None:
-    found = keep_going(registry, "counter", runs=10**9, time_limit_s=0.0, shrinks=False)
+    found = keep_going(registry, "counter", runs=10**9, control=RunControl(time_limit_s=0.0), shrinks=False)
     (group,) = found.groups
     assert (group.runs, group.asked, group.cut_short) == (0, 10**9, "the time limit was reached")
     assert {row.verdict for row in found.claims} == {"undecided"}
@@ -235,8 +236,10 @@ def test_a_campaign_that_ended_early_upholds_what_had_all_the_runs_that_it_needs
     registry: Registry, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def after(seeds: int, runs: int) -> dict[str, str]:
-        monkeypatch.setattr("upheld.harness.campaigns.runner.time", SimpleNamespace(time=count().__next__))
-        found = keep_going(registry, "counter", runs=runs, time_limit_s=seeds, shrinks=False)
+        monkeypatch.setattr("upheld.harness.stopping.monotonic", count().__next__)
+        control = RunControl(time_limit_s=seeds, started_s=0)
+        monkeypatch.setattr("upheld.harness.stopping.time_limit", lambda *_, **__: nullcontext())
+        found = keep_going(registry, "counter", runs=runs, control=control, shrinks=False)
         assert {group.cut_short for group in found.groups} == {"the time limit was reached"}
         return {row.id: row.verdict for row in found.claims if row.kind == "always"}
 

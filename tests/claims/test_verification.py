@@ -12,8 +12,9 @@ from upheld.claims.registry import Registry, open_registry
 from upheld.claims.results import ClaimResult
 from upheld.claims.verification import replay, run_system, verify
 from upheld.harness.campaigns.executors import Executor, Local
-from upheld.harness.campaigns.options import CampaignProgress, Options
+from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.store import Store
+from upheld.harness.stopping import RunControl
 from upheld.histories.errors import UsageError
 from upheld.histories.files import read_history
 
@@ -58,22 +59,24 @@ class TestAlways:
 
     def test_too_few_runs_leave_it_undecided(self, counters: Registry) -> None:
         claims = counters.select(["counter.counts"])
-        (row,) = verify(claims, counters, Options(runs=1_000, time_limit_s=0.0))
+        (row,) = verify(claims, counters, Options(runs=1_000, control=RunControl(time_limit_s=0.0)))
         assert row.verdict == "undecided"
         assert "of the 1000 needed; the time limit was reached" in row.reason
 
 
 def test_a_failure_is_told_before_all_is_done(counters: Registry) -> None:
-    told: list[CampaignProgress] = []
-    verify(counters.select(["counter.counts"]), counters, Options(runs=5, progress=told.append), ("as-written",))
-    (news,) = (each.news for each in told if each.news)
-    assert news.startswith("counter as-written violates counter.counts: the counts are [")
+    told: list[str] = []
+    options = Options(runs=5, control=RunControl(notify=told.append))
+    verify(counters.select(["counter.counts"]), counters, options, ("as-written",))
+    (news,) = told
+    assert news.startswith("counter.counts (as-written) was refuted in run ")
+    assert ": the counts are [" in news
 
 
 def test_what_sometimes_happens_is_no_such_failure(counters: Registry) -> None:
-    told: list[CampaignProgress] = []
-    verify(counters.select(["counter.five"]), counters, Options(runs=5, progress=told.append))
-    assert not any(each.news for each in told)
+    told: list[str] = []
+    verify(counters.select(["counter.five"]), counters, Options(runs=5, control=RunControl(notify=told.append)))
+    assert not told
 
 
 class TestSometimes:

@@ -16,8 +16,9 @@ import engine_works as works
 import pytest
 
 from upheld.harness.campaigns.executors import Job, Local, NoWorkers, SeedResult, create_executor
-from upheld.harness.campaigns.options import CampaignProgress, Options
+from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.runner import Runner
+from upheld.harness.stopping import RunControl
 
 SCHEDULER = """
 import distributed, sys
@@ -135,13 +136,12 @@ class Deserted:
 
 
 def test_a_campaign_without_workers_says_so_once_and_goes_no_further() -> None:
-    told: list[CampaignProgress] = []
-    runner = Runner(Options(engine=Deserted(), progress=told.append))
+    news: list[str] = []
+    runner = Runner(Options(engine=Deserted(), control=RunControl(notify=news.append)))
     results: list[int] = []
     runner.submit("squares", works.square, 7, results.append)
     for _ in range(2):
         runner.finish()
     assert results == [49]
     assert runner.cut_short == "everybody has gone home"
-    news = [each.news for each in told if each.news]
     assert news == ["everybody has gone home; stopping with partial results"]
