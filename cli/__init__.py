@@ -11,6 +11,7 @@ import io
 import os
 import sys
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
 from typing import Final, cast
@@ -20,6 +21,7 @@ import click
 from ..histories.errors import UpheldError
 from ..histories.io.standard_output import standard_output
 from .epilogs import epilog
+from .memory import is_out_of_memory, preload_numpy
 from .output import Commands, command, print_error, write
 from .passwords import hide_passwords
 from .signals import interrupt_on_signals
@@ -89,7 +91,12 @@ def main() -> None:
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(errors="backslashreplace")  # escape characters that the terminal cannot show
     with interrupt_on_signals() as stopped:
-        status = _run()
+        try:
+            status = _run()
+        except Exception:  # noqa: BLE001  # an error could not be reported, and Python would exit with 1
+            with suppress(Exception):
+                os.write(2, b"upheld: an error could not be reported, probably for lack of memory\n")
+            status = Status.USAGE_ERROR
     if status == Status.INTERRUPTED and stopped.by:
         print_error(f"stopped by {stopped.by.name}")
         status = 128 + stopped.by
@@ -101,6 +108,7 @@ def _run() -> int:
     """Run the command and return its exit status, also if it raises."""
     try:
         try:
+            preload_numpy()
             return _invoke()
         finally:
             with standard_output():
@@ -117,6 +125,10 @@ def _run() -> int:
 
 def _report_exception(error: BaseException) -> int:
     """Report an unexpected exception as caused by the user's code, by the environment or by upheld; return the status."""
+    if is_out_of_memory(error):
+        error.__traceback__ = None  # frees the memory that its frames hold
+        print_error("out of memory, so there is no verdict; raise the limit, or make the test smaller")
+        return Status.USAGE_ERROR
     from ..usercode.blame import as_usage_error, locate
 
     if usage_error := as_usage_error(error) if locate(error) else vars(error).get("usage_error"):
