@@ -5,22 +5,20 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import Literal
+from typing import Any, Literal
 
 import msgspec
 import pytest
-from rich.console import Console, Group, RenderableType
+from rich.console import Group
 
 from ..aliases import renamed_parameters
 from ..claims.registry import Registry, load, open_registry
 from ..claims.results import ClaimResult
 from ..claims.verification import verify
-from ..harness.campaigns.executors import create_executor
-from ..harness.campaigns.options import Options
-from ..harness.campaigns.store import Store
 from ..harness.plan import Fences
 from ..histories.errors import UsageError
 from ..reports.tables import claim_row
+from .keywords import Keywords, conclude, render_text
 
 __all__ = [
     "Asked",
@@ -56,11 +54,10 @@ class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
         expect: With `refuted`, the test passes if every named claim is refuted, or any claim if none is named. Use this
             to show that the claims catch a mutant.
         runs: The number of conclusive runs required per claim.
-        jobs: The number of worker processes. With 1, runs use the test's process, so a seed that hangs also hangs the
-            test.
         fences: The determinism guard mode. Use `virtual` for nodes that call the system clock or RNG.
         undecided: Whether an undecided verdict makes the test `fail` or `skip`. It never passes. With
             `accept`, a claim may be upheld although some of its runs were undecided or killed.
+        seed, faults, time_limit, max_time, jobs, keep_going, accept, store: See `upheld.testing.keywords.Keywords`.
     """
 
     system: str = ""
@@ -72,6 +69,13 @@ class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
     jobs: int = 1
     fences: Fences = "strict"
     undecided: Literal["fail", "skip", "accept"] = "fail"
+    seed: int | None = None
+    faults: str | tuple[str, ...] | None = None
+    time_limit: float | str | None = None
+    max_time: float | str | None = None
+    keep_going: bool = False
+    accept: str | tuple[str, ...] = ()
+    store: Any = None
 
 
 def parse_markers(marks: Sequence[pytest.Mark], file: Path, runs: int | None) -> MarkerArguments:
@@ -129,19 +133,17 @@ def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> list[
         NondeterministicRun: The system is not deterministic.
     """
     registry = registry_of(arguments.system)
-    mutants = tuple(filter(None, arguments.mutant.split("+")))
-    registry.system(arguments.system).variant(arguments.variant, mutants)
     requested = [arguments.claims] if isinstance(arguments.claims, str) else arguments.claims
-    options = Options(
-        mutants=mutants,
-        runs=arguments.runs,
-        engine=create_executor("inline" if arguments.jobs == 1 else "local", jobs=arguments.jobs),
-        seed=seed,
-        fences=arguments.fences,
-        accepts_undecided=arguments.undecided == "accept",
-        store=Store(store),
-    )
-    rows = verify(registry.select(requested or [arguments.system]), registry, options, (arguments.variant,))
+    given = {name: value for name in Keywords.__annotations__ if (value := getattr(arguments, name)) is not None}
+    shared = Keywords(**{"seed": seed, "store": store, **given}).check()
+    with shared.control() as control:
+        undecided = "accept" if arguments.undecided == "accept" else "fail"
+        options = shared.simulator_options(
+            control, undecided, arguments.mutant, variant=arguments.variant, fences=arguments.fences
+        )
+        registry.system(arguments.system).variant(arguments.variant, options.mutants)
+        rows = verify(registry.select(requested or [arguments.system]), registry, options, (arguments.variant,))
+        conclude(control, "", lambda: Group(*map(claim_row, rows)))
     results = [row for row in rows if requested or row.required]
     inapplicable = {name for name in requested if name in registry.claims} - {row.id for row in results}
     if inapplicable or not results:
@@ -167,14 +169,6 @@ def rerun_command(test: str, **options: object) -> str:
     return shlex.join(
         ["pytest", test, *(f"--upheld-{name}={value}" for name, value in options.items() if value is not None)]
     )
-
-
-def render_text(parts: Iterable[RenderableType]) -> str:
-    """Render Rich objects as plain text, without wrapping lines."""
-    console = Console(color_system=None, width=100_000, highlight=False, markup=False, emoji=False)
-    with console.capture() as captured:
-        console.print(Group(*parts))
-    return "\n".join(line.rstrip() for line in captured.get().splitlines())
 
 
 # Aliases for the names used by earlier releases.

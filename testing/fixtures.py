@@ -26,6 +26,8 @@ from ..checkers.coverage import account_for_input
 from ..checkers.invariants import Invariant
 from ..checkers.verdict import Checker, Upheld, Verdict, describe
 from ..harness.campaigns.store import Store
+from ..harness.fault_names import split_faults
+from ..harness.faults import FAULTS
 from ..harness.plan import Expectation, Plan, read_plan
 from ..harness.simulator.node_errors import first_programming_error
 from ..harness.simulator.run import Run, run_plan
@@ -66,7 +68,7 @@ class Simulate:
         variant: str = "reference",
         mutants: Sequence[str] = (),
         workload: str = "",
-        faults: str = "storm",
+        faults: str | Collection[str] = "storm",
         nodes: int | None = None,
         settings: Mapping[str, Any] | None = None,
         seed: int | None = None,
@@ -98,7 +100,7 @@ class Simulate:
                     variant=variant,
                     mutants=mutants,
                     workload=workload or next(iter(resolved.variant(variant).workloads), ""),
-                    profile=faults,
+                    profile=",".join(split_faults(faults, FAULTS)),
                     seed=self._seed if seed is None else seed,
                     nodes=nodes,
                     settings=settings,
