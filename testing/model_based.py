@@ -7,14 +7,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
 
-import pytest
-
 from ..checkers.verdict import Refuted, verdict_name
 from ..harness.model_based.check import check_implementation
 from ..harness.model_based.world import SpecTestResult
-from ..histories.errors import UpheldError, UsageError
+from ..histories.errors import UsageError
 from ..reports.model_based import render_spec_test
-from .campaign import render_text
+from .keywords import VERDICTS, CampaignFixture, as_names, conclude, take_keywords
 
 __all__ = ["SpecTest"]
 
@@ -22,69 +20,67 @@ _FAILURES: Final = ("mismatch", "refused", "raised", "exited", "timed-out")
 _PROGRAMMING_ERROR: Final = re.compile(
     r"\b(Name|UnboundLocal|Attribute|Type|Import|ModuleNotFound|NotImplemented|Reference|Syntax)Error\b"
 )
+_REFUSED: Final = {
+    "jobs": "the behaviors are played in order through one driver",
+    "faults": "only the actions of the specification are played; model a fault as an action",
+}
 
 
-class SpecTest:
-    """The `spec_test` fixture: `spec_test(SPEC, Driver)`.
-
-    Args:
-        folder: The directory of the test file. File names are relative to it, and a command runs in it.
-        store: The directory in which to save failures.
-        seed: The default seed of random behaviors.
-        runs: If not None, overrides the number of random behaviors of every call.
-    """
+class SpecTest(CampaignFixture):
+    """The `spec_test` fixture: `spec_test(SPEC, Driver)`. File names are relative to `folder`, where a command runs."""
 
     def __init__(self, folder: Path, store: Path, seed: int, runs: int | None) -> None:
-        self._folder, self._store, self._seed, self._runs = folder, store, seed, runs
+        super().__init__(store, seed, runs)
+        self._folder = folder
 
     def __call__(
-        self,
-        specification: Any,
-        driver: Callable[..., Any] | str | Path | None = None,
-        *,
-        expect: str = "upheld",
-        **options: Any,
+        self, specification: Any, driver: Callable[..., Any] | str | Path | None = None, **options: Any
     ) -> SpecTestResult:
         """Play the behaviors of a specification, and fail the test unless the verdict is the expected one.
 
         Args:
             specification: A Python specification, ITF traces or a TLC graph.
             driver: The class of a Python driver, or a function that creates one. Omit it if you pass `command`.
-            expect: `upheld`, or `refuted` to show that the specification catches a bug. A failure that looks like a
-                mistake in the driver counts only if you name its kind instead, such as `raised` or `mismatch`.
-            options: The other arguments of `upheld.model_based.check_implementation`, such as `command` or `bounds`.
+            options: The fields of `upheld.testing.keywords.Keywords`, and the other arguments of
+                `upheld.model_based.check_implementation`, such as `command` or `bounds`. `runs` is the same as
+                `behaviors`. A failure that looks like a mistake in the driver counts only if `expect` names its kind,
+                such as `raised` or `mismatch`, instead of `refuted`.
         """
         __tracebackhide__ = True
-        options = {"folder": self._folder, "store": self._store, **options}
-        if options.get("paths") == "random":
-            options = {"seed": self._seed, **options, "behaviors": self._runs or options.get("behaviors")}
-        try:
-            if expect not in {"upheld", "refuted", *_FAILURES}:
-                raise UsageError(f"expect must be 'upheld', 'refuted' or one of {', '.join(_FAILURES)}, got {expect!r}")
-            result = check_implementation(specification, driver, **options)
-        except UpheldError as error:
-            raise pytest.fail.Exception(f"upheld: {error}", pytrace=False) from None
-        if (heading := _unexpected(result, expect)) is not None:
-            pytest.fail(heading + render_text([render_spec_test(result)]), pytrace=False)
+        given = take_keywords(options)
+        with self._testing(given, (*VERDICTS, *_FAILURES), **_REFUSED) as (shared, control):
+            if "runs" in given and "behaviors" in options:
+                raise UsageError("runs and behaviors are two names of one number; pass only one of them")
+            is_random = options.get("paths") == "random"  # other paths refuse a seed and runs, so they get no defaults
+            seed, runs = (shared.seed, shared.runs) if is_random else (given.get("seed"), given.get("runs"))
+            result = check_implementation(
+                specification,
+                driver,
+                **{"folder": self._folder, **options, "behaviors": runs or options.get("behaviors")},
+                seed=seed,
+                accept=as_names(shared.accept),
+                store=shared.store,
+                keep_going=shared.keep_going,
+                control=control,
+            )
+            conclude(control, _unexpected(result, shared.expect), lambda: render_spec_test(result))
         return result
 
 
-def _unexpected(result: SpecTestResult, expect: str) -> str | None:
-    """Return None if the result is the expected one, and otherwise the text to print before it."""
+def _unexpected(result: SpecTestResult, expect: str) -> str:
+    """Return "" if the result is the expected one, and otherwise the text to print before it."""
     verdict = result.verdict
     if expect == "upheld":
-        return None if verdict_name(verdict) == expect else ""
+        return "" if verdict_name(verdict) == expect else f"expected upheld, got {verdict_name(verdict)}:"
     if not isinstance(verdict, Refuted):
-        return "expected the implementation to be refuted:\n"
+        return "expected the implementation to be refuted:"
     kind = verdict.anomaly.kind
     if expect != "refuted":
-        return None if kind == expect else f"expected a failure of the kind {expect!r}, got {kind!r}:\n"
+        return "" if kind == expect else f"expected a failure of the kind {expect!r}, got {kind!r}:"
     if result.counterexample and len(result.counterexample.steps) == 1:
         sign = "before the first step"
     elif kind in {"raised", "exited"} and (error := _PROGRAMMING_ERROR.search("\n".join(verdict.anomaly.explanation))):
         sign = f"with {error[0]}"
     else:
-        return None
-    return (
-        f"the test failed {sign}, which suggests a mistake in the driver; if this is the bug, pass expect={kind!r}:\n"
-    )
+        return ""
+    return f"the test failed {sign}, which suggests a mistake in the driver; if this is the bug, pass expect={kind!r}:"

@@ -1,0 +1,161 @@
+"""A campaign that stops early, or cannot write its store, keeps the smallest failure that it has found."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from upheld.claims.registry import Registry, load
+from upheld.claims.results import ClaimResult
+from upheld.claims.verification import replay, run_system, verify
+from upheld.harness.campaigns import failures
+from upheld.harness.campaigns.executors import Inline, Job, SeedResult
+from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.store import Store
+from upheld.harness.stopping import RunControl
+from upheld.histories.errors import UsageError
+from upheld.usercode.time_limits import TimeUp
+
+pytestmark = pytest.mark.usefixtures("one_process", "no_detours")
+
+CELL = str(Path(__file__).parents[2] / "examples" / "cell.py")
+REGISTRY = Registry((load(CELL),))
+
+
+class Observed(Inline):
+    """Calls a function with the key of each job before it runs."""
+
+    def __init__(self, observe: Callable[[str], object]) -> None:
+        super().__init__()
+        self._observe = observe
+
+    def _run(self, job: Job, seed: int) -> SeedResult:
+        self._observe(job.key)
+        return super()._run(job, seed)
+
+
+def stopping_at(verb: str, number: int, error: type[BaseException]) -> Observed:
+    keys: list[str] = []
+
+    def observe(key: str) -> None:
+        keys.append(key)
+        if key.startswith(verb) and sum(each.startswith(verb) for each in keys) == number:
+            raise error
+
+    return Observed(observe)
+
+
+def run(store: Path, **options: Any) -> ClaimResult:
+    return run_system("cell", REGISTRY, Options(variant="as-written", store=Store(store), **options)).claims[0]
+
+
+def size(row: ClaimResult) -> int:
+    return row.plan_operations + row.plan_faults
+
+
+@pytest.fixture(scope="module")
+def uninterrupted(tmp_path_factory: pytest.TempPathFactory, one_process: None, no_detours: None) -> ClaimResult:
+    with pytest.MonkeyPatch.context() as patched:
+        patched.setattr(failures, "SLICE_S", 3600)
+        return run(tmp_path_factory.mktemp("whole"))
+
+
+@pytest.fixture
+def short_slices(monkeypatch: pytest.MonkeyPatch) -> None:
+    """End a slice at each smaller failure."""
+    monkeypatch.setattr(failures, "SLICE_S", 0)
+    monkeypatch.setattr(failures, "monotonic", lambda: 0)
+
+
+@pytest.mark.usefixtures("short_slices")
+@pytest.mark.parametrize("forgets", [False, True], ids=["same worker", "another worker"])
+def test_slices_do_not_change_the_result(uninterrupted: ClaimResult, tmp_path: Path, *, forgets: bool) -> None:
+    slices: list[str] = []
+
+    def observe(key: str) -> None:
+        slices.extend([key] if key.startswith("shrinking") else [])
+        if forgets and len(slices) == 3:
+            failures._PAUSED.clear()
+
+    row = run(tmp_path, engine=Observed(observe))
+    assert len(slices) > 3
+    assert (row.digest, row.evidence["replays"]) == (uninterrupted.digest, uninterrupted.evidence["replays"])
+
+
+@pytest.mark.usefixtures("short_slices")
+@pytest.mark.parametrize(("error", "stopped_by"), [(KeyboardInterrupt, "interrupt"), (TimeUp, "time-limit")])
+def test_a_stop_keeps_the_progress_of_shrinking(
+    uninterrupted: ClaimResult, tmp_path: Path, error: type[BaseException], stopped_by: str
+) -> None:
+    notes: list[str] = []
+    control = RunControl(notify=notes.append)
+    original = run(tmp_path / "original", engine=stopping_at("shrinking", 1, error), control=RunControl())
+    row = run(tmp_path, engine=stopping_at("shrinking", 4, error), control=control)
+    assert control.stopped_by == stopped_by
+    assert "was refuted in run 1" in notes[0]
+    assert size(uninterrupted) < size(row) < size(original)
+    replayed = replay(Path(row.plan), REGISTRY)
+    assert (replayed.digest, replayed.differs_at, replayed.results[0].verdict) == (row.digest, None, "refuted")
+
+
+def test_a_failure_is_saved_if_the_stop_comes_before_shrinking(tmp_path: Path) -> None:
+    notes: list[str] = []
+    engine, control = stopping_at("cell as-written", 3, KeyboardInterrupt), RunControl(notify=notes.append)
+    row = run(tmp_path, engine=engine, control=control, keeps_going=True)
+    assert notes[0].startswith("cell as-written violates cell.linearizable: ")
+    assert (row.verdict, row.evidence["seeds"], row.evidence["replays"]) == ("refuted", 2, 0)
+    assert Path(row.plan).is_file()
+
+
+def test_without_a_control_an_interrupt_is_raised_after_the_failure_is_saved(tmp_path: Path) -> None:
+    with pytest.raises(KeyboardInterrupt):
+        run(tmp_path, engine=stopping_at("saving", 1, KeyboardInterrupt))
+    assert (tmp_path / "latest" / "plan.json").is_file()
+
+
+def test_an_unwritable_store_loses_no_failure(uninterrupted: ClaimResult, tmp_path: Path) -> None:
+    (tmp_path / "file").touch()
+    control = RunControl()
+    row = run(tmp_path / "file", control=control)
+    assert (row.story, row.plan) == (uninterrupted.story, None)
+    assert "cannot save the run" in control.store_error
+
+
+@pytest.mark.slow
+def test_verify_keeps_checking_a_refuted_claim_if_asked(tmp_path: Path) -> None:
+    claims, options = REGISTRY.select(["cell.linearizable"]), Options(runs=6, store=Store(tmp_path))
+    (first,) = verify(claims, REGISTRY, options, ["as-written"])
+    (every,) = verify(claims, REGISTRY, replace(options, keeps_going=True), ["as-written"])
+    assert (first.runs, first.failures[0].runs) == (1, 1)
+    assert every.runs == 6
+    assert every.failures[0].runs > 1
+
+
+def test_verify_injects_only_the_given_faults() -> None:
+    claims = REGISTRY.select(["cell.linearizable"])
+    (row,) = verify(claims, REGISTRY, Options(runs=2, faults="kill"))
+    assert row.faults.keys() == {"crash"}
+    with pytest.raises(UsageError, match="outside the fault budget of cell"):
+        verify(claims, REGISTRY, Options(runs=2, faults="rot"))
+
+
+@pytest.mark.parametrize(
+    ("accept", "accepted"),
+    [
+        ((), set()),
+        (("killed",), {"killed", "corpus-killed"}),
+        (("kill", "undecided"), {"crash", "undecided"}),
+        (("all",), {"killed", "corpus-killed", "crash", "undecided"}),
+    ],
+)
+def test_accept_names_coverage_entries(accept: tuple[str, ...], accepted: set[str]) -> None:
+    assert set(filter(Options(accept=accept).accepts, ("killed", "corpus-killed", "crash", "undecided"))) == accepted
+
+
+def test_an_unknown_name_cannot_be_accepted() -> None:
+    with pytest.raises(UsageError, match="did you mean undecided"):
+        Options(accept=["undecidd"])
