@@ -31,8 +31,9 @@ from .observers import observers_of
 from .schedule import ScheduleBounds, describe_schedule
 from .space import CONSUMABLE_BOUNDS, REFUTED, StateSpace, Transition
 
+INTERRUPTED: Final = "it was interrupted"
 STOP_REASONS: Final = {
-    "interrupt": "it was interrupted",
+    "interrupt": INTERRUPTED,
     "time-limit": "the time limit was reached (a faster machine may get further); lower --bounds or raise --timeout",
 }
 
