@@ -26,7 +26,7 @@ IGNORED_FIELDS: Final = frozenset({"ctx", "kind", "type_comment", "type_ignores"
 
 
 class ParsedModule(NamedTuple):
-    """The syntax digest of a module, and the names that it imports at run time (relative ones with leading dots)."""
+    """The syntax digest of a module, and the names that it imports (relative ones with leading dots)."""
 
     digest: str
     imports: tuple[str, ...]
@@ -41,10 +41,7 @@ def file_digest(path: Path) -> str:
 
 
 def implementation_digests(variants: Iterable[Variant]) -> list[str]:
-    """Return the syntax digests of the modules in `impl/` that define these variants, and of all that those import.
-
-    Imports inside functions count; those under `if TYPE_CHECKING` and calls of `import_module` do not.
-    """
+    """Return the syntax digests of the modules in `impl/` that define these variants, and of all that those import."""
     parts = [part for each in variants for part in (each.nodes, each.client, each.operator, *each.mutants, *each.masks)]
     stack = [part.__module__ for part in parts if part is not None]
     modules: dict[str, ParsedModule] = {}
@@ -81,7 +78,7 @@ def _parse(source: bytes) -> ParsedModule:
         return ParsedModule(blake2b(source, digest_size=16).hexdigest(), ())
     tokens: list[str] = []
     _serialize(tree, tokens)
-    return ParsedModule(blake2b(" ".join(tokens).encode(), digest_size=16).hexdigest(), tuple(_imports(tree.body)))
+    return ParsedModule(blake2b(" ".join(tokens).encode(), digest_size=16).hexdigest(), tuple(_imports(tree)))
 
 
 def _serialize(node: Any, tokens: list[str]) -> None:
@@ -126,17 +123,10 @@ def _string_parts(node: ast.expr) -> list[Any]:
     return parts
 
 
-def _imports(nodes: Iterable[Any]) -> Iterator[str]:
-    """Yield each imported module, and `module.name` for each name taken from one, since it may be a submodule."""
-    for node in nodes:
-        if isinstance(node, ast.Import):
-            yield from (alias.name for alias in node.names)
-        elif isinstance(node, ast.ImportFrom):
+def _imports(tree: ast.Module) -> Iterator[str]:
+    """Yield the module of each `from` import, and `module.name` for each name, since it may be a submodule."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.ImportFrom):
             module = "." * node.level + (node.module or "")
             yield module
             yield from (f"{module}{'.' if node.module else ''}{alias.name}" for alias in node.names)
-        elif isinstance(node, ast.If) and isinstance(node.test, ast.Name) and node.test.id == "TYPE_CHECKING":
-            yield from _imports(node.orelse)
-        else:
-            for block in ("body", "orelse", "handlers", "finalbody", "cases"):
-                yield from _imports(getattr(node, block, ()))
