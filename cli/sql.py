@@ -2,18 +2,32 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Annotated
 
 from ..histories.errors import UsageError
-from .options import STORE, StoreOption, name_completer, parse_seconds
+from .options import name_completer
 from .output import Output
 from .parameters import Argument, Option
-from .status import Status, status_of
+from .real_time_runs import RunReport, run_seeds
+from .shared_options import SharedOptions, Use, takes_shared_options
+from .status import Status
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+    from pathlib import Path
+
+    from ..harness.sql.plan import SqlPlan
+    from ..harness.sql.url import DatabaseUrl
     from ..harness.sql.world import SqlResult
+    from ..harness.stopping import RunControl
 
 
+@takes_shared_options(
+    runs=Use("Each has the next seed and a new table.", default=1),
+    jobs=Use(default=1),
+    faults="upheld does not control the database's processes; use `upheld live` with a SqlClient",
+)
 def sql(
     output: Output,
     url: Annotated[
@@ -48,13 +62,8 @@ def sql(
     ] = None,
     transactions: Annotated[int, Option(min=1, metavar="N", help="Number of random transactions.")] = 2000,
     clients: Annotated[int, Option(min=1, metavar="N", help="Number of concurrent connections.")] = 8,
-    timeout: Annotated[
-        str, Option(metavar="DURATION", help="Time limit for one transaction, including reconnecting.")
-    ] = "10s",
-    accept: Annotated[
-        str | None, Option(metavar="A,B", help="Unchecked parts that must not make the verdict undecided, or all.")
-    ] = None,
-    store: StoreOption = STORE,
+    timeout: Annotated[float, Option(unit="s", help="Time limit for one transaction, including reconnecting.")] = 10,
+    shared: SharedOptions,
 ) -> Status:
     """Test which isolation level a SQL database gives.
 
@@ -65,16 +74,18 @@ def sql(
     """
     from ..harness.sql.plan import CLIENTS_MAX, TIMEOUT_MAX_S, SqlPlan
     from ..harness.sql.url import parse_url
-    from ..harness.sql.world import SqlWorld
+    from ..harness.sql.world import SYSTEM
 
-    address, timeout_s = parse_url(url), parse_seconds(timeout, "--timeout")
-    if not timeout_s or timeout_s > TIMEOUT_MAX_S:
-        raise UsageError(f"--timeout must be above 0 and at most {TIMEOUT_MAX_S}s, got {timeout}")
+    address = parse_url(url)
+    if not timeout or timeout > TIMEOUT_MAX_S:
+        raise UsageError(f"--timeout must be above 0 and at most {TIMEOUT_MAX_S}s, got {timeout:g}s")
+    if (shared.jobs or 1) > 1 and address.scheme == "sqlite" and address.database:
+        raise UsageError("SQLite locks a whole file, so runs on it cannot overlap; omit --jobs, or use sqlite://")
     if clients > CLIENTS_MAX:
         raise UsageError(f"--clients must be at most {CLIENTS_MAX}, got {clients}")
     if not all("=" in setting for setting in settings or ()):
         raise UsageError("--set takes NAME=VALUE, such as innodb_snapshot_isolation=ON")
-    if any("://" in value for value in (consistency or "", accept or "", *(settings or ()))):
+    if any("://" in value for value in (consistency or "", *shared.accept, *(settings or ()))):
         raise UsageError("--consistency, --accept and --set take no URL; give one URL, as the argument")
     plan = SqlPlan(
         url=str(address),
@@ -84,38 +95,50 @@ def sql(
         settings=dict(setting.split("=", 1) for setting in settings or ()),
         transactions=transactions,
         clients=clients,
-        timeout_s=timeout_s,
+        timeout_s=timeout,
         seed=output.seed or 0,
-        accept=tuple(name.strip() for name in accept.split(",")) if accept else (),
+        accept=shared.accept,
     )
-    with output.progress(f"running {transactions:,} transactions"):
-        result = SqlWorld(address, store, output.print_error).run(plan)
-    return print_sql_result(output, result)
+    activity = f"running {transactions:,} transactions"
+    return run_seeds(output, shared, SYSTEM, partial(_run_once, address, plan), activity)
+
+
+def _run_once(
+    url: DatabaseUrl, plan: SqlPlan, store: Path, seed: int, warn: Callable[[str], None], control: RunControl
+) -> RunReport | None:
+    from msgspec.structs import replace
+
+    from ..harness.sql.world import SqlWorld
+
+    result = SqlWorld(url, store, warn).run_until_stopped(replace(plan, seed=seed), control)
+    return None if result is None else _report(result)
 
 
 def print_sql_result(output: Output, result: SqlResult) -> Status:
+    return _report(result).print(output)
+
+
+def _report(result: SqlResult) -> RunReport:
     from ..checkers.verdict import describe, most_severe_name, verdict_name
     from ..reports.sql import render_sql_result
     from ..reports.summaries import short_replay
 
     verdicts = [describe(verdict) for verdict in result.verdicts]
     outcome = most_severe_name(map(verdict_name, result.verdicts))
-    output.show(lambda: render_sql_result(result))
-    output.emit_json(
-        {
-            "verdict": outcome,
-            "verdicts": verdicts,
-            "frontier": result.frontier,
-            "url": result.plan.url,
-            "database": result.database,
-            "workload": result.plan.workload,
-            "settings": result.plan.settings,
-            "transactions": result.activity,
-            "table": result.table,
-            "dropped": result.is_dropped,
-            "folder": result.folder,
-            "history": result.folder / "history.jsonl",
-            "replay": short_replay(result.folder),
-        }
-    )
-    return status_of(outcome)
+    fields = {
+        "verdict": outcome,
+        "verdicts": verdicts,
+        "frontier": result.frontier,
+        "url": result.plan.url,
+        "database": result.database,
+        "workload": result.plan.workload,
+        "settings": result.plan.settings,
+        "transactions": result.activity,
+        "table": result.table,
+        "dropped": result.is_dropped,
+        "folder": result.folder,
+        "history": result.folder / "history.jsonl",
+        "replay": short_replay(result.folder),
+    }
+    worst = next(each for each in verdicts if each["verdict"] == outcome)
+    return RunReport(result.database.vendor, fields, worst, partial(render_sql_result, result))

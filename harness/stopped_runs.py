@@ -2,13 +2,33 @@
 
 from __future__ import annotations
 
-from typing import Final
+from collections.abc import Callable
+from contextlib import suppress
+from time import monotonic
+from typing import Final, TypeVar
 
 from ..checkers.verdict import Refuted, Undecided, Verdict, finding_fields
+from ..histories.coverage import CoverageEntry
+from ..usercode.time_limits import TimeUp, time_limit
 from .stopping import RunControl
+
+T = TypeVar("T")
+
+UNFINISHED: Final = CoverageEntry(kind="run", name="stopped", treatment="unchecked", reason="the plan was not finished")
 
 GRACE_S: Final = 5.0
 """The time that checking may take after a run was stopped."""
+
+GRACE_SHARE: Final = 0.1
+"""The share of the test's time that checking may take instead, if that is longer."""
+
+
+def check_after_stop(check: Callable[[], T], control: RunControl) -> T | None:
+    """Return the result of `check`, or None if it takes too long or is interrupted."""
+    grace_s = max(GRACE_S, GRACE_SHARE * (monotonic() - control.started_s))
+    with control.stoppable(enforces_limit=False), suppress(TimeUp), time_limit(grace_s):
+        return check()
+    return None
 
 
 def stopped_verdict(verdict: Verdict, control: RunControl) -> Verdict:

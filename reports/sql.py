@@ -16,7 +16,7 @@ from .text import Passage, Prose, indented, plain, unwrapped
 from .verdicts import render_frontier, render_verdict
 
 
-def render_sql_result(result: SqlResult) -> Prose:
+def render_sql_result(result: SqlResult, subject: str) -> Prose:
     """Render what was run, which level was required and why, the verdicts, and the levels that the database gave."""
     database, frontier = result.database, result.frontier
     settings = "".join(f", {name}={value}" for name, value in result.plan.settings.items())
@@ -24,7 +24,7 @@ def render_sql_result(result: SqlResult) -> Prose:
     return Passage(
         unwrapped(plain(f"{database.vendor} {database.version} at {database.isolation}{settings}"), "bold"),
         indented(list(_describe_run(result))),
-        *_render_verdicts(result),
+        *_render_verdicts(result, subject),
         *([frontier_lines] if frontier_lines else []),
         *(unwrapped(line, "dim") for line in _next_steps(result)),
     )
@@ -44,7 +44,7 @@ def _describe_run(result: SqlResult) -> Iterator[str]:
         yield f"required: {plan.consistency}, by --consistency; {database.reason}"
 
 
-def _render_verdicts(result: SqlResult) -> Iterator[Prose]:
+def _render_verdicts(result: SqlResult, subject: str) -> Iterator[Prose]:
     """Render each verdict, and an anomaly that refutes several levels only once."""
     first_levels: dict[tuple[str, ...], str] = {}
     for verdict in result.verdicts:
@@ -53,7 +53,7 @@ def _render_verdicts(result: SqlResult) -> Iterator[Prose]:
             first = first_levels.setdefault(tuple(anomaly["story"]), verdict.consistency)
             if first != verdict.consistency:
                 fields["anomaly"] = {**anomaly, "story": [f"same anomaly as for {first}"]}
-        yield render_verdict(result.database.vendor, fields)
+        yield render_verdict(subject, fields)
 
 
 def _next_steps(result: SqlResult) -> Iterator[str]:

@@ -18,7 +18,7 @@ from ...histories.errors import UsageError, no_such
 from ...histories.event import MISSING
 from ...histories.open_operation import describe_exception, freeze_for_recording
 from ...histories.values import thaw
-from ...impl.node import Rng
+from ...impl.node import SECOND, Rng
 from ...specs.model import Call, Model
 from ...specs.workloads import checked_actions
 from ..clients.client import with_initial_value, with_keyword_hints
@@ -50,13 +50,14 @@ class ServerCluster:
     Attributes:
         servers: The servers n1, n2, ...
         folder: The folder with the servers' data and logs, and the plan, history and verdict of the run.
+        runner: Runs the plan.
         names_options: Whether verdicts suggest options of the command line, and not keyword arguments.
     """
 
     def __init__(self, targets: FaultTargets, folder: Path, ready: Callable[[Server], object] | None) -> None:
         self.servers, self.folder, self.names_options = targets.servers, folder, False
         self._targets, self._ready = targets, ready
-        self._runner = ServerRunner(targets, folder)
+        self.runner = ServerRunner(targets, folder)
 
     def __len__(self) -> int:
         return len(self.servers)
@@ -70,11 +71,11 @@ class ServerCluster:
     @property
     def has_finding(self) -> bool:
         """Whether a run was started and did not end upheld. If so, a temporary folder is not deleted."""
-        return self._runner.has_finding
+        return self.runner.has_finding
 
     @has_finding.setter
     def has_finding(self, value: bool) -> None:
-        self._runner.has_finding = value
+        self.runner.has_finding = value
 
     def wait(self, *, ready: bool = True) -> None:
         """Wait until all servers accept connections and, unless `ready` is false, pass the readiness check.
@@ -109,7 +110,7 @@ class ServerCluster:
 
     def can(self, fault: str) -> str:
         """Return the reason why this fault cannot be injected into this cluster, or "" if it can."""
-        return self._runner.why_unsupported(fault)
+        return self.runner.why_unsupported(fault)
 
     @contextmanager
     def fault(self, name: str, **fields: Any) -> Iterator[None]:
@@ -139,16 +140,16 @@ class ServerCluster:
         ask: Callable[..., Any],
         model: Model[Any] | str,
         *,
-        seconds: float = 20.0,
+        seconds: float | str = 20.0,
         faults: str | Sequence[str | FaultFunction] | Sequence[Fault] = "",
-        interval: float = 4.0,
+        interval: float | str = 4.0,
         actions: Collection[str] | None = None,
         draw: Callable[[Rng, int], Call] | None = None,
         clients: int | None = None,
         rate: float = 100.0,
-        timeout: float = 1.0,
-        settle: float | None = None,
-        recovery: float = 15.0,
+        timeout: float | str = 1.0,
+        settle: float | str | None = None,
+        recovery: float | str = 15.0,
         consistency: str | None = None,
         definite: tuple[type[BaseException], ...] = REFUSED,
         seed: int = 0,
@@ -159,6 +160,8 @@ class ServerCluster:
         sessions: Literal["process", "client"] = "process",
     ) -> Verdict:
         """Run a workload under faults, heal, read the final state from each server, and check the history.
+
+        A duration is a number of seconds, or a string such as "500ms".
 
         Args:
             ask: `ask(call, server)` performs one operation without retries and returns its result. With the signature
@@ -210,7 +213,7 @@ class ServerCluster:
         heal_ns = nanoseconds("seconds", seconds)
         recovery_ns = nanoseconds("recovery", recovery, least_ns=0)
         if settle is None:
-            settle = max(SETTLE_S, recovery) if is_eventual(Question(consistency=consistency)) else SETTLE_S
+            settle = max(SETTLE_S, recovery_ns / SECOND) if is_eventual(Question(consistency=consistency)) else SETTLE_S
         final_ns = heal_ns + nanoseconds("settle", settle, least_ns=0)
         plan = Plan(
             system=SYSTEM,
@@ -275,7 +278,7 @@ class ServerCluster:
             UsageError: The plan is invalid, or for the same reasons as `exercise`.
         """
         plan = plan if isinstance(plan, Plan) else read_plan(Path(plan))
-        verdict = self._runner.run(ServerPlan(plan, ask, model, definite))
+        verdict = self.runner.run(ServerPlan(plan, ask, model, definite))
         if self.names_options:
             return verdict
         return with_keyword_hints(

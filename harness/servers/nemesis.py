@@ -65,10 +65,10 @@ class Nemesis:
         self._scheduler.run()
 
     def abandon(self) -> None:
-        """End the faults of a run that has failed. Errors are dropped, since the run's own is the one to report."""
-        for end in self._active.values():
+        """End the faults of a run that ended early. Errors are dropped, since the run's own is the one to report."""
+        for number in list(self._active):
             with suppress(Exception):
-                end()
+                self._end(number, self._now_ns())
 
     def _begin(self, planned: Fault, heal_ns: int) -> None:
         fault, number = self._targets.resolve_targets(planned), len(self.faults)

@@ -6,6 +6,7 @@ from typing import Annotated, Any, Final, Literal, TypeVar
 
 import msgspec
 
+from ...histories.durations import parse_duration
 from ...histories.errors import UsageError
 from ...impl.node import SECOND
 from ..plan import Plan
@@ -60,8 +61,9 @@ def convert(value: Any, kind: type[T], what: str) -> T:
         raise UsageError(f"{what}: {error}") from error
 
 
-def nanoseconds(name: str, seconds: float, *, least_ns: int = 1) -> int:
-    """Convert the argument `name` from seconds to nanoseconds, or raise `UsageError` if it is out of range."""
+def nanoseconds(name: str, duration: float | str, *, least_ns: int = 1) -> int:
+    """Convert the argument `name` from seconds or a text such as `5ms` to nanoseconds, or raise `UsageError` if it is out of range."""
+    seconds = parse_duration(duration, name) if isinstance(duration, str) else duration
     if not least_ns <= seconds * SECOND < 2**62:
         raise UsageError(f"{name} is {seconds:g}; give a number {'above' if least_ns else 'of at least'} 0")
     return round(seconds * SECOND)

@@ -93,6 +93,10 @@ class LiveRun:
         return [result for client in self._clients for result in client.results]
 
     @property
+    def is_past_opening(self) -> bool:
+        return self._start_ns > 0
+
+    @property
     def omitted(self) -> Counter[str]:
         """The number of optional results that are not in the history, by action."""
         return sum((client.optional.omitted for client in self._clients), Counter[str]())

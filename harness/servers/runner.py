@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -13,19 +13,23 @@ import msgspec
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.verdict import Refuted, Upheld, Verdict
-from ...histories.coverage import CoverageEntry
+from ...histories.coverage import Coverage, CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.event import MISSING, Missing
 from ...histories.files import read_history
 from ...histories.history import Header
 from ...histories.values import Value, freeze
 from ...impl.node import SECOND
-from ...specs.model import Call, Model
+from ...specs.model import Call, Model, model_name
 from ...specs.objects import MODELS
 from ...specs.workloads import Workload, workload_for
+from ..campaigns.store import write_verdicts
 from ..clients.client import first_read_entry, read_initial, with_initial_value
+from ..clients.client_verdicts import FINAL_READS
 from ..modules import resolve_model
 from ..plan import Plan, write_plan
+from ..stopped_runs import UNFINISHED, check_after_stop, stopped_verdict
+from ..stopping import RunControl
 from ..world import PlanRunner
 from .clients import Answer, takes_server
 from .faults import ACTIONS, FaultTargets, requested_name
@@ -58,6 +62,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
     targets: FaultTargets
     folder: Path
     has_finding: bool = False
+    _check_so_far: Callable[[RunControl], Verdict | None] = lambda _: None
 
     def why_unsupported(self, fault: str, /) -> str:
         return self.targets.why_unsupported(self.targets.lookup(fault))
@@ -97,10 +102,15 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
             header=header,
             definite=request.definite,
         )
+        self._check_so_far = partial(_check_stopped, run, question, model, left_out, entries)
         run.perform(left_out, partial(self._require_empty_start, path, model))
         verdict = check_run(run, question, model, left_out, entries)
         self.has_finding = not isinstance(verdict, Upheld)
         return verdict
+
+    def check_stopped_run(self, control: RunControl) -> Verdict | None:
+        """Return the verdict on what `run` recorded before `control` stopped it, or None if there is none."""
+        return check_after_stop(partial(self._check_so_far, control), control)
 
     def _read_initial(self, request: ServerPlan, workload: Workload, read: Call) -> Value:
         """Return the initial value from the first server that tells it, or raise `UsageError`."""
@@ -132,3 +142,22 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
                     f"the attached servers already hold data: {verdict.anomaly.explanation[0].rstrip('.:')}. "
                     "Delete the data of earlier runs in `setup`, or give the client's keys a new prefix"
                 )
+
+
+def _check_stopped(
+    run: LiveRun,
+    question: Question,
+    model: Model[Any],
+    left_out: Mapping[str, str],
+    entries: Sequence[CoverageEntry],
+    control: RunControl,
+) -> Verdict | None:
+    """Check an unfinished run. The faults and final reads that it did not reach are covered by `UNFINISHED`."""
+    if not run.results or (run.targets.is_attached and not run.is_past_opening):  # it may have read old data
+        return None
+    run.uncovered = len(run.results)  # so that no write counts as lost for lack of a final read
+    verdict = check_run(run, replace(question, accept=()), model, left_out, [*entries, UNFINISHED])
+    kept = tuple(each for each in verdict.coverage if each.kind != "fault" and each.name != FINAL_READS)
+    verdict = stopped_verdict(replace(verdict, coverage=Coverage(kept, verdict.coverage.operations)), control)
+    write_verdicts(run.path.parent, {question.consistency or model_name(model): verdict})
+    return verdict

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from ...histories.errors import UsageError
 from ...histories.open_operation import describe_exception
+from ...impl.node import SECOND
 from .calls import UserCalls
 from .clocks import FakeClock, libfaketime
 from .cluster import ServerCluster
@@ -40,8 +41,8 @@ def cluster(
     user: str = "",
     clocks: bool = False,
     disks: bool = False,
-    startup: float = 30.0,
-    grace: float = 2.0,
+    startup: float | str = 30.0,
+    grace: float | str = 2.0,
     custom_faults: Sequence[FaultFunction] = (),
     files: str = "*",
     network: str = "proxy",
@@ -97,8 +98,7 @@ def cluster(
     _reject_unused(not hosts, "without `hosts`", via=via is not None, attach=attach)
     _reject_unused(bool(hosts), "with `hosts`", user=user, network=network != "proxy")
     _reject_unused(not attach, "without `attach`", data=data, log=log)
-    nanoseconds("startup", startup)
-    nanoseconds("grace", grace)
+    startup, grace = nanoseconds("startup", startup) / SECOND, nanoseconds("grace", grace) / SECOND
     user = user if os.geteuid() == 0 else ""
     root = _new_folder(folder, is_shared=bool(user))
     members: dict[str, LiveNode] = {}

@@ -6,7 +6,7 @@ import json
 import os
 import shlex
 from collections.abc import Callable, Collection
-from contextlib import chdir, suppress
+from contextlib import ExitStack, chdir, suppress
 from dataclasses import asdict, dataclass, replace
 from itertools import count
 from pathlib import Path
@@ -14,7 +14,7 @@ from typing import Any, Final
 
 import msgspec
 
-from ...checkers.verdict import Verdict
+from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import UsageError
 from ...histories.history import History
 from ...specs.objects.registry import MODELS
@@ -24,6 +24,7 @@ from ...usercode.ownership import display_path
 from ..campaigns.store import Store
 from ..clients.update_results import set_aside_optional_results
 from ..plan import read_plan
+from ..stopping import RunControl
 from ..world import ReplayOptions, Requirements, SavedRun, World
 from .cluster import REFUSED
 from .plans import SYSTEM, settings_of
@@ -94,16 +95,23 @@ class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):
         except (OSError, msgspec.DecodeError) as error:
             raise UsageError(f"{file}: {error}. This file is written by `upheld live`") from error
         folder = file.resolve().parent
-        with chdir(folder / directory):
+        with chdir(folder / directory), RunControl() as control:
             sources = (*config.sources, plan.settings.get("model"))
             options.announce(
                 imports=[locate_source(each, folder) for each in sources if isinstance(each, str)],
                 command=_describe_commands(config),
             )
             faults = [fault.fault for fault in plan.faults]
-            return run_on_new_cluster(
-                config, faults, lambda servers, **client: servers.replay(plan=plan, **client), store, options.warn
+            result = run_on_new_cluster(
+                config,
+                faults,
+                lambda servers, **client: servers.replay(plan=plan, **client),
+                store,
+                options.warn,
+                control,
             )
+        assert result is not None, "an interrupt has been raised"
+        return result
 
     @classmethod
     def requirements(cls, run: SavedRun, history: History, /) -> Requirements | None:
@@ -125,47 +133,54 @@ def run_on_new_cluster(
     work: Callable[..., Verdict],
     store: Path,
     warn: Callable[[str], None],
-) -> ServersResult:
+    control: RunControl,
+) -> ServersResult | None:
     """Start a cluster in a new folder of the store, call `work(servers, ask=..., definite=...)`, and save the run.
 
-    `faults` determines whether the servers start with libfaketime or on lazyfs. If the run is interrupted, `warn` is
-    called with the location of the partial run.
+    `faults` determines whether the servers start with libfaketime or on lazyfs. If the run is stopped, `warn` is
+    called with its location, and the history so far is checked. The result is None if that gives no verdict.
     """
     ask, definite = load_object(config.client), [load_exception_class(name) for name in config.definite or ()]
     ready, leader, setup = (load_object(name) if name else None for name in (config.ready, config.leader, config.setup))
     custom_faults = [load_object(name) for name in config.custom_faults or ()]
     folder = _create_run_folder(store.absolute() / SYSTEM)
-    try:
-        with cluster(
-            config.start,
-            nodes=config.nodes,
-            ready=ready,
-            leader=leader,
-            folder=folder,
-            user=config.user or "",
-            clocks=any(name.startswith("clock") for name in faults),
-            disks="power-loss" in faults,
-            startup=config.startup,
-            grace=config.grace,
-            setup=setup,
-            custom_faults=custom_faults,
-            files=config.files,
-            network=config.network,
-            port=config.port,
-            hosts=config.hosts or (),
-            via=config.via,
-            attach=config.attach or "",
-            data=config.data or "",
-            log=config.log or "",
-        ) as servers:
-            config, servers.names_options = replace(config, nodes=len(servers)), True
-            (folder / CONFIG_FILE).write_bytes(_encode_config(config, folder))  # so that a killed run can be replayed
-            verdict = work(servers, ask=ask, definite=(*REFUSED, *definite))
-    except KeyboardInterrupt:
-        warn(f"interrupted; the partial run is saved in {display_path(folder)}")
-        raise
+    starting = cluster(
+        config.start,
+        nodes=config.nodes,
+        ready=ready,
+        leader=leader,
+        folder=folder,
+        user=config.user or "",
+        clocks=any(name.startswith("clock") for name in faults),
+        disks="power-loss" in faults,
+        startup=config.startup,
+        grace=config.grace,
+        setup=setup,
+        custom_faults=custom_faults,
+        files=config.files,
+        network=config.network,
+        port=config.port,
+        hosts=config.hosts or (),
+        via=config.via,
+        attach=config.attach or "",
+        data=config.data or "",
+        log=config.log or "",
+    )
+    servers, verdict = None, None
+    # The time limit applies only to the inner block, so that it cannot interrupt the stopping of the servers.
+    with control.stoppable(enforces_limit=False), ExitStack() as stack, control.stoppable():
+        servers = stack.enter_context(starting)
+        config, servers.names_options = replace(config, nodes=len(servers)), True
+        (folder / CONFIG_FILE).write_bytes(_encode_config(config, folder))  # so that a killed run can be replayed
+        verdict = work(servers, ask=ask, definite=(*REFUSED, *definite))
+    if control.stopped_by and not isinstance(verdict, Refuted):
+        warn(f"{control.reason}; the partial run is saved in {display_path(folder)}")
+        verdict = None if servers is None else servers.runner.check_stopped_run(control)
+    if verdict is None:
+        return None
     result = ServersResult(verdict, folder, config)
-    ServersWorld.save(result, store, folder.name)
+    with control.saving(store):
+        ServersWorld.save(result, store, folder.name)
     return result
 
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, Final
@@ -21,6 +22,8 @@ from ...histories.files import read_history
 from ...histories.history import History
 from ...usercode.ownership import display_path
 from ..campaigns.store import Store, encode_json
+from ..stopped_runs import UNFINISHED, check_after_stop, stopped_verdict
+from ..stopping import RunControl
 from ..transactions import unobserved_writes
 from ..world import ReplayOptions, Requirements, SavedRun, StoredRun, World
 from .activity import Activity, activity_entries, measure_activity
@@ -64,7 +67,13 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
         self._url, self._store, self._warn = url, store, warn
 
     def run(self, plan: SqlPlan, /) -> SqlResult:
-        """Run, check and save the plan.
+        with RunControl() as control:
+            result = self.run_until_stopped(plan, control)
+        assert result is not None, "an interrupt has been raised"
+        return result
+
+    def run_until_stopped(self, plan: SqlPlan, control: RunControl) -> SqlResult | None:
+        """Run, check and save the plan. If it is stopped, check the history so far, or return None if that fails.
 
         Raises:
             UsageError: The plan is invalid, or the database cannot be used.
@@ -74,23 +83,32 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
                 raise UsageError(
                     f"--consistency: {level} is not an isolation level; use one such as isolation.snapshot"
                 )
-        with ExitStack() as stack:
+        folder, result, entries = None, None, [UNFINISHED]
+        with control.stoppable(enforces_limit=False), ExitStack() as stack:
             url, settings = self._url, plan.settings
             if url.scheme == "sqlite" and not url.database:
                 scratch = stack.enter_context(TemporaryDirectory(prefix="upheld-", ignore_cleanup_errors=True))
                 url, settings = create_scratch_database(Path(scratch)), {"synchronous": "OFF", **settings}
             client = SqlClient(url, plan.workload, isolation=plan.isolation, settings=settings)
-            database = stack.enter_context(temporary_table(client, plan.timeout_s, self._warn))
-            name = f"{database.vendor.lower()}-{client.table.removeprefix('upheld_')}"
-            files = {PLAN_FILE: encode_json(plan)}
-            folder = Store(self._store).write(SYSTEM, name, files, world=self.name, plan_file=PLAN_FILE)
-            try:
+            with control.stoppable():  # the time limit must not interrupt the dropping of the table
+                database = stack.enter_context(temporary_table(client, plan.timeout_s, self._warn))
+                name = f"{database.vendor.lower()}-{client.table.removeprefix('upheld_')}"
+                files = {PLAN_FILE: encode_json(plan)}
+                folder = Store(self._store).write(SYSTEM, name, files, world=self.name, plan_file=PLAN_FILE)
                 entries = record_run(client, plan, database, folder / "history.jsonl")
-            except KeyboardInterrupt:
-                self._warn(f"interrupted; the partial run is saved in {display_path(folder)}")
-                raise
-        result = _check(plan, database, client, folder, entries)
-        self.save(result, self._store, name)
+        if folder is None or not (folder / "history.jsonl").exists():
+            return None
+        check = partial(_check, plan, database, client, folder, entries)
+        if not control.stopped_by:
+            with control.stoppable():
+                result = check(frontier=True)
+        if control.stopped_by:
+            self._warn(f"{control.reason}; the partial run is saved in {display_path(folder)}")
+            if (result := result or check_after_stop(partial(check, frontier=False), control)) is not None:
+                result = replace(result, verdicts=[stopped_verdict(each, control) for each in result.verdicts])
+        if result is not None:
+            with control.saving(self._store):
+                self.save(result, self._store, name)
         return result
 
     @classmethod
@@ -124,22 +142,32 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
 
 
 def _check(
-    plan: SqlPlan, database: DatabaseInfo, client: SqlClient, folder: Path, entries: list[CoverageEntry]
+    plan: SqlPlan,
+    database: DatabaseInfo,
+    client: SqlClient,
+    folder: Path,
+    entries: list[CoverageEntry],
+    *,
+    frontier: bool,
 ) -> SqlResult:
     history = read_history(folder / "history.jsonl")
     activity = measure_activity(history)
     entries = [*entries, *activity_entries(activity), *unobserved_writes(history)]
-    assessment = assess(history, consistency=plan.consistency or database.documented, frontier=True, accept=plan.accept)
+    assessment = assess(
+        history, consistency=plan.consistency or database.documented, frontier=frontier, accept=plan.accept
+    )
+    if assessment.interrupted:
+        raise KeyboardInterrupt
     verdicts = [add_entries(verdict, entries, accept=plan.accept) for verdict in assessment.verdicts]
-    frontier = assessment.to_json()["frontier"]
-    if frontier and verdicts[0].coverage.unchecked:
-        frontier["upheld"] = []
+    levels = assessment.to_json()["frontier"] if frontier else None
+    if levels and verdicts[0].coverage.unchecked:
+        levels["upheld"] = []
     return SqlResult(
         plan=plan,
         database=database,
         activity=activity,
         verdicts=verdicts,
-        frontier=frontier,
+        frontier=levels,
         table=client.table,
         is_dropped=not client.may_have_table,
         folder=folder,

@@ -7,6 +7,7 @@ import sys
 import time
 from contextlib import closing
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -86,8 +87,8 @@ def test_a_run_with_few_commits_is_undecided_and_names_the_error(upheld, rewrite
     assert "no such column: broken" in result.out
 
 
-def test_an_error_drops_the_table(upheld):
-    Path("runs").touch()
+def test_an_error_drops_the_table(upheld, monkeypatch):
+    monkeypatch.setattr("upheld.harness.sql.world.record_run", Mock(side_effect=OSError("the disk is full")))
     assert upheld("sql", "sqlite:///new.db").status == 2
     assert query("new.db") == []
 

@@ -40,7 +40,7 @@ def test_a_run_is_kept_shown_and_done_again(upheld):
         "--client ask",
         "--model vk",
         "--definite builtins:len",
-        "--grace -1",
+        "--grace 0",
         "--sessions node",
         "--network lan",
     ],

@@ -1,0 +1,117 @@
+"""What `live` and `sql` share: the loop over seeds, and the summary."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from functools import partial
+from os.path import lexists
+from pathlib import Path
+from tempfile import TemporaryFile, mkdtemp
+from typing import TYPE_CHECKING, Any, TypeAlias
+
+from ..harness.stopping import RunControl
+from .output import Output
+from .shared_options import SharedOptions
+from .status import Status
+
+if TYPE_CHECKING:
+    from rich.console import RenderableType
+
+
+@dataclass(frozen=True)
+class RunReport:
+    """A checked run, ready to print.
+
+    Attributes:
+        subject: What was tested, such as `3 servers`.
+        fields: The JSON of the run.
+        verdict: The fields of its most severe verdict.
+        render: Renders the whole result under the given subject.
+    """
+
+    subject: str
+    fields: Mapping[str, Any]
+    verdict: Mapping[str, Any]
+    render: Callable[[str], RenderableType]
+
+    def print(self, output: Output) -> Status:
+        """Print this run as the result of the command, and return the exit status."""
+        output.show(lambda: self.render(self.subject))
+        return output.conclude(self.fields["verdict"], self.fields)
+
+
+RunOnce: TypeAlias = Callable[[Path, int, Callable[[str], None], RunControl], RunReport | None]
+"""A picklable function of (store, seed, warn, control). It returns None if it was stopped without a verdict."""
+
+
+def run_seeds(output: Output, shared: SharedOptions, system: str, run: RunOnce, activity: str) -> Status:
+    """Make a run for each seed, print the results, and return the exit status.
+
+    Args:
+        output: The output, the first seed and the time limit.
+        shared: The other shared options.
+        system: The folder of the store that holds the runs.
+        run: Makes one run.
+        activity: The progress message of a single run.
+    """
+    from ..reports.verdicts import render_verdict_briefly
+    from ..usercode.ownership import display_path
+
+    control, runs, first = output.control, shared.runs or 1, output.seed or 0
+    seeds, store = range(first, first + runs), _writable_store(shared.store, system, control)
+    reports: dict[int, RunReport] = {}
+
+    def add(seed: int, report: RunReport | None) -> bool:
+        """Record and announce a result, and return whether more runs may start."""
+        if report is not None:
+            reports[seed], folder = report, report.fields["folder"]
+            if runs > 1:
+                output.show(lambda: render_verdict_briefly(f"seed {seed} ({system}/{folder.name})", report.verdict))
+                line.text = f"{len(reports)} of {runs} runs done"
+            if runs > 1 and report.fields["verdict"] == "refuted":
+                control.notify(f"seed {seed} was refuted; the run is saved in {display_path(folder)}")
+                return shared.keep_going
+        return True
+
+    with output.progress(activity) as line, control.stoppable(enforces_limit=False):
+        if (jobs := min(shared.jobs or 1, runs)) > 1:
+            from .real_time_workers import run_in_workers
+
+            run_in_workers(partial(run, store), seeds, jobs, control, add)
+        else:
+            for seed in seeds:
+                if control.should_stop() or not add(seed, run(store, seed, output.print_error, control)):
+                    break
+    return reports[first].print(output) if runs == 1 and reports else _print_summary(output, reports, runs)
+
+
+def _writable_store(store: Path, system: str, control: RunControl) -> Path:
+    """Return the store, or a new temporary one if it cannot be written. A run needs a folder while it is recorded."""
+    with control.saving(store):
+        for folder in (store, store / system):  # they are not created yet, because the input may be invalid
+            TemporaryFile(dir=next(filter(lexists, (folder, *folder.parents)))).close()
+        return store
+    temporary = Path(mkdtemp(prefix="upheld-"))
+    temporary.chmod(0o711)  # servers may run as another user
+    control.notify(f"cannot write to {store}, so the runs are saved in {temporary}")
+    return temporary
+
+
+def _print_summary(output: Output, reports: Mapping[int, RunReport], runs: int) -> Status:
+    """Print the first of the most severe results in full, unless all are upheld, and then the totals."""
+    from ..checkers.verdict import most_severe_name
+    from ..histories.text import counted
+    from ..reports.text import StyledLine, tally
+
+    outcomes = {seed: reports[seed].fields["verdict"] for seed in sorted(reports)}
+    outcome, reason = most_severe_name(outcomes.values()), output.control.reason
+    if reports and outcome != "upheld":
+        worst = next(seed for seed in outcomes if outcomes[seed] == outcome)
+        output.show(lambda: reports[worst].render(f"seed {worst}"))
+    totals = f"{len(reports):,} of " * (len(reports) < runs) + counted(runs, "run")
+    lines = [f"{totals}: {tally(list(outcomes.values()))}" if reports else f"{totals} checked"]
+    lines += [f"{'stopped' if outcome == 'refuted' else 'undecided'}: {reason}"] if reason else []
+    for text in lines:
+        output.show(partial(StyledLine, (text, "bold")))
+    return output.conclude(outcome, {"runs": [{**reports[seed].fields, "seed": seed} for seed in outcomes]})

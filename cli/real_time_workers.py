@@ -1,0 +1,95 @@
+"""Makes several runs of `live` or `sql` at a time.
+
+The runs are made in processes and not in threads, because a user's client may keep its connections in global
+variables. A worker is not killed at an interrupt or an error. A file tells it to stop, so that it drops its table or
+stops its servers, and checks its history so far.
+"""
+
+from __future__ import annotations
+
+import _thread
+import os
+import signal
+import sys
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import replace
+from functools import partial
+from math import inf
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from threading import Event, Thread
+from typing import Any, Final
+
+from ..harness.campaigns.executors import Job, Local
+from ..harness.stopping import RunControl
+from ..histories.errors import UsageError
+from .output import print_error
+from .signals import interrupt_on_signals
+
+POLL_S: Final = 0.05
+
+
+def run_in_workers(
+    run: Callable[..., Any], seeds: range, jobs: int, control: RunControl, add: Callable[[int, Any], bool]
+) -> None:
+    """Pass each seed and the result of `run(seed, warn, control)` to `add`. Start no more runs once it returns false."""
+    executor = Local(jobs, hang_s=inf, memory_max=sys.maxsize)
+
+    def collect(*, records_stop: bool) -> None:
+        for each in executor.completed():
+            if each.lost:
+                raise UsageError(f"{each.lost}; try it with --jobs 1")
+            result, own = each.result
+            control.store_error = control.store_error or own.store_error
+            if records_stop:
+                control.stopped_by = control.stopped_by or own.stopped_by
+            if not add(each.seed, result) or own.stopped_by:
+                executor.cancel("runs")
+
+    with ExitStack() as stack:
+        stop = Path(stack.enter_context(TemporaryDirectory(prefix="upheld-"))) / "stop"
+        stack.callback(executor.cancel)
+        work = partial(_run_in_worker, run, replace(control, notify=print_error), dict(os.environ), stop)
+        executor.submit(Job("runs", work, seeds))
+        try:
+            collect(records_stop=True)
+        finally:
+            stop.touch()
+            executor.cancel("runs")
+            for _ in range(jobs):
+                with suppress(Exception):  # each worker may fail, and the first error is the one to report
+                    collect(records_stop=False)
+
+
+def _run_in_worker(
+    run: Callable[..., Any], template: RunControl, environment: Mapping[str, str], stop: Path, seed: int
+) -> tuple[Any, RunControl]:
+    os.environ.clear()
+    os.environ.update(environment)  # servers must not inherit the variables that configure a worker
+    control, result = replace(template), None
+    with interrupt_on_signals(), control.stoppable(enforces_limit=False), _interrupting_at(stop):
+        if not (stop.exists() or control.should_stop()):
+            result = run(seed, print_error, control)
+    return result, control
+
+
+@contextmanager
+def _interrupting_at(stop: Path) -> Iterator[None]:
+    """Send SIGTERM to this process if the file appears during the block. On Windows, only its handler is called."""
+    is_done = Event()
+    send = _thread.interrupt_main if sys.platform == "win32" else partial(os.kill, os.getpid())
+
+    def watch() -> None:
+        while not is_done.wait(POLL_S):
+            if stop.exists():
+                send(signal.SIGTERM)
+                return
+
+    watcher = Thread(target=watch, name="upheld-stop", daemon=True)
+    watcher.start()
+    try:
+        yield
+    finally:
+        is_done.set()
+        watcher.join()
