@@ -5,9 +5,11 @@ from __future__ import annotations
 import faulthandler
 import gc
 import io
+import math
 import os
 import signal
 import sys
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -24,8 +26,12 @@ settings.register_profile(
 settings.register_profile(
     "long", max_examples=20_000, deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
 )
-PROFILE = os.environ.setdefault("UPHELD_DIFFERENTIAL", os.environ.get("UPHELD_LAWS", "normal"))
-settings.load_profile(PROFILE)
+PROFILE = os.environ.setdefault("UPHELD_DIFFERENTIAL", os.environ.get("UPHELD_LAWS", "small"))
+"""The size of randomized tests: "small", "normal" or "long". With "small", the normal size is among the slow tests."""
+settings.load_profile("normal" if PROFILE == "small" else PROFILE)
+
+SMALL_DIVISOR = 5
+"""The small size is the normal size divided by this."""
 
 TIMES_LONGER = 12
 """The patience with a test that is marked `long`, and with laws that get many examples."""
@@ -53,6 +59,28 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     config.stash[STDERR] = os.dup(2)  # while nothing is captured
     gc.set_threshold(20_000)  # at the default of Python 3.11 the collector takes a tenth of the time
+
+
+@pytest.hookimpl(tryfirst=True)  # before `-m` selects tests
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Mark the cases of each `sampled` test as slow, except the first and every `SMALL_DIVISOR`th after it."""
+    if PROFILE != "small":
+        return
+    cases_seen: Counter[str] = Counter()
+    for item in items:
+        markers = {marker.name for marker in item.iter_markers()}
+        if "sampled" in markers and not markers & {"slow", "long"}:
+            test = item.nodeid.partition("[")[0]
+            if cases_seen[test] % SMALL_DIVISOR:
+                item.add_marker("slow")
+            cases_seen[test] += 1
+
+
+@pytest.fixture(params=["small", pytest.param("normal", marks=pytest.mark.slow)] if PROFILE == "small" else [PROFILE])
+def size(request: pytest.FixtureRequest) -> Callable[[int], int]:
+    """`size(100)`: the number of examples that a randomized test tries, which is 20 by default and 100 in its slow case."""
+    divisor = SMALL_DIVISOR if request.param == "small" else 1
+    return lambda count: math.ceil(count / divisor)
 
 
 def pytest_collection_finish() -> None:

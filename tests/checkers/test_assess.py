@@ -70,6 +70,7 @@ def test_where_nobody_can_tell_what_is_read_and_written_every_question_is_undeci
         assert "no checker for this yet" in found.verdict.reason
 
 
+@pytest.mark.slow
 def test_what_needs_no_search_is_asked_before_a_long_search_begins(monkeypatch):
     budgets = []
 

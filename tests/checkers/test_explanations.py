@@ -72,6 +72,7 @@ GENERATED = [
 
 
 @pytest.mark.parametrize(("model", "consistency"), GENERATED)
+@pytest.mark.sampled
 def test_rows_point_at_their_lines_and_include_the_writes(model: str, consistency: str | None, tmp_path: Path) -> None:
     path, refuted = tmp_path / "run.jsonl", 0
     for seed, anomaly in enumerate(sorted(MODELS[model].anomalies) * 2):

@@ -29,8 +29,10 @@ def lines_of(**order) -> list[bytes]:
 
 
 @pytest.mark.parametrize("model", ["cas-register", "kv", "counter", "queue", "stack", "priority-queue", "semaphore"])
-def test_it_says_what_is_said_of_the_whole_history_where_somebody_got_the_answer_of_another(model, tmp_path) -> None:
-    for seed in range(HISTORIES):
+def test_it_says_what_is_said_of_the_whole_history_where_somebody_got_the_answer_of_another(
+    model, tmp_path, size
+) -> None:
+    for seed in range(size(HISTORIES)):
         lines = lines_of(model=model, operations=200, processes=4, pending=0.02, failing=0.02, seed=seed)
         (tmp_path / "right").write_bytes(b"".join(lines))
         events = list(read_history(tmp_path / "right"))
@@ -49,6 +51,7 @@ def test_it_says_what_is_said_of_the_whole_history_where_somebody_got_the_answer
 
 
 @pytest.mark.parametrize(("model", "format_"), [("kv", "jsonl"), ("queue", "jsonl"), ("cas-register", "edn")])
+@pytest.mark.slow
 def test_it_keeps_few_operations_however_many_have_passed(model, format_, tmp_path) -> None:
     (tmp_path / "made").write_bytes(b"".join(lines_of(model=model, operations=3_000, keys=2)))
     write_history(read_history(tmp_path / "made"), tmp_path / "long", format=format_)

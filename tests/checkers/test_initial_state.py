@@ -87,6 +87,7 @@ def test_each_key_starts_with_its_own_value(model, operations, by_key, expected)
 
 
 @pytest.mark.parametrize("seed", range(40))
+@pytest.mark.sampled
 def test_initial_values_by_key_act_like_earlier_writes(seed):
     rng = random.Random(seed)
     operations = [

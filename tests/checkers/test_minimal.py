@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -24,6 +25,7 @@ def needs(*values: int) -> Callable[[History], bool]:
 
 
 @given(st.sets(st.integers(0, 7), min_size=1))
+@pytest.mark.slow
 def test_exactly_what_is_needed_is_left(values: set[int]) -> None:
     assert written(minimal_history(EIGHT, needs(*values))) == values
 

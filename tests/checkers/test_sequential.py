@@ -57,6 +57,7 @@ def test_the_story_goes_round_the_circle() -> None:
     )
 
 
+@pytest.mark.slow
 def test_replicas_that_lag_behind_one_log_keep_it_and_the_order_can_be_replayed() -> None:
     rng, log, applied, steps = Random(1), {key: [0] for key in "xyz"}, [0] * 8, []
     for now in range(1, 2_000):

@@ -51,6 +51,7 @@ def test_a_system_is_of_the_class_that_it_shows(system: System, variant: str, ke
         pytest.param(profiles.SYSTEM, "as-written", [], id="no write is ever acknowledged"),
     ],
 )
+@pytest.mark.slow
 def test_a_property_is_preserved_only_if_it_was_at_risk(system: System, variant: str, preserved: list[str]) -> None:
     assert CapExperiment(system)(variant).evidence["preserved"] == preserved
 

@@ -29,6 +29,7 @@ def opened(claim: str, variant: str) -> RunGroup:
     ("claim", "is_refuted"),
     [("catalog.single_writer", False), ("catalog.search_matches_get", False), ("catalog.stale_reads", True)],
 )
+@pytest.mark.sampled
 def test_the_guides_code_keeps_two_claims_and_shows_one(claim: str, *, is_refuted: bool) -> None:
     group = opened(claim, "as-written")
     runs = (group.run(group.plan(seed)) for seed in range(SEEDS))

@@ -32,19 +32,18 @@ def groups_of(variant: str) -> list[RunGroup]:
 
 
 @pytest.mark.parametrize("group", groups_of("reference"), ids=lambda group: group.name)
-@pytest.mark.slow
-def test_references_keep_what_is_said_about_them(group: RunGroup) -> None:
+def test_references_keep_what_is_said_about_them(group: RunGroup, size) -> None:
     firm = [asked for asked in group.properties if REGISTRY.claim(asked.claim).kind != "sometimes"]
     refuted: Counter[str] = Counter()
     at_risk: Counter[str] = Counter()
-    for seed in range(SEEDS):
+    for seed in range(size(SEEDS)):
         run = group.run(group.plan(seed))
         assert run.findings == (), seed
         for asked in firm:
             refuted[asked.claim] += isinstance(group.check(asked, run), Refuted)
             at_risk[asked.claim] += asked.antecedent is None or asked.antecedent(run.evidence) > 0
     assert +refuted == {}
-    assert [asked.claim for asked in firm if at_risk[asked.claim] < SEEDS // 5] == []
+    assert [asked.claim for asked in firm if at_risk[asked.claim] < size(SEEDS) // 5] == []
 
 
 @pytest.mark.parametrize("variant", ["reference", "as-written", "as-meant"])

@@ -61,6 +61,7 @@ def test_the_refuted_levels(system: str, workload: str, seeds: Sequence[int]) ->
 
 @pytest.mark.parametrize("runs", [3, pytest.param(100, marks=pytest.mark.long)])
 @pytest.mark.parametrize("system", ["txn-rc", "txn-si"])
+@pytest.mark.slow
 def test_commitment_is_atomic_at_the_weaker_levels(system: str, runs: int) -> None:
     for seed in range(runs):
         evidence = run_of(system, "rw-register", seed).evidence

@@ -88,6 +88,7 @@ def test_what_is_gone_on_with_gives_the_same_file_and_the_same_rows(
     assert resumed == keep_going(registry, results=whole, **campaign)
 
 
+@pytest.mark.slow
 def test_a_finished_file_is_summed_up_and_no_run_is_made_but_the_first(registry: Registry, tmp_path: Path) -> None:
     path = tmp_path / "results.jsonl"
     first = keep_going(registry, "counter", results=path, runs=20, shrinks=False)
@@ -99,6 +100,7 @@ def test_a_finished_file_is_summed_up_and_no_run_is_made_but_the_first(registry:
     assert path.read_text() == text
 
 
+@pytest.mark.slow
 def test_all_runs_that_fail_are_counted_and_the_first_is_made_minimal(registry: Registry, tmp_path: Path) -> None:
     found = keep_going(registry, "counter", variant="as-written", runs=40, store=Store(tmp_path / "runs"))
     (row,) = (row for row in found.claims if row.verdict == "refuted")
@@ -111,6 +113,7 @@ def test_all_runs_that_fail_are_counted_and_the_first_is_made_minimal(registry: 
     assert row.replay is not None
 
 
+@pytest.mark.slow
 def test_it_may_leave_failures_as_they_are(registry: Registry) -> None:
     found = keep_going(registry, "counter", variant="as-written", runs=40, shrinks=False)
     (row,) = (row for row in found.claims if row.verdict == "refuted")
@@ -118,6 +121,7 @@ def test_it_may_leave_failures_as_they_are(registry: Registry) -> None:
     assert row.seed is not None
 
 
+@pytest.mark.slow
 def test_the_runs_of_a_group_are_told_with_the_faults_that_never_fired(registry: Registry) -> None:
     (group,) = keep_going(registry, "chat", runs=1, seed=1, shrinks=False).groups
     assert (group.system, group.workload, group.profile, group.runs) == ("chat", "conversation", "storm", 1)
@@ -126,6 +130,7 @@ def test_the_runs_of_a_group_are_told_with_the_faults_that_never_fired(registry:
     assert 0 in group.faults.values()
 
 
+@pytest.mark.slow
 def test_a_kind_of_fault_that_never_fires_leaves_claims_undecided(registry: Registry) -> None:
     found = keep_going(registry, "chat", runs=1, seed=1, shrinks=False)
     reasons = [row.reason for row in found.claims if row.verdict == "undecided" and row.runs]
@@ -133,6 +138,7 @@ def test_a_kind_of_fault_that_never_fires_leaves_claims_undecided(registry: Regi
     assert all("these faults never had an effect" in reason for reason in reasons)
 
 
+@pytest.mark.slow
 def test_too_small_a_share_of_runs_that_prove_something_leaves_claims_undecided(
     registry: Registry, tmp_path: Path
 ) -> None:
@@ -163,6 +169,7 @@ def test_too_small_a_share_of_runs_that_prove_something_leaves_claims_undecided(
         ({"mutants": ["stops-counting"]}, r'mutants is \[\] in the file, now \["stops-counting"\]'),
     ],
 )
+@pytest.mark.sampled
 def test_other_arguments_than_those_of_the_file_are_named(
     asked: dict[str, Any], says: str, registry: Registry, tmp_path: Path
 ) -> None:
@@ -181,6 +188,7 @@ def test_results_of_other_code_are_not_gone_on_with(registry: Registry, tmp_path
         keep_going(registry, "counter", results=path, runs=5)
 
 
+@pytest.mark.slow
 def test_a_system_that_runs_differently_now_is_not_gone_on_with(registry: Registry, tmp_path: Path) -> None:
     path = tmp_path / "results.jsonl"
     keep_going(registry, "counter", results=path, runs=5)
@@ -232,6 +240,7 @@ def test_a_campaign_whose_time_is_up_before_its_first_run_ends_at_once(registry:
     assert {row.verdict for row in found.claims} == {"undecided"}
 
 
+@pytest.mark.slow
 def test_a_campaign_that_ended_early_upholds_what_had_all_the_runs_that_it_needs(
     registry: Registry, monkeypatch: pytest.MonkeyPatch
 ) -> None:

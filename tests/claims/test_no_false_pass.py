@@ -130,6 +130,7 @@ def swallow_exit() -> Verdict:
         pytest.param(lambda: throw(MemoryError()), "killed", "undecided", id="memory"),
     ],
 )
+@pytest.mark.sampled
 def test_only_vacuous_runs_leave_the_count(
     define: Define, act: Callable[[], Any], kind: str, verdict: str, *, keeps_going: bool
 ) -> None:
@@ -162,6 +163,7 @@ def test_an_undecided_run_without_risk_is_vacuous(define: Define) -> None:
     assert (row.verdict, counts(row)) == ("upheld", {"conclusive": 5, "vacuous": 1})
 
 
+@pytest.mark.slow
 def test_a_hanging_run_is_killed_inline(define: Define) -> None:
     row = run(define(on_seeds({1}, spin)), runs=2, engine=Inline(hang_s=0.2))
     assert row.verdict == "undecided"

@@ -198,6 +198,7 @@ ERRORS = {
     "command", ["exhaust", *(pytest.param(each, marks=pytest.mark.long) for each in ("run", "verify", "replay"))]
 )
 @pytest.mark.parametrize("part", ERRORS)
+@pytest.mark.slow
 def test_an_exception_is_the_users_error(call: Call, command: str, part: str) -> None:
     code, kind, event = ERRORS[part]
     if command == "replay":
@@ -237,6 +238,7 @@ def test_an_exception_in_an_optional_member_is_the_users_error(call: Call, comma
         pytest.param({"handler": "self.out.note('a', b={1})"}, f"own.py:{line_of('handler')}", id="no JSON value"),
     ],
 )
+@pytest.mark.sampled
 def test_a_mistake_is_no_verdict(call: Call, command: str, parts: dict[str, Any], message: str) -> None:
     result = call(command, **parts)
     assert (result.status, message in result.err) == (2, True), result.err

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+import pytest
+
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.claims.claim import Trials
 from upheld.claims.consensus import multipaxos, paxos
@@ -23,6 +25,7 @@ from upheld.testing.traces import trace
 DUEL = next(claim for claim in paxos.CLAIMS if claim.id == "paxos.duel")
 
 
+@pytest.mark.slow
 def test_snapshots_are_made_and_installed() -> None:
     kinds = set[str]()
     for seed in range(40):
@@ -44,6 +47,7 @@ def duel(seed: int, *, back_off: bool) -> Evidence:
     return run_plan(plan, paxos.SYSTEM).evidence
 
 
+@pytest.mark.slow
 def test_two_proposers_duel_without_a_back_off_and_never_with_one() -> None:
     assert isinstance(DUEL.by, Trials)
     judge = DUEL.by.checker

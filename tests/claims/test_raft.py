@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from upheld.checkers.verdict import Refuted
 from upheld.claims.claim import Trials
 from upheld.claims.consensus.raft import CLAIMS, SYSTEM
@@ -27,6 +29,7 @@ def run(seed: int, profile: str = "storm", **settings: bool) -> Run:
     return run_plan(plan, SYSTEM)
 
 
+@pytest.mark.slow
 def test_pre_vote_and_check_quorum_keep_a_leader_where_there_is_none_without_them() -> None:
     by = next(claim.by for claim in CLAIMS if claim.id == "raft.partial_connectivity")
     assert isinstance(by, Trials)
@@ -37,6 +40,7 @@ def test_pre_vote_and_check_quorum_keep_a_leader_where_there_is_none_without_the
     assert not isinstance(by.checker(run(witness, by.faults).evidence), Refuted)
 
 
+@pytest.mark.slow
 def test_clusters_of_every_size_are_tried_and_answer_while_faults_act() -> None:
     runs = [run(seed) for seed in range(40)]
     assert {1, 2, 3, 4, 5} <= {each.plan.nodes for each in runs}

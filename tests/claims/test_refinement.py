@@ -49,11 +49,13 @@ def verdicts(system: str, seeds: Iterable[int], *mutants: str) -> Iterator[str]:
 
 @pytest.mark.parametrize("system", CLAIMS)
 @pytest.mark.parametrize("runs", [3, pytest.param(RUNS, marks=pytest.mark.long)])
+@pytest.mark.sampled
 def test_no_run_of_a_reference_is_rejected(system: str, runs: int) -> None:
     assert list(verdicts(system, range(runs))) == ["upheld"] * runs
 
 
 @pytest.mark.parametrize(("system", "mutant"), PLANTED)
+@pytest.mark.sampled
 def test_a_planted_bug_is_rejected_in_the_run_that_the_matrix_names(system: str, mutant: str) -> None:
     took = kills_of(system)[mutant][CLAIMS[system]]
     assert took <= RUNS

@@ -53,6 +53,7 @@ def guided(system: str, claim: str, runs: int, *, is_backwards: bool = False) ->
     return [(sent, seed) for seed in sent.varied]
 
 
+@pytest.mark.slow
 def test_a_varied_run_is_its_parent_up_to_the_moment_and_another_one_afterwards() -> None:
     for group, seed in guided("raft-kv", "raft.election_safety", UNGUIDED_RUNS + 3):
         moment = group.varied[seed].moment

@@ -130,6 +130,7 @@ def test_a_mask_is_built_like_a_mutant_and_is_none(registry: Registry) -> None:
         with_mutants(reference, ["no-value"], of="cell")
 
 
+@pytest.mark.slow
 def test_a_mutant_is_found_from_every_start_and_its_failure_made_minimal(rows: dict[str, Calibration]) -> None:
     row = rows["never-writes"]
     assert (row.found, row.searches, row.claims) == (2, 2, ("cell.linearizable",))
@@ -139,17 +140,20 @@ def test_a_mutant_is_found_from_every_start_and_its_failure_made_minimal(rows: d
     assert (row.operations, row.faults) == (2, 1)
 
 
+@pytest.mark.slow
 def test_a_masked_mutant_is_found_with_its_mask_off_and_not_alone(rows: dict[str, Calibration]) -> None:
     row = rows["loses-value"]
     assert (row.found, row.claims) == (2, ("cell.linearizable",))
     assert [(each.seed, each.tried) for each in row.alone] == [(None, SEEDS_MAX), (None, SEEDS_MAX)]
 
 
+@pytest.mark.slow
 def test_a_mutant_that_is_not_found_has_no_figures_to_show(rows: dict[str, Calibration]) -> None:
     row = rows["harmless"]
     assert (row.found, row.seeds, row.claims, row.operations, row.faults) == (0, None, (), None, None)
 
 
+@pytest.mark.slow
 def test_few_seeds_are_spent_on_showing_that_a_masked_mutant_is_not_seen(
     registry: Registry, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -206,6 +210,7 @@ def test_the_minimal_failure_of_each_mutant_and_variant_is_kept_with_its_history
         assert str(history.header.note).startswith(f"the minimal failure of cell.linearizable in cell {built} (")
 
 
+@pytest.mark.slow
 def test_a_failure_that_is_not_found_again_is_told_and_left_alone(
     corpus: tuple[Path, list[Path], list[Path]],
 ) -> None:
@@ -235,6 +240,7 @@ def benchmark(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, capture_output=True, check=False, encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_the_benchmark_says_which_systems_there_are() -> None:
     done = benchmark("nothing")
     assert done.returncode == 2

@@ -148,6 +148,7 @@ def test_one_bad_file_is_no_reason_to_leave_the_others(upheld: Callable[..., Any
     assert result.err.count("\n") == 2
 
 
+@pytest.mark.slow
 def test_a_process_of_its_own_says_the_same(start: Callable[..., Any], tmp_path: Path) -> None:
     (tmp_path / "torn.jsonl").write_text(WRITE + '{"process":1,"type":"inv')
     process: subprocess.Popen[bytes] = start("check", "torn.jsonl", cwd=tmp_path)

@@ -22,6 +22,7 @@ INLINE = ("--engine", "inline")
 needs_dask = pytest.mark.skipif(find_spec("distributed") is None, reason="dask.distributed is not installed")
 
 
+@pytest.mark.slow
 def test_every_seed_is_counted_and_the_report_says_what_the_runs_are_worth(upheld: Callable[..., Any]) -> None:
     result = upheld("run", CELL, "--variant", "as-written", "--keep-going", "--runs", "30", *INLINE, "--details")
     assert result.status == 1
@@ -34,6 +35,7 @@ def test_every_seed_is_counted_and_the_report_says_what_the_runs_are_worth(uphel
     assert re.search(r"^    faults that fired: crash \N{MULTIPLICATION SIGN}[1-9]\d*", result.out, re.MULTILINE)
 
 
+@pytest.mark.slow
 def test_without_it_a_campaign_stops_at_the_first_failure_and_says_so_much(upheld: Callable[..., Any]) -> None:
     told = json.loads(upheld("run", CELL, "--variant", "as-written", *INLINE, "--json").out)
     (row,), (group,) = told["claims"], told["groups"]
@@ -89,6 +91,7 @@ def test_a_cluster_gives_the_same_file(
     assert there.read_bytes() == here.read_bytes()
 
 
+@pytest.mark.slow
 def test_the_share_of_runs_that_prove_something_decides_when_it_is_asked_for(
     upheld: Callable[..., Any], tmp_path: Path
 ) -> None:

@@ -25,6 +25,7 @@ def notes(result: Any) -> list[str]:
     return list(history["verdicts"][0]["notes"])
 
 
+@pytest.mark.slow
 def test_every_recorded_history_gets_the_verdict_of_its_folder(upheld: Callable[..., Any], data: Path) -> None:
     result = upheld("check", data / "etcd", data / "kv", "--json")
     assert result.status == 1

@@ -157,11 +157,13 @@ EXAMPLES = {
 
 
 @pytest.mark.parametrize("name", EXAMPLES)
+@pytest.mark.slow
 def test_an_example_runs_and_finds_what_is_wrong(name: str) -> None:
     result = subprocess.run([sys.executable, ROOT / "examples" / name], capture_output=True, text=True, check=True)
     assert EXAMPLES[name] in result.stdout
 
 
+@pytest.mark.slow
 def test_a_server_that_was_mended_is_upheld() -> None:
     command = [sys.executable, str(ROOT / "examples" / "instrumented_client.py"), "fixed"]
     assert "\nUpheld: " in subprocess.run(command, capture_output=True, text=True, check=True).stdout

@@ -40,6 +40,7 @@ def said(err: bytes) -> list[str]:
     [["check", "{}"], ["check", "{}", "--json"], ["convert", "{}", "-"], ["--help"], ["--version"]],
     ids=" ".join,
 )
+@pytest.mark.sampled
 def test_a_full_disk_is_said_in_one_sentence(start: Callable[..., Any], stale: Path, command: list[str]) -> None:
     with FULL.open("wb") as full:
         process = start(*(word.format(stale) for word in command), stdout=full)
@@ -48,6 +49,7 @@ def test_a_full_disk_is_said_in_one_sentence(start: Callable[..., Any], stale: P
     assert re.fullmatch("upheld: .*No space left on device", "".join(said(err)))
 
 
+@pytest.mark.slow
 def test_a_verdict_needs_no_output(stale: Path) -> None:
     command = f"exec {subprocess.list2cmdline([sys.executable, '-m', 'upheld', 'check', str(stale)])} >&-"
     done = subprocess.run(["sh", "-c", command], stderr=subprocess.PIPE, check=False)

@@ -149,6 +149,7 @@ def test_verify_shows_a_search_until_any_file_of_the_system_changes(upheld, cell
     assert "states" not in upheld(*verify).out
 
 
+@pytest.mark.slow
 def test_renewed_results_are_shown_without_a_store_and_for_this_code_alone(upheld, monkeypatch, tmp_path):
     scope = Scope(
         name="tiny", bounds={"nodes": 2, "timers": 0}, clients=[transaction_scopes.CROSS_SHARD_TXN], claims=["txn.ac1"]
@@ -163,6 +164,7 @@ def test_renewed_results_are_shown_without_a_store_and_for_this_code_alone(uphel
     assert "upheld in all " not in upheld("verify", "txn.ac1", "--runs", 1).out
 
 
+@pytest.mark.slow
 def test_a_stored_search_is_not_shown_for_another_file_whose_system_has_the_same_name(upheld, cell):
     assert upheld("exhaust", cell).status == 0
     other = Path("other_cell.py")

@@ -35,6 +35,7 @@ def test_strict_fences_name_the_line_and_what_to_do(upheld: Callable[..., Any], 
         assert "--determinism virtual" in result.err
 
 
+@pytest.mark.slow
 def test_behind_virtual_fences_the_same_system_is_put_to_the_test(upheld: Callable[..., Any], clocked: Path) -> None:
     result = upheld("verify", clocked, "--runs", "5", *INLINE, "--fences", "virtual", "--json")
     assert result.status == 0, result.err

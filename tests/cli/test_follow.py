@@ -5,9 +5,12 @@ from __future__ import annotations
 import subprocess
 import time
 
+import pytest
+
 WRITE = "0 invoke write 7\n0 ok write\n"
 
 
+@pytest.mark.slow
 def test_it_waits_for_the_end_of_a_line_and_stops_at_the_violation(start, tmp_path) -> None:
     path = tmp_path / "growing.txt"
     path.write_text(f"{WRITE}1 invoke read\n1 ok read 7")

@@ -68,6 +68,7 @@ def mine(upheld: Callable[..., Any]) -> None:
 
 
 @pytest.mark.parametrize("line", LINES)
+@pytest.mark.sampled
 def test_an_example_is_a_command_that_can_be_given(line: str, mine: None, upheld: Callable[..., Any]) -> None:
     seen = b""
     for command in line.split(" | "):
@@ -98,6 +99,7 @@ TABS = {
 
 
 @pytest.mark.parametrize("line", TABS)
+@pytest.mark.sampled
 def test_tab_offers_the_names_that_begin_so(line: str, start: Callable[..., Any]) -> None:
     words = {"COMP_WORDS": line, "COMP_CWORD": str(len(line.split()) - 1), "_UPHELD_COMPLETE": "complete_bash"}
     out, _ = start(env={**os.environ, **words}).communicate()

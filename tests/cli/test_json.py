@@ -82,6 +82,7 @@ def names(value: Any) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("name", COMMANDS)
+@pytest.mark.sampled
 def test_a_command_prints_one_object_with_the_promised_fields(name: str, told: Callable[[str], dict[str, Any]]) -> None:
     found = told(name)
     assert set(found) == {*COMMANDS[name][1], "timing"}
@@ -116,6 +117,7 @@ def test_the_runs_of_a_group_have_the_promised_fields(told: Callable[[str], dict
     assert all(f"`{field}`" in PROMISED for field in GROUP)
 
 
+@pytest.mark.slow
 def test_a_kept_run_has_the_promised_fields(told: Callable[[str], dict[str, Any]]) -> None:
     assert [set(kept) for kept in told("runs")["runs"]] == [KEPT]
     assert all(f"`{field}`" in PROMISED for field in KEPT)
@@ -137,6 +139,7 @@ def test_the_matrix_of_mutants_names_the_claims_that_refute_each(upheld: Callabl
     } in rows
 
 
+@pytest.mark.slow
 def test_where_the_terminal_knows_ascii_alone_it_is_json_nevertheless(
     start: Callable[..., Any], tmp_path: Path
 ) -> None:

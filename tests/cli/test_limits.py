@@ -116,6 +116,7 @@ def _recursion_limit() -> Any:
 
 @pytest.mark.usefixtures("_recursion_limit")
 @pytest.mark.parametrize("form", TEMPLATES)
+@pytest.mark.sampled
 def test_a_raised_depth_works(upheld: Upheld, form: str) -> None:
     seven, eight = ("[" * 600 + digit + "]" * 600 for digit in "78")
     refused = upheld("check", history(form, seven))

@@ -6,9 +6,12 @@ import json
 from collections.abc import Callable
 from typing import Any
 
+import pytest
+
 RECOMPUTE = "python benchmarks/stored.py --only kills"
 
 
+@pytest.mark.slow
 def test_the_matrix_labels_each_system_as_stored_with_the_command_that_recomputes_it(
     upheld: Callable[..., Any],
 ) -> None:

@@ -52,6 +52,7 @@ def test_help_imports_nothing_heavy() -> None:
     ],
     ids=["refuted", "upheld"],
 )
+@pytest.mark.slow
 def test_check_imports_nothing_heavy_but_numpy(
     text: str, verdict: str, unneeded: tuple[str, ...], tmp_path: Path
 ) -> None:
@@ -117,9 +118,11 @@ class TestColour:
 
         return run
 
+    @pytest.mark.slow
     def test_is_there_on_a_terminal(self, terminal: Callable[..., Any]) -> None:
         assert b"\x1b[" in terminal()
 
+    @pytest.mark.slow
     def test_is_not_there_when_nobody_wants_it(self, terminal: Callable[..., Any]) -> None:
         assert b"\x1b[" not in terminal("--no-color")
         assert b"\x1b[" not in terminal(NO_COLOR="1")
@@ -129,6 +132,7 @@ class TestColour:
         assert "\x1b[" not in upheld("check", "stale.txt").out
 
 
+@pytest.mark.slow
 def test_a_reader_that_leaves_changes_no_verdict(start: Callable[..., Any], tmp_path: Path) -> None:
     for number in range(50):
         (tmp_path / f"{number}.txt").write_text(STALE)
@@ -141,6 +145,7 @@ def test_a_reader_that_leaves_changes_no_verdict(start: Callable[..., Any], tmp_
     assert b"Error" not in err  # on a machine that is busy, progress is reported
 
 
+@pytest.mark.slow
 def test_a_terminal_without_the_signs_gets_them_spelt_out(start: Callable[..., Any], tmp_path: Path) -> None:
     (tmp_path / "stale.txt").write_text(STALE)
     process = start("check", str(tmp_path / "stale.txt"), env={**os.environ, "PYTHONIOENCODING": "ascii"})

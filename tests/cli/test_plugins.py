@@ -41,6 +41,7 @@ def tickets(install: Callable[[str, str], None], monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.usefixtures("tickets")
+@pytest.mark.slow
 def test_an_installed_system_is_listed_broken_and_replayed_like_ours(upheld: Callable[..., Any]) -> None:
     assert "tickets" in [row["system"] for row in json.loads(upheld("list", "systems", "--json").out)["systems"]]
     broken = upheld("run", "tickets", "--mutant", "keeps-nothing", *INLINE, "--json")

@@ -71,6 +71,7 @@ def test_a_run_replays_after_a_move(
         assert upheld("replay", "a/b/replays/latest").status == 1
 
 
+@pytest.mark.slow
 def test_an_absolute_path_still_replays(upheld: Upheld, project: Path) -> None:
     plan = json.loads(next(KEPT.glob("worlds/stress/*/stress.json")).read_text())
     Path("stress.json").write_text(json.dumps({**plan, "factory": f"{project}/tally.py:Tally"}))

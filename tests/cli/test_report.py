@@ -6,6 +6,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 CELL = Path(__file__).resolve().parents[2] / "examples" / "cell.py"
 
 
@@ -25,6 +27,7 @@ def test_a_report_shows_what_depends_on_what_where_consistency_is_asked_for(uphe
     assert "Dependency graph" in Path("causal.html").read_text()
 
 
+@pytest.mark.slow
 def test_a_verification_ends_with_a_report_and_each_run_can_have_its_own(upheld: Callable[..., Any]) -> None:
     result = upheld("verify", CELL, "--runs", "3", "--engine", "inline", "--variant", "as-written")
     assert result.out.splitlines()[-1] == "report: runs/report.html"

@@ -213,6 +213,7 @@ def test_a_wrong_command_line_says_what_to_do(arguments: str, message: str, uphe
         pytest.param("graph.dot", {"driver": "mailbox_driver.py:Box", "labels": "sizes.py:labels"}, id="tlc"),
     ],
 )
+@pytest.mark.sampled
 def test_the_fixture_fails_with_a_command_that_replays(
     specification: str, options: dict[str, Any], spec_test: SpecTest, tmp_path: Path, upheld: Upheld
 ) -> None:

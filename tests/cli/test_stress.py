@@ -34,6 +34,7 @@ def test_the_line_below_a_failure_shows_it_again_from_another_folder(
     assert upheld("replay", folder / "stress.json").status == 1
 
 
+@pytest.mark.slow
 def test_a_failure_is_kept_among_the_runs_and_is_the_latest(upheld: Callable[..., Any]) -> None:
     folder = Path(
         json.loads(upheld("stress", f"{OBJECTS}:HastyQueue", "--model", "queue", "--json").out)["history"]

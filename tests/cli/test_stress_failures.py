@@ -55,6 +55,7 @@ def run_test(source):
     scope["test_hits_under_concurrency"]()
 
 
+@pytest.mark.slow
 def test_a_saved_failure_opens_without_its_code(upheld):
     write_code(THREADS)
     found = upheld("stress", "hits.py:Hits").out
@@ -90,6 +91,7 @@ def test_a_loop_keeps_its_first_and_last_iteration():
     assert [row.text for row in rows] == [*"abc", "the last 2 lines repeat 998 times", *"bcd"]
 
 
+@pytest.mark.slow
 def test_unrelated_lines_are_folded():
     write_code(THREADS.replace("if True:", "if True:" + "\n            len('')" * 30))
     result = stress("hits.py:Hits", "counter", threads=2, operations=1)
@@ -155,6 +157,7 @@ def test_a_local_factory_can_be_replaced(upheld):
     assert [upheld("replay", "latest", *more).status for more in ((), ("hits.py:Hits",))] == [2, 1]
 
 
+@pytest.mark.slow
 def test_a_lambda_replays_unless_it_is_a_closure(upheld):
     write_code(THREADS + "def plain(): return lambda: Hits()\ndef closure(kind=Hits): return lambda: kind()")
     for name, status in (("plain", 1), ("closure", 2)):

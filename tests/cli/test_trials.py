@@ -31,6 +31,7 @@ def refuted(upheld: Callable[..., Any]) -> dict[str, Any]:
     return row
 
 
+@pytest.mark.slow
 def test_verifying_says_what_came_of_references_first_and_then_what_others_do(upheld: Callable[..., Any]) -> None:
     result = upheld("verify", CELL, "--runs", "10", *INLINE)
     assert result.status == 0, result.err
@@ -43,6 +44,7 @@ def test_verifying_says_what_came_of_references_first_and_then_what_others_do(up
     assert result.out.endswith("\nreport: runs/report.html\n")
 
 
+@pytest.mark.slow
 def test_with_details_there_is_a_row_a_variant_and_a_story_below_what_is_refuted(upheld: Callable[..., Any]) -> None:
     result = upheld("verify", CELL, "--runs", "10", *INLINE, "--details")
     assert result.status == 0, result.err
@@ -56,6 +58,7 @@ def test_with_details_there_is_a_row_a_variant_and_a_story_below_what_is_refuted
     assert result.out.endswith("reference: 1 upheld; as-written: 1 refuted\nreport: runs/report.html\n")
 
 
+@pytest.mark.slow
 def test_verifying_as_json_tells_the_same(upheld: Callable[..., Any]) -> None:
     told = json.loads(upheld("verify", CELL, "--runs", "5", *INLINE, "--json").out)
     assert [row["variant"] for row in told["claims"]] == ["reference", "as-written"]
@@ -70,11 +73,13 @@ VARIANTS = {
 
 
 @pytest.mark.parametrize("case", VARIANTS)
+@pytest.mark.sampled
 def test_the_exit_status_of_verify_is_about_references(case: str, upheld: Callable[..., Any]) -> None:
     options, status = VARIANTS[case]
     assert upheld("verify", CELL, *options, *INLINE).status == status
 
 
+@pytest.mark.slow
 def test_a_mutant_of_the_reference_is_refuted_by_run_and_replay_and_named(upheld: Callable[..., Any]) -> None:
     for result in (
         upheld("run", CELL, "--mutant", "forgetful-cell", *INLINE),
@@ -90,6 +95,7 @@ def test_what_holds_is_upheld_by_run(upheld: Callable[..., Any]) -> None:
 
 
 class TestReplay:
+    @pytest.mark.slow
     def test_of_a_refuting_plan_prints_story_and_timeline(
         self, upheld: Callable[..., Any], refuted: dict[str, Any]
     ) -> None:
@@ -126,6 +132,7 @@ class TestReplay:
         assert process.returncode == 0
         assert b"This failure no longer occurs: the history differs from event " in out
 
+    @pytest.mark.slow
     def test_that_gives_another_run_of_the_same_code_is_no_replay(
         self, upheld: Callable[..., Any], refuted: dict[str, Any]
     ) -> None:
@@ -137,6 +144,7 @@ class TestReplay:
         assert " must return " in result.out
 
 
+@pytest.mark.slow
 def test_of_the_two_claims_about_the_example_of_a_store_one_is_false(upheld: Callable[..., Any]) -> None:
     store = CELL.with_name("my_kv.py")
     result = upheld("run", store, "--keep-going", "--no-shrink", "--runs", "15", *INLINE, "--json")
@@ -145,6 +153,7 @@ def test_of_the_two_claims_about_the_example_of_a_store_one_is_false(upheld: Cal
     assert verdicts["my-kv.regular"] != "refuted"
 
 
+@pytest.mark.slow
 def test_the_store_lists_what_was_kept(upheld: Callable[..., Any], refuted: dict[str, Any]) -> None:
     told = json.loads(upheld("runs", "--json").out)
     assert str(Path(refuted["plan"]).parent) in [run["folder"] for run in told["runs"]]
@@ -152,6 +161,7 @@ def test_the_store_lists_what_was_kept(upheld: Callable[..., Any], refuted: dict
 
 
 @pytest.mark.usefixtures("refuted")
+@pytest.mark.slow
 def test_a_kept_run_is_shown_by_its_name_with_the_anomaly_marked(upheld: Callable[..., Any]) -> None:
     (run,) = [run for run in json.loads(upheld("runs", "--json").out)["runs"] if not run["is_running"]]
     by_name = upheld("show", f"{run['system']}/{run['run']}").out
@@ -161,6 +171,7 @@ def test_a_kept_run_is_shown_by_its_name_with_the_anomaly_marked(upheld: Callabl
     assert upheld("show", run["folder"]).out == by_name
 
 
+@pytest.mark.slow
 def test_a_run_that_is_killed_leaves_a_history_that_can_be_judged(
     start: Callable[..., subprocess.Popen[bytes]], upheld: Callable[..., Any], tmp_path: Path
 ) -> None:
@@ -192,6 +203,7 @@ def _growing(store: Path, process: subprocess.Popen[bytes]) -> Path:
     ["--executor inline --time-limit 10m --determinism virtual", "--engine inline --budget 10m --fences virtual"],
     ids=["new", "old"],
 )
+@pytest.mark.slow
 def test_renamed_options_are_accepted_under_both_names(options: str, upheld: Callable[..., Any]) -> None:
     result = upheld("run", CELL, "--variant", "as-written", *options.split(), "--json")
     assert json.loads(Path(json.loads(result.out)["claims"][0]["plan"]).read_text())["fences"] == "virtual"

@@ -84,11 +84,13 @@ def test_asking_for_a_claim_that_does_not_apply_is_no_pass(upheld, option):
     assert "not applicable" in result.out
 
 
+@pytest.mark.slow
 def test_one_note_enables_only_the_claims_that_need_no_other(upheld):
     printed = json.loads(upheld("conform", "raft", "variants.py:Noting", *QUICK, "--json", "--runs", "1").out)
     assert [name for name, tier in printed["tiers"].items() if tier == "white-box"] == ["raft.election_safety"]
 
 
+@pytest.mark.slow
 def test_a_failure_replays_from_another_directory(upheld, tmp_path, monkeypatch):
     result = upheld("conform", "raft", "variants.py:Volatile", *QUICK, "--json")
     first = json.loads(result.out)["claims"][0]
@@ -98,6 +100,7 @@ def test_a_failure_replays_from_another_directory(upheld, tmp_path, monkeypatch)
     assert upheld("replay", first["plan"]).status == 1
 
 
+@pytest.mark.slow
 def test_an_exception_is_explained_before_the_failures_that_it_causes(upheld):
     result = upheld("conform", "raft", "variants.py:Raising", *QUICK)
     assert result.status == 1
@@ -105,6 +108,7 @@ def test_an_exception_is_explained_before_the_failures_that_it_causes(upheld):
     assert "no room" in result.out
 
 
+@pytest.mark.slow
 def test_run_takes_an_implementation_with_its_suite(upheld):
     result = upheld("run", "variants.py:Volatile@raft", "--nodes", "1", "--faults", "crash", "--runs", "20")
     assert result.status == 1
@@ -162,6 +166,7 @@ def test_replay_refuses_a_module_that_is_about_another_system(upheld):
 
 
 @pytest.mark.usefixtures("one_process", "no_detours")
+@pytest.mark.slow
 def test_the_fixture_takes_a_class_or_a_file_and_fails_with_the_explanation(tmp_path):
     sys.path.append(str(tmp_path))
     module = ModuleType("test_mine")
@@ -176,6 +181,7 @@ def test_the_fixture_takes_a_class_or_a_file_and_fails_with_the_explanation(tmp_
 
 
 @pytest.mark.parametrize("suite", all_suites().values(), ids=lambda suite: suite.name)
+@pytest.mark.sampled
 def test_each_suite_has_a_skeleton_and_a_page_that_lists_its_claims_and_features(upheld, suite):
     page = (ROOT / "docs" / "suites" / f"{suite.page}.md").read_text()
     assert (ROOT / "examples" / "suites" / f"{suite.page.replace('-', '_')}.py").exists()
@@ -184,6 +190,7 @@ def test_each_suite_has_a_skeleton_and_a_page_that_lists_its_claims_and_features
     assert [name for name in (*names, *suite.features) if f"{name}`" not in page] == []
 
 
+@pytest.mark.slow
 def test_few_runs_are_extended_until_every_fault_has_had_an_effect(upheld):
     result = upheld("conform", "raft", "single.py", "--nodes", "1", "--runs", "1", "--faults", "crash,pause,loss,delay")
     assert result.status == 0, result.out

@@ -53,6 +53,7 @@ def verdicts(adapter: type[Any], seeds: int, *mutants: str) -> Iterator[tuple[st
 
 @pytest.mark.parametrize("seeds", [3, pytest.param(300, marks=pytest.mark.long)])
 @pytest.mark.parametrize("adapter", CORRECT, ids=lambda adapter: adapter.__name__)
+@pytest.mark.sampled
 def test_a_correct_library_is_never_refuted(adapter: type[Any], seeds: int) -> None:
     assert [each for _, each in verdicts(adapter, seeds) if not isinstance(each, Upheld) and not is_vacuous(each)] == []
 
@@ -80,6 +81,7 @@ def test_the_skeleton_is_correct(name: str) -> None:
         ("TextThatPanics", "no_exceptions"),
     ],
 )
+@pytest.mark.sampled
 def test_a_bug_refutes_its_claim(name: str, claim: str) -> None:
     assert any(
         each == claim and isinstance(verdict, Refuted) for each, verdict in verdicts(getattr(LIBRARIES, name), 40)
@@ -94,6 +96,7 @@ def test_every_mutant_of_a_reference_is_refuted(adapter: type[Any], mutant: str)
     assert any(isinstance(verdict, Refuted) for _, verdict in verdicts(adapter, 60, mutant))
 
 
+@pytest.mark.slow
 def test_a_panic_is_shrunk_explained_and_replayed(upheld) -> None:
     result = upheld("conform", "crdt-text", f"{FILE}:TextThatPanics", "--claim", "no_exceptions", "--json")
     (claim,) = json.loads(result.out)["claims"]
@@ -157,6 +160,7 @@ def test_an_attribute_is_named_only_if_it_may_be_the_cause(script: str, expected
     assert all(part in line for part, line in zip(expected, lines, strict=True))
 
 
+@pytest.mark.slow
 def test_an_explanation_names_the_steps_whose_states_are_merged(upheld) -> None:
     result = upheld("conform", "crdt-register", f"{FILE}:RegisterWithTies", "--claim", "merge_laws", "--json")
     story = json.loads(result.out)["claims"][0]["story"]

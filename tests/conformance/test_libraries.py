@@ -141,6 +141,7 @@ def test_notes_that_were_not_looked_for_leave_claims_undecided(upheld):
     assert {(row["verdict"], row["runs"]) for row in printed["claims"]} == {("undecided", 0)}
 
 
+@pytest.mark.slow
 def test_the_local_executor_stops_a_job_at_its_deadline():
     executor = Local(1)
     executor.submit(Job("slow", time.sleep, [100, 100], until=time.time() + 0.2))
@@ -167,6 +168,7 @@ def test_notes_do_not_call_the_implementation_reference(upheld):
     assert "reference" not in result.err
 
 
+@pytest.mark.slow
 def test_the_documented_wrapper_is_upheld(upheld):
     page = (Path(__file__).resolve().parents[2] / "docs/conformance.md").read_text()
     for name, source in re.findall(r'```python title="(.*?)"\n(.*?)```', page, re.DOTALL):

@@ -164,6 +164,7 @@ class LiveList(WrongNote):
 QUICK = ("--nodes", "1", "--runs", "2", "--faults", "delay")
 
 
+@pytest.mark.slow
 def test_a_verdict_that_rests_on_notes_says_so(upheld, tmp_path) -> None:
     (tmp_path / "noting.py").write_text(NODES)
     result = upheld("conform", "raft", "noting.py:WrongNote", *QUICK)

@@ -41,6 +41,7 @@ CORRECT = {
 
 
 @pytest.mark.parametrize("name", CORRECT)
+@pytest.mark.sampled
 def test_a_correct_implementation_is_upheld(name: str) -> None:
     suite, target = CORRECT[name]
     assert_upheld(suite, target, range(8 if suite == "paxos" else 1), drops_notes=True)
@@ -89,6 +90,7 @@ RARE_BUGS = [
 @pytest.mark.parametrize(
     ("name", "mutant", "claim"), [*BUGS, *(pytest.param(*bug, marks=pytest.mark.long) for bug in RARE_BUGS)]
 )
+@pytest.mark.sampled
 def test_a_bug_is_found(name: str, mutant: str, claim: str) -> None:
     suite, target = CORRECT[name]
     assert refutes(suite, target, mutant, claim, range(600 if suite == "paxos" else 80))

@@ -119,6 +119,7 @@ def assert_no_alarm(implementation: Implementation, seeds: Iterable[int], nodes:
 
 
 @pytest.mark.parametrize("name", CORRECT)
+@pytest.mark.sampled
 def test_a_correct_raft_is_not_refuted(name: str) -> None:
     assert_no_alarm(CORRECT[name], range(2, 5))
 
@@ -171,6 +172,7 @@ FOUND = [
 
 
 @pytest.mark.parametrize(("bug", "claim", "seed"), FOUND)
+@pytest.mark.sampled
 def test_a_planted_bug_is_found(bug: str, claim: str, seed: int) -> None:
     """The seeds are among those of a default run. The black-box claims get no notes."""
     ((found, evidence, _),) = verdicts(paper_raft.PAPER, [seed], only=f"raft.{claim}", mutants=[bug])

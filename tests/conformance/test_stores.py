@@ -53,6 +53,7 @@ def runs(module: Any, claim: Any, seeds: range, mutant: str = "") -> Iterator[Ev
 
 @pytest.mark.parametrize("seeds", [range(1), pytest.param(range(1, 100), marks=pytest.mark.long)], ids=["one", "many"])
 @pytest.mark.parametrize(("suite", "name"), CORRECT)
+@pytest.mark.sampled
 def test_a_correct_store_is_not_refuted_whichever_note_it_omits(suite: str, name: str, seeds: range) -> None:
     module = suite_module(origin(suite, name))
     applicable = [claim for claim in module.CLAIMS if not claim.not_applicable]
@@ -133,6 +134,7 @@ def slow(*row: str) -> Any:
         slow(QUORUM, "reference", "never-syncs", "fresh_reads"),
     ],
 )
+@pytest.mark.sampled
 def test_a_bug_is_found_within_the_default_runs(suite: str, name: str, mutant: str, claim: str) -> None:
     module = suite_module(origin(suite, name))
     chosen = next(each for each in module.CLAIMS if each.id.endswith(f".{claim}"))

@@ -134,14 +134,14 @@ def _all_small() -> Iterator[Small]:
 
 
 @shards
-def test_checkers_and_definitions_agree_on_random_histories(shard: int, record_property: Record) -> None:
+def test_checkers_and_definitions_agree_on_random_histories(shard: int, record_property: Record, size) -> None:
     random, broken, words = Random(f"agree {shard}"), Broken(), Counter[tuple[str, str]]()
-    for _ in range(RANDOM_HISTORIES // SHARDS):
+    for _ in range(size(RANDOM_HISTORIES) // SHARDS):
         ops = enumerated.random_history(random)
         words.update(
             (name, verdict_name(verdict)) for name, verdict in _agree(ops, small.history_of(ops), broken).items()
         )
-    record_property("histories: checkers, random", RANDOM_HISTORIES // SHARDS)
+    record_property("histories: checkers, random", size(RANDOM_HISTORIES) // SHARDS)
     broken.none()
     for name in JUDGED:
         if not any(name.startswith(never) for never in NEVER_REFUTED):
@@ -189,6 +189,7 @@ def test_checkers_and_definitions_agree_on_a_great_many_histories(shard: int, re
 
 
 @shards
+@pytest.mark.slow
 def test_checkers_and_definitions_agree_whatever_is_pending(shard: int, record_property: Record) -> None:
     """In the long run every history of 5 operations, with every choice of pending writes."""
     histories = map(enumerated.at_some_time, enumerated.every_history(5 if LONG else 3))
@@ -235,10 +236,10 @@ def _alone(name: str, ops: Small) -> Verdict:
 
 
 @shards
-def test_what_verdicts_show_can_be_checked(shard: int, record_property: Record) -> None:
+def test_what_verdicts_show_can_be_checked(shard: int, record_property: Record, size) -> None:
     """A witness is re-checked; a counter-example is refuted by itself, by definition too, and needs all of its operations."""
     random, broken = Random(f"evidence {shard}"), Broken()
-    for _ in range(RANDOM_HISTORIES // SHARDS // 4):
+    for _ in range(size(RANDOM_HISTORIES) // SHARDS // 4):
         ops = enumerated.random_history(random)
         history = small.history_of(ops)
         for name, verdict in verdicts_on(history).items():
@@ -246,7 +247,7 @@ def test_what_verdicts_show_can_be_checked(shard: int, record_property: Record) 
                 _recheck(name, verdict, history, ops, broken)
             elif isinstance(verdict, Refuted):
                 _is_minimal(name, verdict, ops, broken)
-    record_property("histories: evidence", RANDOM_HISTORIES // SHARDS // 4)
+    record_property("histories: evidence", size(RANDOM_HISTORIES) // SHARDS // 4)
     broken.none()
 
 
@@ -277,13 +278,13 @@ def _kind(name: str, history: History) -> str | None:
 
 
 @shards
-def test_what_says_the_same_is_judged_the_same(shard: int, record_property: Record) -> None:
+def test_what_says_the_same_is_judged_the_same(shard: int, record_property: Record, size) -> None:
     """Names tell nothing; a pending write that nobody read tells nothing; judging one model or many is the same.
 
     In a safe register such a write does tell something: a read that overlaps any write may return anything.
     """
     random, broken = Random(f"same {shard}"), Broken()
-    for _ in range(RANDOM_HISTORIES // SHARDS // 4):
+    for _ in range(size(RANDOM_HISTORIES) // SHARDS // 4):
         ops = enumerated.random_history(random)
         verdicts = verdicts_on(small.history_of(ops))
         words = {name: verdict_name(verdict) for name, verdict in verdicts.items()}
@@ -298,18 +299,18 @@ def test_what_says_the_same_is_judged_the_same(shard: int, record_property: Reco
         alone = random.choice(JUDGED)
         told = describe(DECIDES[alone](small.history_of(ops), [alone])[alone])
         broken.expect(told == describe(verdicts[alone]), alone, "alone: another verdict", ops)
-    record_property("histories: the same", RANDOM_HISTORIES // SHARDS // 4)
+    record_property("histories: the same", size(RANDOM_HISTORIES) // SHARDS // 4)
     broken.none()
 
 
 @shards
-def test_what_is_not_known_refutes_nothing(shard: int, record_property: Record) -> None:
+def test_what_is_not_known_refutes_nothing(shard: int, record_property: Record, size) -> None:
     """A part of a history: as if it were all, with keys that began with whatever suits the reads, and as an excerpt.
 
     As a part of all, values may come from nowhere. As an excerpt, it is upheld where the whole is.
     """
     random, broken = Random(f"outside {shard}"), Broken()
-    for _ in range(RANDOM_HISTORIES // SHARDS // 4):
+    for _ in range(size(RANDOM_HISTORIES) // SHARDS // 4):
         whole = enumerated.random_history(random)
         upheld = {name for name, told in words_on(small.history_of(whole)).items() if told == "upheld"}
         ops = tuple(op for op in whole if random.random() < 0.8)
@@ -323,7 +324,7 @@ def test_what_is_not_known_refutes_nothing(shard: int, record_property: Record) 
                 broken.expect(isinstance(of_start[name], Refuted) != is_allowed, name, "start: another verdict", ops)
                 if name in upheld:
                     broken.expect(not isinstance(as_excerpt[name], Refuted), name, "excerpt: refuted", ops)
-    record_property("histories: something unknown", RANDOM_HISTORIES // SHARDS // 4)
+    record_property("histories: something unknown", size(RANDOM_HISTORIES) // SHARDS // 4)
     broken.none()
 
 

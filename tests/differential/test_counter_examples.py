@@ -1,6 +1,6 @@
 """What is shown for a refutation proves it: by itself, and with whoever wrote what was read.
 
-    UPHELD_DIFFERENTIAL=long pytest tests/differential/test_counter_examples.py
+    UPHELD_DIFFERENTIAL=long pytest -m "" tests/differential/test_counter_examples.py
 
 judges 10,000 refuted histories of each model.
 """
@@ -137,12 +137,12 @@ def read(operation: Operation) -> list[Any]:
 
 @pytest.mark.parametrize(("model", "asked", "lies"), MODELS, ids=lambda each: getattr(each, "name", ""))
 def test_a_counter_example_is_refuted_by_itself_and_holds_who_wrote_what_was_read(
-    model: Any, asked: Asked, lies: Sequence[Any]
+    model: Any, asked: Asked, lies: Sequence[Any], size
 ) -> None:
     checker = Linearizable(model)
     verdicts = ((history, checker.check(history)) for history in histories(model, asked, lies))
     refuted = ((history, verdict) for history, verdict in verdicts if isinstance(verdict, Refuted))
-    for history, verdict in islice(refuted, HISTORIES):
+    for history, verdict in islice(refuted, size(HISTORIES)):
         must_prove_itself(checker, history, verdict)
 
 
@@ -162,6 +162,7 @@ def test_a_counter_example_is_refuted_by_itself_and_holds_who_wrote_what_was_rea
         "counter",
     ],
 )
+@pytest.mark.sampled
 def test_so_is_one_of_a_long_history_in_which_somebody_got_the_answer_of_another(name: str, tmp_path) -> None:
     checker, refuted = Linearizable(name), 0
     for seed in range(max(6, HISTORIES // 100)):

@@ -31,6 +31,7 @@ plain = st.recursive(
 
 @given(plain | st.lists(st.sampled_from(WORDS) | plain, max_size=6).map(" ".join) | st.text(max_size=6))
 @example("#jepsen.history.Op{:type :ok, :value (1 [nil])}\n{:a 1}")
+@pytest.mark.slow
 def test_forms_that_are_plain(text: str) -> None:
     assert native.core is not None
     told = native.core.edn_as_json(text)

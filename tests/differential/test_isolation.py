@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from itertools import islice
 
+import pytest
 from definitions.isolation import LEVELS
 from definitions.isolation_agreement import ADJACENT, EQUIVALENT, compare
 from definitions.isolation_histories import draw_transactions, enumerate_tiny
@@ -22,6 +23,7 @@ def test_checkers_agree_with_brute_force_on_tiny_histories() -> None:
         assert problem is None, problem
 
 
+@pytest.mark.slow
 def test_checkers_agree_with_brute_force_on_random_histories_that_separate_all_levels() -> None:
     counts = Counter[object]()
     for seed in range(200):

@@ -38,6 +38,7 @@ def from_formula(variables, clauses):
 
 @pytest.mark.skipif(native.core is None, reason="compares with the Rust core")
 @pytest.mark.parametrize("count", [4, pytest.param(300, marks=pytest.mark.long)])
+@pytest.mark.slow
 def test_backends_agree_and_prove_their_results(count):
     outcomes = set()
     for seed in range(count):

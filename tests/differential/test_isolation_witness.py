@@ -15,6 +15,7 @@ from upheld.checkers.isolation.solver import Solver
 
 
 @pytest.mark.parametrize("count", [80, pytest.param(3000, marks=pytest.mark.long)])
+@pytest.mark.slow
 def test_witness_of_another_level_is_rejected(count, monkeypatch):
     monkeypatch.setattr(witness, "BLOCK_SIZE", 2)
     errors = set()

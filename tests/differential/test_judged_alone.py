@@ -1,6 +1,6 @@
 """Whoever takes the operations of a story, and asks the same question about them alone, finds them refuted for the same reason.
 
-    UPHELD_DIFFERENTIAL=long pytest tests/differential/test_judged_alone.py
+    UPHELD_DIFFERENTIAL=long pytest -m "" tests/differential/test_judged_alone.py
 
 judges 10,000 random histories of each workload that `upheld check` tells by itself, and of each question that it may be asked.
 """
@@ -143,6 +143,7 @@ def proves_itself(history: History, **asked: Any) -> bool:
 
 
 @pytest.mark.parametrize("workload", WORKLOADS)
+@pytest.mark.sampled
 def test_the_operations_of_a_story_are_refuted_when_they_are_judged_alone(workload: str) -> None:
     refuted = sum(proves_itself(random_history(workload, seed)) for seed in range(HISTORIES))
     assert refuted > HISTORIES / 20
@@ -158,17 +159,17 @@ def test_so_they_are_whatever_is_asked(workload: str, question: str) -> None:
 
 
 @pytest.mark.parametrize("outside", ["start", "anything"])
-def test_so_are_those_of_excerpts_and_of_histories_with_a_start(outside: Any) -> None:
-    for seed in range(HISTORIES):
+def test_so_are_those_of_excerpts_and_of_histories_with_a_start(outside: Any, size) -> None:
+    for seed in range(size(HISTORIES)):
         history = random_history("register", seed)
         proves_itself(history, outside=outside)
         proves_itself(History(history.columns, header=Header(initial=2)))
 
 
-def test_so_are_those_of_replicas_that_do_not_come_together() -> None:
+def test_so_are_those_of_replicas_that_do_not_come_together(size) -> None:
     phases = [Event(process=PHASES, kind=Kind.INFO, action=name) for name in ("heal", "quiet", "final")]
     refuted = 0
-    for seed in range(HISTORIES):
+    for seed in range(size(HISTORIES)):
         rng, events = Random(seed), [*random_history("set", seed), *phases]
         for client in (10, 11):
             events += [
@@ -176,4 +177,4 @@ def test_so_are_those_of_replicas_that_do_not_come_together() -> None:
                 event(client, Kind.OK, "read", rng.choice(LISTS[-5:])),
             ]
         refuted += proves_itself(History.of_events(events), consistency="eventual")
-    assert refuted > HISTORIES / 20
+    assert refuted > size(HISTORIES) / 20

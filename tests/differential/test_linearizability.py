@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Any, Final, Literal
 from unittest import mock
 
+import pytest
 from definitions.orders import allowed, first_impossible_event, is_linearizable
 from hypothesis import example, given
 from hypothesis import strategies as st
@@ -256,6 +257,7 @@ def verdicts(history: History, model: Any, **options: Any) -> list[Verdict]:
     return [Linearizable(model, engine=engine, **options).check(history) for engine in ENGINES]
 
 
+@pytest.mark.slow
 def test_engines_and_definition_agree_and_their_evidence_holds() -> None:
     seen: Counter[tuple[str, type]] = Counter()
 
@@ -320,6 +322,7 @@ def holds(verdict: Refuted, history: History, world: World) -> None:
 
 
 @given(st.sampled_from(sorted(WORLDS)), moves, lies, st.integers(0, 12))
+@pytest.mark.slow
 def test_a_budget_ends_both_engines_at_the_same_step(
     name: str, moves: list[int], lies: list[int], steps_max: int
 ) -> None:
@@ -333,6 +336,7 @@ def test_a_budget_ends_both_engines_at_the_same_step(
 
 
 @given(st.sampled_from(sorted(WORLDS)), moves, lies)
+@pytest.mark.slow
 def test_counter_examples_from_the_end_of_long_histories_stand_by_themselves(
     name: str, moves: list[int], lies: list[int]
 ) -> None:

@@ -42,10 +42,10 @@ def crowded_log(seed: int, operations: int, *, lies: float = 0.0) -> History:
     return builder.build()
 
 
-def test_matching_agrees_with_brute_force(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_matching_agrees_with_brute_force(monkeypatch: pytest.MonkeyPatch, size) -> None:
     monkeypatch.setattr(python_backend, "decide", lambda columns, _: [(None, None)] * len(columns.keys))
     seen = Counter[type]()
-    for seed in range(HISTORIES):
+    for seed in range(size(HISTORIES)):
         history = crowded_log(seed, 7, lies=0.5)
         monitor = run_monitor(history, Log(), "pure")
         assert (monitor.refuted is None) == is_linearizable(history, Log()), render(history)
@@ -55,7 +55,7 @@ def test_matching_agrees_with_brute_force(monkeypatch: pytest.MonkeyPatch) -> No
             assert find_witness_error(verdict.witness, history, Log()) is None, render(history)
         elif isinstance(verdict, Refuted):
             assert not is_linearizable(verdict.anomaly.history, Log()), render(history)
-    assert min(seen[Upheld], seen[Refuted]) > HISTORIES / 10, seen
+    assert min(seen[Upheld], seen[Refuted]) > size(HISTORIES) / 10, seen
 
 
 @pytest.mark.parametrize(

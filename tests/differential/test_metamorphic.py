@@ -136,6 +136,7 @@ def add_column(operations, rng):
 
 @pytest.mark.parametrize("change", [rename_processes_and_keys, add_column])
 @pytest.mark.parametrize("name", MODELS)
+@pytest.mark.sampled
 def test_irrelevant_changes_never_change_the_verdict(name, change, tmp_path):
     if name == "versioned-kv" and change is rename_processes_and_keys:
         pytest.skip("its keys are ordered, and also occur in arguments and results")
@@ -176,6 +177,7 @@ def corrupt(operations, rng):
 
 
 @pytest.mark.parametrize("name", MODELS)
+@pytest.mark.sampled
 def test_a_corrupted_field_is_refuted_or_valid_or_named_in_the_coverage(name, tmp_path):
     outcomes = set()
     for number, format_name in enumerate(formats_of(name)):

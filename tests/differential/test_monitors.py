@@ -1,6 +1,6 @@
 """Differential tests of the monitors: against brute force, and the Rust core against the Python fallback.
 
-    UPHELD_DIFFERENTIAL=long pytest tests/differential/test_monitors.py
+    UPHELD_DIFFERENTIAL=long pytest -m "" tests/differential/test_monitors.py
 
 checks 10,000 histories per object. `native/difftest` checks the Rust monitors against brute force on a million.
 """
@@ -117,9 +117,9 @@ OBJECTS = {
 }
 
 
-def histories(of: Object) -> Iterator[History]:
+def histories(of: Object, count: int) -> Iterator[History]:
     """Small histories of concurrent clients, in half of which somebody is told a lie."""
-    for seed in range(HISTORIES):
+    for seed in range(count):
         rng, uses = Random(seed), []
         for fresh in range(rng.randint(2, 8)):
             action = rng.choice(sorted(of.asked))
@@ -149,22 +149,22 @@ def kinds(acts: ActsAs | None) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("name", OBJECTS)
-def test_monitor_agrees_with_brute_force(name: str) -> None:
+def test_monitor_agrees_with_brute_force(name: str, size) -> None:
     model, seen = OBJECTS[name].model, Counter[tuple[type, bool]]()
-    for history in histories(OBJECTS[name]):
+    for history in histories(OBJECTS[name], size(HISTORIES)):
         verdict, rendered = Linearizable(model).check(history), render(history)
         assert isinstance(verdict, Refuted) is not is_linearizable(history, model), rendered
         if isinstance(verdict, Upheld):
             assert find_witness_error(verdict.witness, history, model) is None, rendered
         seen[type(verdict), verdict.method == "search"] += 1
-    assert min(seen[kind, False] for kind in (Upheld, Refuted)) > HISTORIES / 20, seen
+    assert min(seen[kind, False] for kind in (Upheld, Refuted)) > size(HISTORIES) / 20, seen
 
 
 @pytest.mark.parametrize("name", OBJECTS)
-def test_counterexample_is_refuted_by_itself(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_counterexample_is_refuted_by_itself(name: str, monkeypatch: pytest.MonkeyPatch, size) -> None:
     monkeypatch.setattr(import_module("upheld.checkers.linearizability.monitors.run"), "SEARCH_WHOLE_OPERATIONS_MAX", 0)
     model = OBJECTS[name].model
-    for history in histories(OBJECTS[name]):
+    for history in histories(OBJECTS[name], size(HISTORIES)):
         verdict = Linearizable(model).check(history)
         if isinstance(verdict, Refuted):
             assert not is_linearizable(verdict.anomaly.history, model), render(history)
@@ -172,9 +172,9 @@ def test_counterexample_is_refuted_by_itself(name: str, monkeypatch: pytest.Monk
 
 @pytest.mark.skipif(native.core is None, reason="there is one engine")
 @pytest.mark.parametrize("name", OBJECTS)
-def test_both_engines_find_the_same_orders_and_cores(name: str) -> None:
+def test_both_engines_find_the_same_orders_and_cores(name: str, size) -> None:
     model = OBJECTS[name].model
-    for history in histories(OBJECTS[name]):
+    for history in histories(OBJECTS[name], size(HISTORIES)):
         first, second = (run_backend(history, model, engine) for engine in ("native", "pure"))
         assert first == second, render(history)
 
@@ -190,6 +190,7 @@ def run_backend(history: History, model: Any, engine: str) -> Any:
 @pytest.mark.skipif(native.core is None, reason="there is one engine")
 @pytest.mark.parametrize("anomaly", ["", "duplicate", "lost-element"])
 @pytest.mark.parametrize("name", ["bag", "priority-queue", "queue", "stack"])
+@pytest.mark.sampled
 def test_both_engines_find_the_same_in_long_histories_of_containers(name: str, anomaly: str, tmp_path: Path) -> None:
     path = tmp_path / "long.jsonl"
     path.write_bytes(b"".join(generate(GenerationOptions(model=name, operations=5000, pending=0.002, anomaly=anomaly))))

@@ -8,8 +8,8 @@ options = import_module("definitions.options")
 
 
 @pytest.mark.parametrize("option", options.OPTIONS)
-def test_every_option_is_judged_as_brute_force_judges_it(option: str) -> None:
-    found = options.tally(option, "a slice", 60)
+def test_every_option_is_judged_as_brute_force_judges_it(option: str, size) -> None:
+    found = options.tally(option, "a slice", size(60))
     assert not found.wrong, "\n\n".join(f"{what}\n{history}" for what, (_, history) in found.wrong.items())
     assert not found.contradictions
     assert found.verdicts["decided"] > 10 * found.histories / 2

@@ -90,10 +90,10 @@ def is_written(value: Any, operations: Iterable[Operation]) -> bool:
     ids=["register", "map"],
 )
 def test_what_some_start_or_somebody_outside_explains_is_upheld(
-    model: Any, asked: Sequence[Call], values: Sequence[Any]
+    model: Any, asked: Sequence[Call], values: Sequence[Any], size
 ) -> None:
     seen: Counter[tuple[str, str]] = Counter()
-    for seed in range(HISTORIES):
+    for seed in range(size(HISTORIES)):
         history = some_history(Random(seed), model, asked, values[:-1])
         foreign = [value for value in values if not is_written(value, effective(history))]
 
@@ -111,7 +111,7 @@ def test_what_some_start_or_somebody_outside_explains_is_upheld(
             elif isinstance(verdict, Refuted):
                 assert isinstance(checker.check(verdict.anomaly.history or history), Refuted)
             seen[outside, expected] += 1
-    assert min(seen["start", "upheld"], seen["start", "refuted"], seen["anything", "upheld"]) > HISTORIES // 10
+    assert min(seen["start", "upheld"], seen["start", "refuted"], seen["anything", "upheld"]) > size(HISTORIES) // 10
 
 
 def effective(history: History) -> list[Operation]:

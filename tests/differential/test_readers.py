@@ -1,6 +1,6 @@
 """Damaged files are a history or are refused, the same in both engines; `readers.py` tries as many as one likes.
 
-    UPHELD_DIFFERENTIAL=long pytest tests/differential/test_readers.py
+    UPHELD_DIFFERENTIAL=long pytest -m "" tests/differential/test_readers.py
 
 reads 3,000 of each format.
 """
@@ -35,11 +35,13 @@ def writes(line: bytes, *values: bytes) -> bytes:
 
 
 @pytest.mark.parametrize("name", [codec.NAME for codec in CODECS])
+@pytest.mark.sampled
 def test_a_damaged_file_is_read_the_same_with_the_native_core_and_without(name) -> None:
     assert {readers.judged(*readers.case(name, 0, number)) for number in range(FILES)} == {"read", "refused"}
 
 
 @pytest.mark.parametrize(("line", "nil"), [(JSON, b"null"), (EDN, b"nil"), (LOG, b"nil")])
+@pytest.mark.slow
 def test_a_value_is_the_same_whether_the_core_or_python_meets_it_first(line, nil) -> None:
     short = [value for value in damage.VALUES if len(value) < 30]
     pairs = [b"[%b, %b]" % (value, value) for value in short]
@@ -59,6 +61,7 @@ def test_maps_are_one_value_in_whichever_order_their_names_stand() -> None:
 
 @pytest.mark.skipif(native.core is None, reason="the native core is not there")
 @pytest.mark.parametrize("line", [JSON, EDN, LOG, EDN.replace(b"}", b', :key "k"}')])
+@pytest.mark.sampled
 def test_the_core_reads_all_lines_of_a_long_file_that_are_plain(line) -> None:
     values = [b"%d" % number for number in range(10_000)]
     with patch.object(PartialHistory, "add", autospec=True, side_effect=PartialHistory.add) as one_by_one:

@@ -10,13 +10,14 @@ from upheld import Upheld
 from upheld.checkers.assess import assess
 
 
-def test_the_search_agrees_with_brute_force() -> None:
-    results = [compare(seed) for seed in range(400)]
+def test_the_search_agrees_with_brute_force(size) -> None:
+    results = [compare(seed) for seed in range(size(400))]
     assert not [problem for _, _, problem in results if problem]
     assert {outcome for _, outcome, _ in results} == {"upheld", "refuted"}
 
 
 @pytest.mark.parametrize("kind", ["map", "whole-map", "siblings", "set", "counter"])
+@pytest.mark.sampled
 def test_a_correct_store_is_upheld(kind: str) -> None:
     for seed, edits in enumerate((24, 24, 24, 100)):
         verdicts = assess(

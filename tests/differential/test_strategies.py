@@ -1,6 +1,6 @@
 """Every strategy agrees with the plain search, and takes the same steps in both backends.
 
-    UPHELD_DIFFERENTIAL=long pytest tests/differential/test_strategies.py
+    UPHELD_DIFFERENTIAL=long pytest -m "" tests/differential/test_strategies.py
 
 checks 3,000 histories of each model, and up to 75 long ones.
 """
@@ -64,13 +64,13 @@ def history_of(name, model, rng):
 
 
 @pytest.mark.parametrize("name", [*NAMES.split(), *STARTS])
-def test_a_search_that_takes_the_shortcuts_at_once_says_the_same_and_proves_it(name, monkeypatch) -> None:
+def test_a_search_that_takes_the_shortcuts_at_once_says_the_same_and_proves_it(name, monkeypatch, size) -> None:
     kind = name.split()[0]
     model, met = MODELS[kind](STARTS.get(name, WORKLOADS[kind].initial)), Tally()
     monkeypatch.setattr(progress, "EXPLAIN_OPERATIONS_MAX", 0)
     monkeypatch.setattr(progress, "SHORT_OPERATIONS_MAX", 0)
     monkeypatch.setattr(progress, "_short_step_limit", lambda subhistory: len(subhistory) // 2 + 1)
-    for seed in range(HISTORIES):
+    for seed in range(size(HISTORIES)):
         history = history_of(name, model, Random(seed))
         case = prepare(history, with_initial_state(model, history))
         plain = select_backend(case, None).search(case.subhistories)
@@ -93,10 +93,10 @@ def test_a_search_that_takes_the_shortcuts_at_once_says_the_same_and_proves_it(n
 
 @pytest.mark.parametrize("name", ["cas-register", "kv", "kv of strings"])
 @pytest.mark.parametrize("asked", [{"outside": "start"}, {"outside": "anything"}, {"condition": "strict"}], ids=str)
-def test_so_it_does_where_the_beginning_is_cut_off_or_crashes_end_operations(name, asked, monkeypatch) -> None:
+def test_so_it_does_where_the_beginning_is_cut_off_or_crashes_end_operations(name, asked, monkeypatch, size) -> None:
     model = MODELS[name.split()[0]]()
     checker = Linearizable(model, outside=asked.get("outside", "nothing"), explains=False)
-    histories = [history_of(name, model, Random(seed)) for seed in range(HISTORIES // 2)]
+    histories = [history_of(name, model, Random(seed)) for seed in range(size(HISTORIES // 2))]
     histories = [each.without(each.operations[: 2 * ("outside" in asked)]) for each in histories]
 
     def words():
@@ -152,11 +152,11 @@ def generated(folder, **order):
 
 
 @pytest.mark.parametrize("name", [*REPAIRED, "set that tells"])
-def test_an_order_is_one_by_the_model_and_a_proof_is_of_a_history_that_the_search_refutes(name) -> None:
+def test_an_order_is_one_by_the_model_and_a_proof_is_of_a_history_that_the_search_refutes(name, size) -> None:
     kind, met = name.split()[0], Tally()
     model = MODELS[kind](STARTS.get(name, WORKLOADS[kind].initial))
     model = ElementSet((1, 2), reports_changes=True) if name == "set that tells" else model
-    for seed in range(HISTORIES):
+    for seed in range(size(HISTORIES)):
         case, facts, found = repaired(history_of(name, model, Random(seed)), model)
         for subhistory, each in zip(case.subhistories, found, strict=False):
             met["order" if each.stuck_at is None else "proof" if each.proof else "nothing"] += 1
@@ -171,6 +171,7 @@ def test_an_order_is_one_by_the_model_and_a_proof_is_of_a_history_that_the_searc
 
 
 @pytest.mark.parametrize("order", [*CROWDED, CACHE], ids=lambda order: order["model"])
+@pytest.mark.sampled
 def test_the_engines_take_the_same_steps_among_many_clients_of_which_some_hear_no_answer(order, tmp_path) -> None:
     for seed in range(LONG):
         history = generated(tmp_path, **order, operations=400, processes=16, pending=0.2, seed=seed)
@@ -191,6 +192,7 @@ def test_a_row_that_grows_long_has_its_order(takes) -> None:
 
 
 @pytest.mark.parametrize("order", CROWDED, ids=lambda order: order["model"])
+@pytest.mark.sampled
 def test_64_clients_are_decided_and_what_is_wrong_is_told_in_a_few_operations(order, tmp_path) -> None:
     asked = {**order, "operations": 1_000, "processes": 64, "pending": 0.05}
     assert isinstance(Linearizable(steps_max=100_000).check(generated(tmp_path, **asked)), Upheld)
@@ -203,6 +205,7 @@ def test_64_clients_are_decided_and_what_is_wrong_is_told_in_a_few_operations(or
 @pytest.mark.skipif(native.core is None, reason="too slow without the Rust core")
 @pytest.mark.parametrize("values", [50, 1_000])
 @pytest.mark.parametrize("name", ["cas-register", "kv"])
+@pytest.mark.sampled
 def test_values_that_come_again_do_not_lure_a_repair_to_lost_operations_far_away(name, values, tmp_path) -> None:
     history = generated(tmp_path, model=name, values=values, operations=10_000, processes=16, pending=0.2)
     assert isinstance(Linearizable(steps_max=500_000).check(history), Upheld)
@@ -216,12 +219,14 @@ def test_the_engines_take_the_same_steps_where_lost_operations_far_away_might_he
 
 
 @pytest.mark.skipif(native.core is None, reason="too slow without the Rust core")
+@pytest.mark.slow
 def test_an_append_that_nobody_answered_is_mended_where_it_was_seen_however_long_ago(tmp_path) -> None:
     history = generated(tmp_path, model="kv", operations=50_000, processes=64, pending=0.2)
     assert isinstance(Linearizable().check(history), Upheld)
 
 
 @pytest.mark.parametrize("name", SUMS)
+@pytest.mark.sampled
 def test_sums_are_searched_in_the_same_steps_by_both_engines(name) -> None:
     model = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial))
     for seed in range(HISTORIES):
@@ -247,6 +252,7 @@ def beam_sums(history, model, steps_max):
 
 @needs_core
 @pytest.mark.parametrize("name", SUMS)
+@pytest.mark.sampled
 def test_the_beam_finds_the_order_of_small_sums_that_have_one_and_no_other(name) -> None:
     model, met = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial)), set()
     for seed in range(HISTORIES):
@@ -274,6 +280,7 @@ def test_the_beam_finds_valid_orders_of_crowded_sums(name, clients, pending, tmp
 @pytest.mark.parametrize(
     ("name", "clients", "pending"), [("counter", 20, 0.05), ("counter", 16, 0.2), ("bank", 8, 0.2)]
 )
+@pytest.mark.sampled
 def test_right_sums_of_many_clients_are_upheld(name, clients, pending, tmp_path) -> None:
     history = generated(
         tmp_path, model=name, operations=3_000, keys=2 - (name == "bank"), processes=clients, pending=pending
@@ -325,6 +332,7 @@ def test_the_beam_finds_a_valid_order_of_a_crowded_cache(keys, clients, pending,
 
 @pytest.mark.skipif(native.core is None, reason="too slow without the Rust core")
 @pytest.mark.parametrize(("size", "clients", "pending"), [(4, 16, 0), (4, 64, 0), (4, 64, 0.05), (16, 4, 0.2)])
+@pytest.mark.sampled
 def test_a_right_cache_of_many_clients_is_upheld(size, clients, pending, tmp_path) -> None:
     asked = {"size": size, "keys": 2 * size, "operations": 3_000, "processes": clients, "pending": pending}
     assert isinstance(Linearizable(steps_max=500_000).check(generated(tmp_path, model="lru-cache", **asked)), Upheld)
@@ -358,6 +366,7 @@ def test_a_sum_that_is_out_of_bounds_refutes_where_no_search_comes_to_an_end(nam
 
 
 @pytest.mark.parametrize("name", SUMS)
+@pytest.mark.sampled
 def test_a_sum_is_out_of_bounds_only_where_the_search_finds_no_order(name, monkeypatch) -> None:
     monkeypatch.setattr(bounds, "SHORT_OPERATIONS_MAX", 0)
     model = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial))

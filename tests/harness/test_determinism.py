@@ -60,6 +60,7 @@ def test_what_no_fence_sees_is_found_by_repetition_and_the_first_difference_is_n
     assert re.findall(r"'(.*)'", one) != re.findall(r"'(.*)'", other)
 
 
+@pytest.mark.slow
 def test_a_deterministic_system_passes_with_a_plan_of_any_faults() -> None:
     plan = generate_plan(COUNTERS, workload="adding", seed=5)
     assert check_determinism(plan, "toys:COUNTERS").digest == run_plan(plan, COUNTERS).digest

@@ -60,6 +60,7 @@ def test_every_seed_of_every_job_is_done_once(works: ModuleType, name: str) -> N
 
 
 @every_engine
+@pytest.mark.slow
 def test_a_job_may_be_submitted_while_results_arrive(works: ModuleType, name: str) -> None:
     with started(engines.create_executor(name, jobs=1)) as engine:
         engine.submit(Job("first", works.square, [1, 2]))
@@ -72,6 +73,7 @@ def test_a_job_may_be_submitted_while_results_arrive(works: ModuleType, name: st
 
 
 @every_engine
+@pytest.mark.slow
 def test_a_cancelled_job_ends_and_the_others_go_on(works: ModuleType, name: str) -> None:
     with started(engines.create_executor(name, jobs=1)) as engine:
         engine.submit(Job("long", partial(works.sleep, 0.02), range(1000)))
@@ -85,6 +87,7 @@ def test_a_cancelled_job_ends_and_the_others_go_on(works: ModuleType, name: str)
     assert len([one for one in done if one.key == "other"]) == 5
 
 
+@pytest.mark.slow
 def test_the_seed_that_kills_its_worker_is_named_and_no_other_is_lost(works: ModuleType) -> None:
     with started(Local(2)) as engine:
         engine.submit(Job("deadly", partial(works.killed_by, 13), range(40)))
@@ -93,6 +96,7 @@ def test_the_seed_that_kills_its_worker_is_named_and_no_other_is_lost(works: Mod
     assert results == {("deadly", n): n for n in range(40) if n != 13}
 
 
+@pytest.mark.slow
 def test_what_an_earlier_seed_left_behind_is_not_the_fault_of_a_later_one(works: ModuleType) -> None:
     with started(Local(1)) as engine:
         engine.submit(Job("exhausting", partial(works.dies_of_exhaustion, 5), range(12)))
@@ -100,6 +104,7 @@ def test_what_an_earlier_seed_left_behind_is_not_the_fault_of_a_later_one(works:
     assert results == {("exhausting", n): n for n in range(12)}
 
 
+@pytest.mark.slow
 def test_a_worker_that_ends_while_it_answers_is_nobodys_fault(works: ModuleType, tmp_path: Path) -> None:
     mark = tmp_path / "killed"
     with started(Local(1)) as engine:
@@ -155,6 +160,7 @@ def test_a_block_that_ends_its_workers_is_halved_down_to_the_seed_that_does_it(w
 
 
 @needs_dask
+@pytest.mark.slow
 def test_a_cluster_that_stumbles_over_an_unstarted_worker_at_its_end_costs_no_result(
     works: ModuleType, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -217,6 +223,7 @@ def test_a_scheduler_that_does_not_answer_is_a_usage_error(works: ModuleType, mo
 
 
 @needs_dask
+@pytest.mark.slow
 def test_a_cluster_that_runs_somewhere_does_the_work_and_stays(works: ModuleType) -> None:
     distributed = importlib.import_module("distributed")
     with distributed.LocalCluster(
@@ -235,6 +242,7 @@ def test_without_its_library_the_engine_says_what_to_install(monkeypatch: pytest
         engines.create_executor("dask", jobs=1)
 
 
+@pytest.mark.slow
 def test_the_seed_that_hangs_is_named_and_no_other_is_lost(works: ModuleType) -> None:
     with started(Local(2, hang_s=1.0)) as engine:
         engine.submit(Job("endless", partial(works.hangs_at, 3), range(8)))
@@ -243,6 +251,7 @@ def test_the_seed_that_hangs_is_named_and_no_other_is_lost(works: ModuleType) ->
     assert results == {("endless", n): n for n in range(8) if n != 3}
 
 
+@pytest.mark.slow
 def test_work_that_takes_longer_than_a_run_is_waited_for(works: ModuleType) -> None:
     with started(Local(1, hang_s=0.4)) as engine:
         engine.submit(Job("long", partial(works.sleep, 0.8), (7,), timeout_factor=100))
@@ -263,6 +272,7 @@ def test_what_a_work_raises_is_raised_here_and_names_the_seed(
 
 
 @pytest.mark.parametrize(("name", "pinned"), [("local", "0"), pytest.param("dask", "6640", marks=needs_dask)])
+@pytest.mark.slow
 def test_workers_have_a_pinned_hash_seed_and_may_print(
     works: ModuleType, name: str, pinned: str, capfd: pytest.CaptureFixture[str]
 ) -> None:

@@ -238,6 +238,7 @@ class SwapRegister(Register):
 
 
 @pytest.mark.parametrize("kind", [Tally, Inbox, Names, Pairs, SwapRegister])
+@pytest.mark.sampled
 def test_own_model_gets_a_workload_that_finds_each_lost_write(kind: Callable[[], Any]) -> None:
     verdict = exercise(Store(kind()), kind(), operations=8)
     assert isinstance(verdict, Upheld), verdict
@@ -269,6 +270,7 @@ class RacyLog(ListLog):
 
 
 @pytest.mark.parametrize(("factory", "expected"), [(ListLog, Upheld), (RacyLog, Refuted)])
+@pytest.mark.slow
 def test_stress_draws_entries_and_offsets_for_a_log(factory: type, expected: type) -> None:
     assert isinstance(stress(factory, "log", runs=40, store=None).verdict, expected)
 

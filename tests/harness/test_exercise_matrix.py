@@ -36,6 +36,7 @@ def run(name: str, store: Callable[[Call], Any], **options: Any) -> Verdict:
 
 
 @pytest.mark.parametrize("name", MODELS)
+@pytest.mark.sampled
 def test_correct_store_is_upheld_and_every_action_succeeds(name: str) -> None:
     verdict = run(name, make(name), operations=30)
     assert isinstance(verdict, Upheld), verdict
@@ -46,6 +47,7 @@ def test_correct_store_is_upheld_and_every_action_succeeds(name: str) -> None:
 @pytest.mark.parametrize(
     ("name", "fault"), [(name, fault) for name in MODELS for fault in FAULTY if (name, fault) not in EXEMPT]
 )
+@pytest.mark.sampled
 def test_faulty_store_is_refuted(name: str, fault: str, monkeypatch: pytest.MonkeyPatch) -> None:
     store = make(name, FAULTY[fault])
     workload = type(workload_for(store.model))
@@ -63,6 +65,7 @@ def test_faulty_store_is_refuted(name: str, fault: str, monkeypatch: pytest.Monk
 
 @pytest.mark.parametrize("stride", [pytest.param(11, id="some"), pytest.param(1, id="all", marks=pytest.mark.long)])
 @pytest.mark.parametrize("name", [name for name in MODELS if name not in UNSEEN_ALONE])
+@pytest.mark.sampled
 def test_any_one_lost_write_of_a_single_client_is_refuted(name: str, stride: int) -> None:
     options = {"clients": 1, "operations": 12}
     correct = make(name)
@@ -246,6 +249,7 @@ def case(title: str, name: str, store: Callable[[], Any], expected: type, **opti
         case("wrapping sequence", "unique-ids", lambda: sequence(32), Refuted),
     ],
 )
+@pytest.mark.sampled
 def test_independent_store(
     name: str, store: Callable[[], Any], expected: type, options: dict[str, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -267,6 +271,7 @@ def test_independent_store(
         ("log", ("a", "b")),
     ],
 )
+@pytest.mark.sampled
 def test_initial_value_is_used_and_checked(name: str, initial: Any) -> None:
     assert isinstance(run(name, Store(model_named(name, initial=initial)), initial=initial), Upheld)
     model = model_named(name, initial=initial)

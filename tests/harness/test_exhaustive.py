@@ -117,6 +117,7 @@ def all_traces(node, bounds):
 
 
 @pytest.mark.parametrize("seed", [*range(8), *(pytest.param(seed, marks=pytest.mark.long) for seed in range(8, 120))])
+@pytest.mark.sampled
 def test_with_reductions_and_without_every_trace_is_seen_and_by_its_shortest_schedule(seed):
     node, bounds = random_node(seed), ScheduleBounds(timers=2, messages=3, crashes=seed % 2, duplicates=1 - seed % 2)
     traces = all_traces(node, bounds)
@@ -147,6 +148,7 @@ def ours(system, mutant="", **bounds):
 @pytest.mark.parametrize(
     ("system", "bounds"), [("transactions", {"timers": 0, "crashes": 0}), ("raft-kv", {"timers": 1})]
 )
+@pytest.mark.slow
 def test_reductions_leave_out_states_of_the_whole_and_none_of_a_node_or_of_the_checkers(system, bounds):
     asked = ours(system, **bounds)
     judges = {claim.id: claim.by.checker for claim in asked.claims}
@@ -159,6 +161,7 @@ def test_reductions_leave_out_states_of_the_whole_and_none_of_a_node_or_of_the_c
 
 
 @pytest.mark.parametrize(("system", "mutant"), [("transactions", "aborts-while-prepared"), ("raft-kv", "votes-twice")])
+@pytest.mark.slow
 def test_an_observer_halts_at_the_step_at_which_its_checker_first_refutes(system, mutant):
     asked, luck, halts = ours(system, mutant), Random(1), 0
     observers = {claim.id: observers_of(claim.by.checker, asked.plan)[0] for claim in asked.claims}

@@ -86,6 +86,7 @@ def test_the_simulator_can_do_every_kind_of_fault_and_no_other() -> None:
 
 
 @pytest.mark.parametrize("kind", FAULTS)
+@pytest.mark.sampled
 def test_with_and_without_a_fault_the_traces_differ_and_it_has_fired(kind: str) -> None:
     context = (CRASH_AT_A_STORE,) if kind in NEED_A_CRASH else (EXAMPLES["delay"],) if kind == "queue" else ()
     without, with_it = outcome(*context), outcome(*context, EXAMPLES[kind])
@@ -106,6 +107,7 @@ def test_a_fault_is_undone_in_its_time_and_the_history_tells_both(kind: str) -> 
 
 
 @pytest.mark.parametrize("kind", ENDS)
+@pytest.mark.sampled
 def test_at_the_heal_everything_ends(kind: str) -> None:
     for fault in (replace(EXAMPLES[kind], undo_after_ns=None), replace(EXAMPLES[kind], undo_after_ns=10_000 * MS)):
         run = outcome(fault)
@@ -120,6 +122,7 @@ def test_no_fault_begins_after_the_heal(kind: str) -> None:
 
 
 @pytest.mark.parametrize("first", FAULTS)
+@pytest.mark.sampled
 def test_all_pairs_of_faults_and_of_their_inverses_are_legal_in_any_order(first: str) -> None:
     """Crash twice, restart what runs, heal what is whole, end the older fault before and after the younger one.
 

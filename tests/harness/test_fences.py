@@ -457,6 +457,7 @@ def test_a_virtual_run_is_the_same_in_a_fresh_process() -> None:
     check_determinism(VIRTUAL, "strays:OUTSIDE")
 
 
+@pytest.mark.slow
 def test_virtual_fences_do_not_hide_what_no_fence_sees() -> None:
     with pytest.raises(NondeterministicRun, match="consecutive runs in one process differ"):
         check_determinism(VIRTUAL, "strays:DATE")

@@ -6,6 +6,7 @@ from dataclasses import replace
 from importlib import import_module
 
 import msgspec
+import pytest
 
 from upheld.checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from upheld.harness.campaigns.failures import Reproduction
@@ -93,6 +94,7 @@ def smallest(plan: Plan, judge: object, kind: str, **about: object) -> ShrinkRes
     return shrink(*reproduce.prepare_shrinking(failure, plan))
 
 
+@pytest.mark.slow
 def test_a_minimal_plan_has_as_many_nodes_as_the_system_is_made_for() -> None:
     plan = toys.plan_of(CRASH, operations=ADDS, nodes=5, mutants=("forgetful",))
     assert smallest(plan, forgets, "forgot").plan.nodes == 3
@@ -109,6 +111,7 @@ def lacks(evidence: Evidence) -> Verdict:
     return Refuted(Anomaly("empty", ("It is.",), operations=tuple(empty[:1]))) if empty else Upheld()
 
 
+@pytest.mark.slow
 def test_a_claim_about_the_end_keeps_the_time_to_recover_and_the_final_reads() -> None:
     reads = [PlannedOperation(0, 800 * MS, "add", argument=0, node=f"n{node}") for node in (1, 2, 3)]
     plan = toys.plan_of(CRASH, operations=[*ADDS[:5], *reads], nodes=3, mutants=("forgetful",))

@@ -42,6 +42,7 @@ def test_the_story_of_a_lost_write_names_the_fault():
     assert (servers.folder / "history.jsonl").exists()
 
 
+@pytest.mark.slow
 def test_a_server_that_keeps_its_writes_is_upheld_once_and_leaves_no_folder():
     with cluster([*KV, "--sync"], nodes=1) as servers:
         faults = [Fault(fault="kill", at_ns=900 * MS)]
@@ -51,6 +52,7 @@ def test_a_server_that_keeps_its_writes_is_upheld_once_and_leaves_no_folder():
     assert (type(verdict), verdict.evidence["faults"], servers.folder.exists()) == (Upheld, {"crash": 1}, False)
 
 
+@pytest.mark.slow
 def test_faults_that_cannot_be_done_or_hit_nothing_are_told_and_nothing_is_upheld(monkeypatch):
     monkeypatch.setenv("UPHELD_LIBFAKETIME", "nowhere")
     with cluster(KV, nodes=2, clocks=True) as servers:
@@ -64,6 +66,7 @@ def test_faults_that_cannot_be_done_or_hit_nothing_are_told_and_nothing_is_uphel
     } <= set(verdict.notes)
 
 
+@pytest.mark.slow
 def test_nodes_that_talk_past_the_proxy_or_end_by_themselves_are_told():
     with cluster([*PROBE, "{host}:{n2.port},{peers}"]) as servers:
         say(servers.servers[0], "echo", 0, "hello")
@@ -75,6 +78,7 @@ def test_nodes_that_talk_past_the_proxy_or_end_by_themselves_are_told():
     assert "n3 exited unexpectedly with status 137" in told
 
 
+@pytest.mark.slow
 def test_an_operation_is_tried_once_and_is_info_when_its_time_is_up_whatever_was_declared_definite():
     calls, never = [], threading.Event()
     with cluster(KV, nodes=1) as servers:
@@ -87,6 +91,7 @@ def test_an_operation_is_tried_once_and_is_info_when_its_time_is_up_whatever_was
     assert "nothing was proven" in verdict.reason
 
 
+@pytest.mark.slow
 def test_nothing_is_upheld_without_the_final_reads():
     def until_the_end(call, server):
         if '"final"' in (servers.folder / "history.jsonl").read_text():
@@ -167,6 +172,7 @@ def test_a_seed_draws_every_fault_that_is_named_one_after_the_other(nodes):
         assert not any(FAULTS[fault.fault].problem(fault) for fault in faults if fault.fault in FAULTS)
 
 
+@pytest.mark.slow
 def test_an_action_that_only_raises_programming_errors_is_not_upheld():
     def without_delete(call, server):
         return {"get": ask, "put": ask}[call.action](call, server)
@@ -177,6 +183,7 @@ def test_an_action_that_only_raises_programming_errors_is_not_upheld():
     assert [entry.name for entry in verdict.coverage.unchecked] == ["delete"]
 
 
+@pytest.mark.slow
 def test_unread_writes_can_be_accepted():
     def until_the_end(call, server):
         if '"final"' in (servers.folder / "history.jsonl").read_text():

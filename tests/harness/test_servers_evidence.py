@@ -36,6 +36,7 @@ def test_node_that_answers_during_its_fault_is_undecided_unless_the_client_names
     assert isinstance(run(lambda call, _: Answer(other(call), "n1")), Upheld)
 
 
+@pytest.mark.slow
 def test_fault_does_not_count_if_another_process_serves_the_port():
     listeners = []
 
@@ -59,6 +60,7 @@ def test_data_that_goes_around_a_partition_is_undecided_and_names_the_option(tra
     assert re.search(r'data crossed the partition n1 \| n2: .* network="namespaces"', verdict.reason)
 
 
+@pytest.mark.slow
 def test_data_that_takes_the_remaining_path_is_not_a_bypass():
     store = make("kv")
     with cluster([*PROBE, "{peers}"]) as servers:
@@ -82,6 +84,7 @@ def test_server_that_cannot_restart_is_undecided_with_its_log(accept, expected):
     )
 
 
+@pytest.mark.slow
 def test_server_that_restarts_without_opening_its_port_is_undecided():
     script = f"[ -e pid ] && exec sleep 60; exec {' '.join(REPLICA)} {{n1.address}}"
     with cluster(["sh", "-c", script], nodes=2) as servers:
@@ -121,6 +124,7 @@ def test_cluster_in_which_only_one_node_answers_is_healthy(name):
 
 
 @pytest.mark.parametrize(("sessions", "expected"), [("process", Upheld), ("client", Refuted)])
+@pytest.mark.slow
 def test_new_process_is_a_new_session_by_default(sessions, expected):
     stores, calls = {}, count(1)
 
@@ -201,12 +205,14 @@ def test_server_that_hangs_under_libfaketime_is_pointed_out(tmp_path, monkeypatc
         ([Fault(fault="kill", nodes=("n1",), at_ns=0), Fault(fault="stop-all", at_ns=1)], "stop-all"),
     ],
 )
+@pytest.mark.slow
 def test_kill_of_a_dead_node_is_not_covered_by_another_kind_of_kill(faults, missed):
     with cluster(PROBE, nodes=1) as servers:
         verdict = servers.exercise(make("kv"), "kv", faults=faults, **BRIEFLY)
     assert (type(verdict), unchecked(verdict)) == (Undecided, [missed])
 
 
+@pytest.mark.slow
 def test_one_way_partition_has_its_own_entry():
     with cluster([*PROBE, "{peers}"], nodes=2) as servers:
         verdict = servers.exercise(make("kv"), "kv", faults="partition,one-way", **BRIEFLY)
@@ -214,6 +220,7 @@ def test_one_way_partition_has_its_own_entry():
 
 
 @pytest.mark.parametrize(("options", "expected"), [({}, []), ({"initial": 500}, ["capacity"])])
+@pytest.mark.slow
 def test_opening_that_is_cut_off_leaves_only_a_capacity_unchecked(options, expected, monkeypatch):
     monkeypatch.setattr("upheld.harness.servers.opening.OPENING_MAX_NS", 0)
     name = "bounded-queue" if options else "queue"
@@ -223,6 +230,7 @@ def test_opening_that_is_cut_off_leaves_only_a_capacity_unchecked(options, expec
     assert "opening" in [each.name for each in verdict.coverage.entries]
 
 
+@pytest.mark.slow
 def test_capacity_is_unchecked_if_the_writes_that_test_it_are_refused():
     queue = roomy_queue()
 
@@ -243,6 +251,7 @@ def roomy_queue():
     return lambda call: store(call) or (True if call.action == "enqueue" else None)
 
 
+@pytest.mark.slow
 def test_drawn_writes_outside_the_actions_must_be_read():
     class Total:
         actions = frozenset({"add", "ping"})
@@ -273,6 +282,7 @@ def test_eventual_consistency_waits_for_recovery_before_the_final_reads(tmp_path
     assert "the replicas had 1.500 s to converge" in str(verdict)
 
 
+@pytest.mark.slow
 def test_upheld_weak_model_mentions_replicas_that_disagree():
     stores = {"n1": make("kv"), "n2": make("kv")}
     with cluster(PROBE, nodes=2) as servers:
@@ -281,6 +291,7 @@ def test_upheld_weak_model_mentions_replicas_that_disagree():
     assert "the nodes disagree on" in str(verdict)
 
 
+@pytest.mark.slow
 def test_upheld_weak_model_mentions_lost_writes():
     stores = [make("kv"), make("kv")]
     options = BRIEFLY | {"draw": lambda _, number: Call("put", f"k{number}", number)}

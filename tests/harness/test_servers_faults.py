@@ -28,6 +28,7 @@ def cluster(probes):
     return probes
 
 
+@pytest.mark.slow
 def test_a_paused_server_answers_nothing_until_its_last_pause_ends(cluster):
     n1, n2, _ = cluster.servers
     before = say(n1, "pid")
@@ -43,6 +44,7 @@ def test_a_paused_server_answers_nothing_until_its_last_pause_ends(cluster):
 @pytest.mark.parametrize(
     ("fault", "nodes", "last_words"), [("kill", ["n1"], ""), ("restart", ["n1"], "goodbye\n"), ("stop-all", [], "")]
 )
+@pytest.mark.sampled
 def test_a_server_that_was_stopped_comes_back_with_its_folder(cluster, fault, nodes, last_words):
     n1 = cluster.servers[0]
     before = {server: say(server, "pid") for server in cluster.servers}
@@ -90,6 +92,7 @@ def test_what_a_hold_keeps_arrives_whole_and_in_order_at_the_heal(cluster):
 
 
 @pytest.mark.parametrize(("fault", "whom"), [("slow", {"sides": [["n1"]]}), ("delay", {"nodes": ["n1"], "rate": 1})])
+@pytest.mark.slow
 def test_what_is_delayed_comes_late(cluster, fault, whom):
     with cluster.fault(fault, amount_ns=100 * MS, **whom):
         began = time.monotonic()

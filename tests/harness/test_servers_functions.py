@@ -20,6 +20,7 @@ def temporary_folders(tmp_path, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
 
 
+@pytest.mark.slow
 def test_async_functions_share_one_loop_and_a_late_call_is_cancelled():
     store, steps, loops, cancelled = make("kv"), [], set(), []
 
@@ -50,6 +51,7 @@ def test_setup_that_raises_is_a_usage_error():
         pass
 
 
+@pytest.mark.slow
 def test_read_only_clients_only_read_and_answers_name_their_nodes(tmp_path):
     store = make("kv")
     with cluster(PROBE, nodes=2, folder=tmp_path / "run") as servers:
@@ -95,6 +97,7 @@ def test_custom_fault_is_drawn_and_recorded(name, tmp_path):
     ]
 
 
+@pytest.mark.slow
 def test_custom_fault_that_fails_does_not_count_and_one_that_stops_a_server_is_allowed():
     def broken(_):
         raise KeyError("leader")
@@ -113,6 +116,7 @@ def test_custom_fault_that_fails_does_not_count_and_one_that_stops_a_server_is_a
     assert "n2 exited after remove, which is allowed, with status 143" in str(verdict)
 
 
+@pytest.mark.slow
 def test_custom_fault_that_did_not_start_excuses_no_exit():
     def declined(server):
         server.run("kill $(cat pid)")
@@ -123,6 +127,7 @@ def test_custom_fault_that_did_not_start_excuses_no_exit():
     assert unchecked(verdict) == ["exits", "declined"]
 
 
+@pytest.mark.slow
 def test_custom_fault_on_several_nodes_may_skip_some_but_not_fail():
     def skips(server):
         return server.name == "n1"
@@ -144,6 +149,7 @@ def test_overlapping_faults_are_drawn_on_request():
     assert (len(faults), max(active), len({each.fault for each in faults})) == (4, 2, 3)
 
 
+@pytest.mark.slow
 def test_file_faults_change_only_files_that_the_server_wrote_in_its_folder(tmp_path):
     outside, content = tmp_path / "outside", bytes(range(200))
     outside.mkdir()
@@ -172,6 +178,7 @@ def test_file_faults_change_only_files_that_the_server_wrote_in_its_folder(tmp_p
     assert {"truncate", "bit-flip"}.isdisjoint(fault_names("storm,disks,crashes"))
 
 
+@pytest.mark.slow
 def test_exit_after_a_file_fault_is_reported_and_allowed():
     with cluster([*REPLICA, "-"], nodes=1, files="jour*") as servers:
         fault = Fault(fault="truncate", count=1, at_ns=200 * MS)

@@ -151,6 +151,7 @@ def test_two_replays_that_differ_are_no_result() -> None:
 
 @settings(max_examples=15, deadline=None)
 @given(st.sets(st.integers(0, 59), max_size=6), st.sets(st.integers(0, 19), max_size=3))
+@pytest.mark.slow
 def test_a_failure_that_needs_certain_operations_and_faults_shrinks_to_exactly_these(
     needed: set[int], hits: set[int]
 ) -> None:
@@ -208,6 +209,7 @@ def test_of_a_shrunk_plan_nothing_can_be_left_out(choice: set[int], least: int) 
     assert shrink(again, reproduce).plan == found
 
 
+@pytest.mark.slow
 def test_another_kind_of_anomaly_is_no_step() -> None:
     """The counters' run is refuted for a crash; with no operation left the checker finds something else wrong."""
 

@@ -6,6 +6,7 @@ from array import array
 from collections.abc import Callable
 from importlib import import_module
 
+import pytest
 from msgspec.structs import replace
 
 from upheld.harness.plan import Delivery, Fault, Occurrence, Plan, PlannedOperation
@@ -189,6 +190,7 @@ def test_a_lost_message_takes_the_place_of_the_fault_that_lost_it() -> None:
     assert fixed.size == (0, 1 + len(fixed.deliveries))
 
 
+@pytest.mark.slow
 def test_a_failure_that_needs_one_lost_message_shrinks_to_that() -> None:
     def reproduce(plan: Plan) -> Failure | None:
         failure = really_failed(plan)
@@ -231,6 +233,7 @@ def test_a_plan_that_makes_no_sense_does_not_fail() -> None:
     assert shrink(failed(plan), reproduce).plan.size == (0, 1)
 
 
+@pytest.mark.slow
 def test_the_loss_of_a_minority_does_not_become_that_of_a_majority() -> None:
     both = (
         Fault(fault="crash", at_ns=50 * MS, undo_after_ns=20 * MS, nodes=("n1",)),

@@ -49,6 +49,7 @@ def proposed(simplify: Simplify, failure: Failure, answers: list[bool]) -> list[
 @pytest.mark.parametrize("simplify", ALL, ids=lambda simplify: simplify.__name__)
 @settings(max_examples=5, deadline=None)
 @given(seed=st.integers(0, 7), answers=st.lists(st.booleans(), min_size=1, max_size=8))
+@pytest.mark.sampled
 def test_all_that_is_proposed_makes_sense(simplify: Simplify, system: str, seed: int, answers: list[bool]) -> None:
     for plan in proposed(simplify, failure_of(system, seed), answers):
         check_plan(plan, SYSTEMS[system])

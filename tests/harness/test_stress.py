@@ -53,6 +53,7 @@ def test_what_is_wrong_is_found_made_small_and_shown_again(
     assert (again.verdict.anomaly.explanation, again.plan) == (found.verdict.anomaly.explanation, found.plan)
 
 
+@pytest.mark.slow
 def test_whoever_hears_of_collected_garbage_stops_no_run() -> None:
     """Libraries hear of it at any instruction, also while the next thread is chosen."""
     heard: list[bool] = []
@@ -103,11 +104,13 @@ def test_the_same_seed_finds_the_same(tmp_path: Path) -> None:
     assert len(plans) == 1
 
 
+@pytest.mark.slow
 def test_a_failure_that_needs_no_global_lock_says_so() -> None:
     (note,) = stress(objects.Counter, "counter").verdict.notes
     assert "CPython does not switch threads there while it has the GIL" in note
 
 
+@pytest.mark.slow
 def test_an_adapter_performs_what_no_method_does() -> None:
     def invoke(counts: dict[str, int], call: Call) -> int | None:
         if call.action == "read":

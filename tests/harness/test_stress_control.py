@@ -61,6 +61,7 @@ def results_of(factory):
         "import importlib; take = importlib.import_module('late.state').take",
     ],
 )
+@pytest.mark.sampled
 def test_module_imported_in_a_method_is_restored(package, statement):
     package(user=f"class User:\n    def take(self):\n        {statement}\n        return take()", state=COUNTER)
     user = load_object("late.user:User")
@@ -99,6 +100,7 @@ def test_state_of_a_metaclass_is_restored():
 @pytest.mark.parametrize(
     "container", [WeakValueDictionary, *(pytest.param(each, marks=pytest.mark.long) for each in (UserDict, ChainMap))]
 )
+@pytest.mark.slow
 def test_race_in_a_nested_container_is_found(container):
     class Election:
         def __init__(self):
@@ -159,6 +161,7 @@ def test_clocks_in_default_arguments_are_virtual():
 
 
 @pytest.mark.filterwarnings("error::pytest.PytestUnraisableExceptionWarning")
+@pytest.mark.slow
 def test_thread_started_twice_is_a_failure_without_a_traceback():
     class Lazy:
         def __init__(self):
@@ -193,6 +196,7 @@ def test_missing_module_is_not_an_error(name):
     assert not is_module(name)
 
 
+@pytest.mark.slow
 def test_replay_leaves_the_import_path_unchanged(package, tmp_path):
     package(state=COUNTER + "class User:\n    def take(self):\n        return take()")
     folder = stress("late.state:User", threads=2, operations=1, store=tmp_path / "runs").folder

@@ -54,6 +54,7 @@ class Pipe:
     ("factory", "text"),
     [(Gate, "guard returns a context manager"), (Throttle, "returns a callable"), (Pipe, "end returns an object")],
 )
+@pytest.mark.sampled
 def test_unused_results_prove_nothing(factory, text):
     verdict = stress(factory, runs=10).verdict
     assert isinstance(verdict, Undecided)
@@ -83,6 +84,7 @@ class LazyGate:
 
 
 @pytest.mark.parametrize("factory", [CountingGate, LazyGate])
+@pytest.mark.slow
 def test_unused_results_are_named_if_runs_could_fail(factory):
     verdict = stress(factory, runs=30).verdict
     assert isinstance(verdict, Upheld)
@@ -151,6 +153,7 @@ class Emitter:
         return done is None
 
 
+@pytest.mark.slow
 def test_a_listener_is_added_and_removed():
     result = stress(Emitter, runs=40)
     assert isinstance(result.verdict, Upheld)

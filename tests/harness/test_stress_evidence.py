@@ -108,6 +108,7 @@ NOTHING: list[tuple[Callable[[], Any], str, dict[str, Any], str]] = [
 
 
 @pytest.mark.parametrize(("factory", "model", "options", "reason"), NOTHING)
+@pytest.mark.sampled
 def test_where_nothing_could_have_gone_wrong_nothing_was_proven(
     factory: Callable[[], Any], model: str, options: dict[str, Any], reason: str
 ) -> None:
@@ -135,6 +136,7 @@ class Hits:
 """
 
 
+@pytest.mark.slow
 def test_a_plan_that_its_object_has_outgrown_proves_nothing(tmp_path: Path) -> None:
     file = tmp_path / "hits.py"
     file.write_text(LOSING)

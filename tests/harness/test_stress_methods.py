@@ -365,6 +365,7 @@ def load(loader: Callable[[], Awaitable[str]]):
     "factory",
     [asyncio.Queue, asyncio.Barrier, Session, make_shop, load, lambda: asyncio.get_running_loop() and Shop(1)],
 )
+@pytest.mark.sampled
 def test_async_objects(factory):
     caller, source = discover(factory, probe)
     assert caller.is_async

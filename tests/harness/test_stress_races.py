@@ -44,6 +44,7 @@ DEADLOCKS = {
 
 
 @pytest.mark.parametrize("factory", DEADLOCKS)
+@pytest.mark.slow
 def test_a_deadlock_tells_who_waits_for_what(factory: type) -> None:
     verdict = stress(factory, "counter").verdict
     assert isinstance(verdict, Refuted)

@@ -29,6 +29,7 @@ class TwoWrites:
 
 
 @pytest.mark.parametrize("bound", [0, 1, 2])
+@pytest.mark.slow
 def test_exploration_runs_every_interleaving_within_the_bound(bound):
     def preemptions(order):
         return sum(one != other and one in order[at + 1 :] for at, (one, other) in enumerate(pairwise(order)))
@@ -42,6 +43,7 @@ def test_exploration_runs_every_interleaving_within_the_bound(bound):
     assert exploration.completed == bound
 
 
+@pytest.mark.slow
 def test_the_verdict_names_the_exhaustive_bound():
     result = stress(TwoWrites, threads=2, operations=1, preemptions=3)
     assert isinstance(result.verdict, Upheld)
@@ -116,6 +118,7 @@ class Lease:
             self.page = [1]
 
 
+@pytest.mark.slow
 def test_every_strategy_finds_a_short_race(monkeypatch):
     monkeypatch.setattr(Lease, "work", 0)
     rng, profile = SeededRng(stream(0, "test")), Profile()
@@ -163,6 +166,7 @@ def test_with_a_model_an_exception_is_allowed_where_a_sequential_run_raises_it()
 
 
 @pytest.mark.parametrize("factory", [threading.BoundedSemaphore, "asyncio:Lock"])
+@pytest.mark.slow
 def test_waiting_for_a_held_lock_is_no_hang(factory):
     verdict = stress(factory, "mutex", runs=40).verdict
     assert isinstance(verdict, Upheld), verdict

@@ -205,6 +205,7 @@ def test_a_correct_object_is_upheld(factory):
 
 
 @pytest.mark.parametrize("source", [random.random, uuid.uuid4])
+@pytest.mark.slow
 def test_a_nondeterministic_object_is_undecided_unless_its_results_are_ignored(source):
     class Tokens:
         def issue(self):
@@ -221,6 +222,7 @@ def test_ignoring_results_does_not_ignore_exceptions():
     assert isinstance(stress(ExpiringMap, ignore_results="all").verdict, Refuted)
 
 
+@pytest.mark.slow
 def test_a_method_that_never_returns_is_unchecked():
     class Unfinished(SpinLocked):
         def reset(self):
@@ -232,6 +234,7 @@ def test_a_method_that_never_returns_is_unchecked():
     assert isinstance(stress(Unfinished, runs=20, accept=["reset"]).verdict, Upheld)
 
 
+@pytest.mark.slow
 def test_a_side_effect_stops_the_test_even_if_the_object_catches_the_error():
     class Client:
         def open(self):

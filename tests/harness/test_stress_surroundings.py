@@ -26,6 +26,7 @@ def test_an_object_begins_anew_whatever_outlives_it(what: str) -> None:
     assert (lasting.Shared.value, lasting.Only._made, lasting.totals, lasting.there.value) == (0, None, {}, 0)
 
 
+@pytest.mark.slow
 def test_an_object_that_does_not_begin_anew_is_misuse(tmp_path: Path) -> None:
     class OnDisk:
         file = tmp_path / "total"
@@ -45,6 +46,7 @@ def test_an_object_that_does_not_begin_anew_is_misuse(tmp_path: Path) -> None:
     assert isinstance(stress(cleared, "counter").verdict, Refuted)
 
 
+@pytest.mark.slow
 def test_two_that_should_be_the_only_one_are_found() -> None:
     assert isinstance(stress(lasting.AskingHastily, "counter").verdict, Refuted)
 

@@ -120,6 +120,7 @@ def test_a_correct_object_is_upheld(factory, model):
     assert verdict.notes == ()
 
 
+@pytest.mark.slow
 def test_cancellation_can_be_turned_off():
     assert isinstance(stress(LeaksLock, cancel=False, runs=60).verdict, Upheld)
 
@@ -147,12 +148,14 @@ def test_a_cancelled_consumer_must_not_lose_its_item(tmp_path):
     assert isinstance(stress(DropsItem, methods="put,fetch", cancel_safe="fetch", runs=100).verdict, Refuted)
 
 
+@pytest.mark.slow
 def test_an_effect_of_a_cancelled_call_is_reported():
     verdict = stress(DropsItem, methods="put,get", cancel_safe="none", runs=60).verdict
     assert isinstance(verdict, Upheld)
     assert "pass --cancel-safe get" in verdict.notes[-1]
 
 
+@pytest.mark.slow
 def test_a_waiter_does_not_explain_a_future_that_is_completed_twice():
     class Gate:
         def __init__(self):
@@ -188,6 +191,7 @@ def test_a_failure_that_its_schedule_does_not_reproduce_is_undecided(tmp_path):
     assert "does not reproduce it" in stress(FailsOnce, cancel=False).verdict.reason
 
 
+@pytest.mark.slow
 def test_a_thread_may_run_its_own_loop_in_virtual_time():
     class Blocking:
         def echo(self, value: int):

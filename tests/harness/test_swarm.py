@@ -65,6 +65,7 @@ def test_faults_stay_within_the_budget(seed: int, faults: set[str], crashed_max:
 
 @settings(max_examples=25, deadline=None)
 @given(seeds)
+@pytest.mark.slow
 def test_never_more_than_a_minority_is_down_where_the_budget_says_so(seed: int) -> None:
     system = within(faults=frozenset({"crash", "partition"}), crashed_max="minority")
     run = run_plan(plan_of(seed, system), system)
@@ -114,10 +115,10 @@ def test_whoever_goes_for_ever_is_one_of_a_minority_and_nobody_reads_from_it_in_
 
 @pytest.mark.parametrize("nodes", range(1, 8))
 @pytest.mark.parametrize("crashed_max", ["minority", "all"])
-def test_those_that_leave_at_once_or_one_by_one_are_a_minority_together(nodes: int, crashed_max: Any) -> None:
+def test_those_that_leave_at_once_or_one_by_one_are_a_minority_together(nodes: int, crashed_max: Any, size) -> None:
     system = within(faults=frozenset({"leave"}), crashed_max=crashed_max)
     at_once: set[int] = set()
-    for seed in range(60):
+    for seed in range(size(60)):
         leaves = plan_of(seed, system, nodes=nodes).faults
         gone = [name for fault in leaves for name in fault.nodes]
         assert len(set(gone)) == len(gone) <= (nodes - 1) // 2
@@ -194,6 +195,7 @@ def test_seeds_together_reach_every_kind_of_fault_shape_and_size() -> None:
     assert max(len(kinds) for kinds in on_off) <= 7
 
 
+@pytest.mark.slow
 def test_some_links_keep_the_order_of_sending_and_none_goes_on_hurting_after_the_heal() -> None:
     links = [plan_of(seed).links["*"] for seed in range(400)]
     assert 60 <= sum(link.fifo for link in links) <= 140

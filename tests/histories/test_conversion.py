@@ -68,6 +68,7 @@ OPTIONS = st.sampled_from(
 
 
 @given(content=files(), to=st.sampled_from(FORMATS), options=OPTIONS, page_events=st.integers(1, 6))
+@pytest.mark.slow
 def test_what_is_converted_page_by_page_is_what_is_read_and_written(
     tmp_path_factory: pytest.TempPathFactory, content: bytes, to: str, options: ReadingOptions, page_events: int
 ) -> None:

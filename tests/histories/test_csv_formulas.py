@@ -6,6 +6,7 @@ import csv
 import io
 import re
 
+import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
@@ -29,6 +30,7 @@ def read(text: str) -> History:
 @example("=1+1", "'=1+1")
 @example("-5", -5)
 @example("\t=a", "a;=b")
+@pytest.mark.slow
 def test_text_is_protected_in_every_column_and_reads_back(text: str, value: object) -> None:
     fields: dict[str, object] = {
         "process": text,

@@ -391,6 +391,7 @@ def test_lenient_reading_does_not_excuse_two_open_operations(tmp_path: Path) -> 
 # --- how much is taken in
 
 
+@pytest.mark.slow
 def test_a_line_of_100_megabytes_is_refused_before_it_is_read(tmp_path: Path) -> None:
     path = file(tmp_path, gzip.compress(WRITE.encode() + b'{"process":"' + b"x" * 100_000_000, compresslevel=1))
     with pytest.raises(MalformedHistory) as caught:

@@ -62,6 +62,7 @@ def test_the_line_of_an_event_is_that_where_it_begins(tmp_path: Path) -> None:
     assert list(read(tmp_path, FORMS["maps over lines"]).lines) == [1, 7, 13]
 
 
+@pytest.mark.slow
 def test_a_history_in_one_line_may_be_longer_than_a_line(tmp_path: Path) -> None:
     told = " ".join(
         f'{{:type :{kind} :process 0 :f :write :value "}}{n}"}}' for n in range(20_000) for kind in ("invoke", "ok")

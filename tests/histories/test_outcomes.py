@@ -119,6 +119,7 @@ KNOWN = {
 
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize("expected", KNOWN)
+@pytest.mark.sampled
 def test_known_words_mean_the_same_in_every_format(tmp_path: Path, form: Callable[..., str], expected: str) -> None:
     for fields in KNOWN[expected]:
         history = read(tmp_path, form(timed([PUT | fields, GET | fields])))
@@ -138,6 +139,7 @@ def test_known_words_mean_the_same_in_every_format(tmp_path: Path, form: Callabl
         pytest.param({"status": 200, "error": "timeout"}, "timeout", id="contradiction"),
     ],
 )
+@pytest.mark.sampled
 def test_an_unknown_word_is_undecided_until_it_is_given(
     tmp_path: Path, form: Callable[..., str], fields: Row, word: str
 ) -> None:

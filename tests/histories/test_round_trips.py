@@ -54,6 +54,7 @@ def pairable(draw: st.DrawFn) -> list[Event]:
 
 
 @given(st.lists(events(), max_size=5))
+@pytest.mark.slow
 def test_the_notation_reads_what_it_renders(told: list[Event]) -> None:
     history = History.of_events(told)
     assert parse(render(history)) == history
@@ -79,6 +80,7 @@ def test_a_file_reads_as_the_history_that_was_written(
 
 
 @given(pairable(), headers)
+@pytest.mark.slow
 def test_a_table_has_every_value_that_was_written(
     tmp_path_factory: pytest.TempPathFactory, told: list[Event], header: Header
 ) -> None:

@@ -92,6 +92,7 @@ def test_a_history_that_cannot_be_written_leaves_the_old_file(tmp_path: Path) ->
 
 
 @given(st.lists(events(), max_size=5))
+@pytest.mark.slow
 def test_each_line_is_that_of_its_event(told: list[Event]) -> None:
     history = History.of_events(told)
     lines = [jsonl.encode_event(event) for event in history]

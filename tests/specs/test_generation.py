@@ -40,8 +40,8 @@ def test_every_model_can_be_generated() -> None:
 
 
 @pytest.mark.parametrize("model", MODELS)
-def test_a_history_in_which_nothing_was_planted_is_upheld(made: Make, model: str) -> None:
-    for seed in range(5):
+def test_a_history_in_which_nothing_was_planted_is_upheld(made: Make, model: str, size) -> None:
+    for seed in range(size(5)):
         order = GenerationOptions(model=model, operations=40, keys=1 + seed % 2, pending=0.05, failing=0.1, seed=seed)
         assert isinstance(Linearizable().check(made(order)), Upheld), order
 
@@ -58,8 +58,8 @@ def test_the_story_is_short_though_many_operations_are_pending(made: Make) -> No
 
 
 @pytest.mark.parametrize(("model", "anomaly"), PAIRS)
-def test_what_was_planted_is_found_where_it_was_planted(made: Make, model: str, anomaly: str) -> None:
-    for seed in range(3):
+def test_what_was_planted_is_found_where_it_was_planted(made: Make, model: str, anomaly: str, size) -> None:
+    for seed in range(size(3)):
         order = GenerationOptions(
             model=model, anomaly=anomaly, operations=16, values=3, pending=0.1, failing=0.1, seed=seed
         )

@@ -23,6 +23,7 @@ def entry(told: dict[str, Any]) -> Any:
 
 
 @pytest.mark.parametrize("told", [entry(told) for told in COUNTS["counts"]])
+@pytest.mark.sampled
 def test_a_protocol_has_as_many_states_as_were_counted(told: dict[str, Any]) -> None:
     found = specification(told["protocol"])
     rules = rules_of(found.build(bounds=told["bounds"]))
@@ -34,6 +35,7 @@ def test_a_protocol_has_as_many_states_as_were_counted(told: dict[str, Any]) -> 
 
 
 @pytest.mark.parametrize("told", [entry(told) for told in COUNTS["broken"]])
+@pytest.mark.sampled
 def test_a_broken_variant_fails_after_the_fewest_steps(told: dict[str, Any]) -> None:
     rules = rules_of(specification(told["protocol"]).build(told["variant"], told.get("bounds")))
     rules = with_refinement_check(rules) if told["invariant"] == "refines" else rules

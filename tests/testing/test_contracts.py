@@ -56,6 +56,7 @@ SHIPPED = [
 
 
 @pytest.mark.parametrize("model", SHIPPED, ids=lambda model: model.name)
+@pytest.mark.sampled
 def test_the_shipped_models_keep_the_contract(model: Any) -> None:
     check_model(model)
 
@@ -145,6 +146,7 @@ def test_a_model_that_breaks_the_contract_is_caught(model: Any, complaint: str) 
 RENAMING = {1: 2, 2: 1}
 
 
+@pytest.mark.slow
 def test_our_checker_decides_by_what_a_history_says() -> None:
     check_contract(Linearizable(CasRegister()), CasRegister(), renaming=RENAMING)
 
@@ -213,6 +215,7 @@ class Sloppy(Judging):
     ],
     ids=lambda value: value.replace(" ", "-") if isinstance(value, str) else type(value).__name__,
 )
+@pytest.mark.sampled
 def test_a_checker_that_decides_by_anything_else_is_caught(checker: Any, complaint: str) -> None:
     with pytest.raises(AssertionError, match=complaint):
         check_contract(checker, Register(), renaming=RENAMING)
@@ -250,12 +253,14 @@ def test_our_sets_merge_in_any_order(of: type[DataType]) -> None:
     check_crdt(of(), updated, ELEMENTS, of.join)
 
 
+@pytest.mark.slow
 def test_a_counter_merges_by_maximum_and_not_by_sum() -> None:
     check_crdt(Map(), counted, VALUES, largest)
     with pytest.raises(AssertionError, match=r"merge\(a, a\)"):
         check_crdt(Map(), counted, VALUES, added)
 
 
+@pytest.mark.slow
 def test_an_update_that_takes_something_back_is_caught() -> None:
     def replaced(_: frozenset[int], element: int, __: object) -> frozenset[int]:
         return frozenset({element})
@@ -281,6 +286,7 @@ def has_same_attributes(one: object, other: object) -> bool:
     return vars(one) == vars(other)
 
 
+@pytest.mark.slow
 def test_a_class_without_equality_passes_with_equal_and_is_shown_by_its_attributes() -> None:
     check_crdt(Elements(), Elements.add, VALUES, Elements.merge, equal=has_same_attributes)
     with pytest.raises(AssertionError, match=r"a = Elements\(elements=\{\}\)"):
@@ -304,6 +310,7 @@ def test_states_that_the_laws_cannot_use_are_a_usage_error(initial: Any, update:
 # --- engines
 
 
+@pytest.mark.slow
 def test_the_engine_that_serves_keeps_the_law() -> None:
     check_against_reference(Linearizable(CasRegister()), CasRegister())
 
@@ -341,6 +348,7 @@ RAFT = {"election_min_ns": 50 * MS, "election_max_ns": 100 * MS, "heartbeat_ns":
         (DistributedKVStore, built(Set, st.integers(1, 3), KEYS, VALUES) | built(Get, st.just(9), KEYS)),
     ],
 )
+@pytest.mark.slow
 def test_our_nodes_answer_and_never_act(
     factory: Callable[[Context], Node], requests: st.SearchStrategy[Message]
 ) -> None:

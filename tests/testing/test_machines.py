@@ -299,6 +299,7 @@ def test_race_of_a_shadow_model_is_not_blamed_on_the_object() -> None:
         pytest.param(Locked, {"sequential": ["add"]}, "no rule that runs concurrently", id="nothing concurrent"),
     ],
 )
+@pytest.mark.sampled
 def test_refusal(machine: type, options: dict[str, Any], text: str, tmp_path: Path) -> None:
     assert text in failure_of(machine, tmp_path, **options)
 

@@ -154,6 +154,7 @@ def test_what_is_true_passes_and_all_else_does_not(report: str) -> None:
     assert re.search(r"^SKIPPED \[1\] .*: cell\.idle: .*never at risk", report, re.MULTILINE)
 
 
+@pytest.mark.slow
 def test_a_failure_is_a_story_and_no_traceback(section: Callable[[str], str]) -> None:
     told = section("TestCell.test_false")
     assert re.match(r"(\[gw\d\].*\n)?✗ refuted +cell\.never-restarts  reference .*shrunk to ", told)
@@ -175,6 +176,7 @@ def test_both_lines_of_a_failure_show_it_again(section: Callable[[str], str], fo
     assert (tested.returncode, "n1 starts again" in tested.stdout) == (1, True), tested.stdout
 
 
+@pytest.mark.slow
 def test_nobody_knowing_is_a_failure_with_its_reason(section: Callable[[str], str]) -> None:
     assert "the claim was never at risk" in section("TestCell.test_unknown")
 
@@ -183,23 +185,27 @@ def test_nobody_knowing_is_a_failure_with_its_reason(section: Callable[[str], st
     ("test", "complaint"),
     [("test_misspelt", "did you mean cell.linearizable"), ("test_without_names", "only keyword arguments")],
 )
+@pytest.mark.slow
 def test_a_marker_that_makes_no_sense_says_what_would(test: str, complaint: str, section: Callable[[str], str]) -> None:
     assert complaint in section(test)
     assert "Traceback" not in section(test)
 
 
+@pytest.mark.slow
 def test_a_run_that_a_test_judged_itself_can_be_replayed(section: Callable[[str], str]) -> None:
     told = section("test_of_one_run")
     assert " must return " in told
     assert re.search(r"^upheld replay /.*/plan\.json /.*/cell\.py$", told, re.MULTILINE)
 
 
+@pytest.mark.slow
 def test_a_recording_that_is_refuted_can_be_checked_again(section: Callable[[str], str]) -> None:
     told = section("test_of_a_recording")
     assert re.findall(r"(\w+\.py):\d+", told) == ["test_cell.py"]  # the line of the user is shown, and none of ours
     assert re.search(r"upheld check /.*/history\.jsonl --model register$", told, re.MULTILINE)
 
 
+@pytest.mark.slow
 def test_what_threads_did_wrong_can_be_shown_again(section: Callable[[str], str]) -> None:
     told = section("test_of_threads")
     assert "✗ refuted    Tally" in told
@@ -208,6 +214,7 @@ def test_what_threads_did_wrong_can_be_shown_again(section: Callable[[str], str]
     assert re.search(r"upheld replay /.*/Tally-\w+$", told, re.MULTILINE)
 
 
+@pytest.mark.slow
 def test_only_failures_leave_something_behind(report: str, folder: Path) -> None:
     kept = {path.relative_to(folder).parts[:3] for path in folder.rglob("plan.json")}
     assert {parts[0] for parts in kept} == {".pytest_cache"}

@@ -41,8 +41,8 @@ def cell() -> System:
 
 
 @pytest.mark.parametrize("model", SHIPPED, ids=lambda model: model.name)
-def test_whatever_is_asked_of_a_shipped_model_it_answers_as_it_should(model: Any) -> None:
-    @settings(max_examples=20)
+def test_whatever_is_asked_of_a_shipped_model_it_answers_as_it_should(model: Any, size) -> None:
+    @settings(max_examples=size(20))
     @given(linearizable_histories(model))
     def holds(history: History) -> None:
         assert isinstance(check_linearizability(history, model), Upheld)
@@ -76,6 +76,7 @@ def is_refuted(history: History, model: Any) -> bool:
     return isinstance(check_linearizability(history, model), Refuted)
 
 
+@pytest.mark.slow
 def test_a_lie_is_one_answer_and_all_else_stays() -> None:
     found = find(mutated_histories(Register()), lambda history: not is_refuted(history, Register()), settings=QUICKLY)
     assert len(found.operations) == 2  # a read at the same time as the write may see either

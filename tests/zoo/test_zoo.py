@@ -89,6 +89,7 @@ def test_it_is_caught_by_its_checker_and_by_no_weaker_one(name: str) -> None:
         (single_copy.writes_arrive_late, "delta_ns", single_copy.LATE_NS),
     ],
 )
+@pytest.mark.sampled
 def test_it_breaks_a_bound_and_keeps_the_next_one(broken: Broken, bound: str, least: int) -> None:
     histories = [broken(seed) for seed in range(SEEDS)]
     bounds: list[dict[str, Any]] = [{bound: least - 1}, {bound: least}]

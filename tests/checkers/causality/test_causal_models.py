@@ -77,6 +77,7 @@ def test_an_anomaly_is_told_in_sentences_that_the_history_bears_out(
 
 
 @pytest.mark.parametrize("path", PATHS, ids=lambda path: path.stem)
+@pytest.mark.sampled
 def test_a_refuted_history_is_cut_down_to_what_is_needed(path: Path) -> None:
     for model, found in refuted_by(read_history(path)).items():
         assert found.history is not None

@@ -53,6 +53,7 @@ def test_it_refutes(kind: str, text: str) -> None:
 
 
 @given(small.traces(clocks=True))
+@pytest.mark.slow
 def test_it_agrees_with_the_definition(trace: Trace) -> None:
     verdict = ClockCondition().check(trace)
     assert isinstance(verdict, Upheld) == small.meets_the_clock_condition(trace)
@@ -60,6 +61,7 @@ def test_it_agrees_with_the_definition(trace: Trace) -> None:
 
 
 @given(small.traces(clocks=True))
+@pytest.mark.slow
 def test_a_refutation_names_two_messages_whose_clocks_are_wrong_about_them(trace: Trace) -> None:
     match ClockCondition().check(trace):
         case Refuted(anomaly):

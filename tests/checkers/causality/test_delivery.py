@@ -84,6 +84,7 @@ def test_it_agrees_with_the_definition(trace: Trace) -> None:
 
 
 @given(small.traces())
+@pytest.mark.slow
 def test_a_refutation_names_a_message_that_did_happen_before_the_other(trace: Trace) -> None:
     match CausallyDelivered().check(trace):
         case Refuted(anomaly):

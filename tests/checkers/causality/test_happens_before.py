@@ -5,6 +5,7 @@ from __future__ import annotations
 from importlib import import_module
 from itertools import pairwise, product
 
+import pytest
 from hypothesis import given
 
 from upheld.checkers.runs.happens_before import HappensBefore
@@ -14,6 +15,7 @@ small = import_module("small_traces")
 
 
 @given(small.traces())
+@pytest.mark.slow
 def test_it_is_the_transitive_closure_of_node_order_and_messages(trace: Trace) -> None:
     order = HappensBefore(trace)
     found = {(str(one), str(two)) for one, two in product(order.posts, repeat=2) if one.precedes(two)}
@@ -22,6 +24,7 @@ def test_it_is_the_transitive_closure_of_node_order_and_messages(trace: Trace) -
 
 
 @given(small.traces())
+@pytest.mark.slow
 def test_every_path_is_a_chain_that_leads_from_the_first_message_to_the_last(trace: Trace) -> None:
     order = HappensBefore(trace)
     for one, two in product(order.posts, repeat=2):

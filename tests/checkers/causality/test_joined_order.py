@@ -52,11 +52,11 @@ def verdicts(history: History) -> dict[str, Verdict]:
 
 
 @pytest.mark.parametrize("engine", ["native", "pure"])
-def test_narrow_clocks_agree_with_exact_ones(engine: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_narrow_clocks_agree_with_exact_ones(engine: str, monkeypatch: pytest.MonkeyPatch, size) -> None:
     if engine == "pure":
         monkeypatch.setattr(native, "core", None)
     seen = Counter[str]()
-    for seed in range(HISTORIES):
+    for seed in range(size(HISTORIES)):
         history = replicated(seed, 70, lag=(0, 2, 12)[seed % 3], timeouts=0.4, errors=(0, 0.1)[seed % 2])
         expected = verdicts(history)
         with monkeypatch.context() as patched:
@@ -72,10 +72,11 @@ def test_narrow_clocks_agree_with_exact_ones(engine: str, monkeypatch: pytest.Mo
                 verdict.witness.recheck(history)
             elif isinstance(verdict, Refuted):
                 assert isinstance(verdicts(verdict.anomaly.history)[name], Refuted), (seed, name)
-    assert min(seen["joined"], seen["upheld"], seen["refuted"]) > HISTORIES / 4, seen
+    assert min(seen["joined"], seen["upheld"], seen["refuted"]) > size(HISTORIES) / 4, seen
 
 
 @pytest.mark.parametrize("errors", [pytest.param(0.0, id="causal"), pytest.param(0.002, id="reads of ancient values")])
+@pytest.mark.slow
 def test_clock_width_does_not_grow_with_the_number_of_processes(errors: float) -> None:
     history = replicated(0, 6_000, lag=5, timeouts=0.1, errors=errors)
     assert len(history.clients) > 400

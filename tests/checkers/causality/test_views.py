@@ -328,6 +328,7 @@ def some_sessions() -> Iterator[list[list[Deed]]]:
         yield random_sessions(random)
 
 
+@pytest.mark.slow
 def test_they_agree_with_every_order_tried() -> None:
     seen = set()
     for told in some_sessions():
@@ -369,6 +370,7 @@ def replicated(operations: int, random: Random) -> History:
     return parse("".join(told))
 
 
+@pytest.mark.slow
 def test_long_histories_of_replicas_in_order_are_pram() -> None:
     history = replicated(2_000, Random(1))
     for verdict in views.decide(history, [SLOW, PRAM]).values():

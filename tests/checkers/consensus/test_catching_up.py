@@ -229,6 +229,7 @@ def lived(told: Sequence[tuple[str, str, Any]]) -> Trace:
     return Trace(notes, nodes=CLUSTER)
 
 
+@pytest.mark.slow
 def test_the_checker_agrees_with_its_definition() -> None:
     seen: Counter[str] = Counter()
     judge = CatchesUp(bound=BOUND_MS * MS, period=BOUND_MS * MS)

@@ -483,6 +483,7 @@ EACH = pytest.mark.parametrize(
 
 
 @EACH
+@pytest.mark.sampled
 def test_a_checker_agrees_with_its_definition(
     checker: SafetyProperty, definition: Definition, drawn: st.SearchStrategy[Trace]
 ) -> None:
@@ -501,9 +502,9 @@ def test_a_checker_agrees_with_its_definition(
 
 @EACH
 def test_a_monitor_speaks_at_the_note_that_completes_the_violation(
-    checker: SafetyProperty, definition: Definition, drawn: st.SearchStrategy[Trace]
+    checker: SafetyProperty, definition: Definition, drawn: st.SearchStrategy[Trace], size
 ) -> None:
-    @settings(max_examples=60)
+    @settings(max_examples=size(60))
     @given(drawn)
     def speaks(trace: Trace) -> None:
         monitor = checker.monitor(trace.nodes)

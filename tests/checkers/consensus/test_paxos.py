@@ -334,6 +334,7 @@ DEFINITIONS: dict[type[SafetyProperty], Callable[[Trace], bool]] = {
 }
 
 
+@pytest.mark.slow
 def test_each_checker_refutes_exactly_what_its_definition_calls_broken() -> None:
     seen = set()
 

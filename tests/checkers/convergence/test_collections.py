@@ -303,6 +303,7 @@ def _event(process: int, kind: Kind, action: str, value: object) -> Event:
 
 
 @given(histories())
+@pytest.mark.slow
 def test_verdicts_are_those_of_the_definitions(history: History) -> None:
     adds = [op for op in history.operations if op.action == "add"]
     reads: list[tuple[Operation, Any]] = [
@@ -332,6 +333,7 @@ def test_verdicts_are_those_of_the_definitions(history: History) -> None:
 @pytest.mark.parametrize(
     "checker", [Convergent(), Lossless(), PhantomFree(), DuplicateFree()], ids=lambda c: type(c).__name__
 )
+@pytest.mark.sampled
 def test_the_history_of_an_anomaly_is_refuted_by_itself(checker: Checker, history: History) -> None:
     match checker.check(history):
         case Refuted(anomaly):
@@ -344,6 +346,7 @@ def test_the_history_of_an_anomaly_is_refuted_by_itself(checker: Checker, histor
 
 
 @given(histories(), st.randoms(use_true_random=False))
+@pytest.mark.slow
 def test_the_order_of_final_reads_makes_no_difference(history: History, random: Any) -> None:
     events = list(history)
     cut = next(at for at, event in enumerate(events) if event.action == "final") + 1

@@ -74,6 +74,7 @@ def slowly(history: History) -> Verdict:
 
 
 @given(st.integers(0, 2**32), st.sampled_from((0.0, 0.02, 0.2)))
+@pytest.mark.slow
 def test_the_fast_way_upholds_what_the_general_one_does(seed: int, mishap: float) -> None:
     history = history_of(Random(seed), mishap)
     one, other = decide(history, [VISIBILITY])[VISIBILITY], slowly(history)
@@ -83,6 +84,7 @@ def test_the_fast_way_upholds_what_the_general_one_does(seed: int, mishap: float
         one.witness.recheck(history)
 
 
+@pytest.mark.slow
 def test_the_fast_way_is_taken_where_nothing_is_wrong() -> None:
     histories = [history_of(Random(seed), 0.0) for seed in range(60)]
     upheld = [each for each in histories if isinstance(slowly(each), Upheld)]

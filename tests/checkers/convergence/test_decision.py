@@ -216,6 +216,7 @@ def _fields(event: Event) -> dict[str, Any]:
 
 
 @given(histories())
+@pytest.mark.slow
 def test_whatever_is_upheld_has_a_witness_and_whatever_is_refuted_a_minimal_history(history: History) -> None:
     verdict = decide(history, ["eventual.visibility"])["eventual.visibility"]
     if isinstance(verdict, Upheld):

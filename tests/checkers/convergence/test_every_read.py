@@ -69,6 +69,7 @@ def subsets(items: Sequence[Any]) -> Iterator[tuple[Any, ...]]:
         pytest.param("?1 f[1]", (), "upheld", id="only observed"),
     ],
 )
+@pytest.mark.sampled
 def test_every_set_checker_agrees(text: str, initial: tuple[int, ...], expected: str) -> None:
     history = build(text, initial=initial)
     verdicts = (Set().check(history), SetFull().check(history), visibility(history), assess(history).verdict)
@@ -134,10 +135,10 @@ def test_counters(text: str, expected: str) -> None:
         assert verdict_name(FinalSums().check(build(text.replace("f", "| r")))) == expected
 
 
-def test_counters_follow_the_definition() -> None:
+def test_counters_follow_the_definition(size) -> None:
     """Some indeterminate additions took effect: each read is a sum of earlier effective ones, the final read of all."""
     rng = random.Random(0)
-    for _ in range(200):
+    for _ in range(size(200)):
         steps = [("+", rng.randint(1, 4))]
         for _ in range(6):
             earlier = [amount for kind, amount in steps if kind != "r"]

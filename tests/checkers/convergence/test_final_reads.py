@@ -108,6 +108,7 @@ def test_an_action_marks_a_read(action: str) -> None:
 
 @pytest.mark.parametrize("consistency", [None, VISIBILITY, "eventual"])
 @pytest.mark.parametrize("stale", [None, *range(5)])
+@pytest.mark.sampled
 def test_every_final_read_counts(consistency: str | None, stale: int | None) -> None:
     verdict = check(build(add(0), *(final(at, [] if at == stale else [0]) for at in range(5))), consistency)
     assert isinstance(verdict, Upheld if stale is None else Refuted)
@@ -323,6 +324,7 @@ SETTLING = {
 
 @pytest.mark.parametrize(("parts", "seconds", "expected"), SETTLING.values(), ids=SETTLING)
 @pytest.mark.parametrize("consistency", [None, VISIBILITY])
+@pytest.mark.sampled
 def test_settling(consistency: str | None, parts: tuple[Any, ...], seconds: int, expected: str) -> None:
     verdict = check(build(*parts), consistency, settle_ns=seconds * SECOND)
     assert expected in (verdict.reason if isinstance(verdict, Undecided) else verdict_name(verdict))
@@ -337,6 +339,7 @@ def test_a_mapped_action_is_a_read() -> None:
 
 
 @pytest.mark.parametrize("seed", range(40))
+@pytest.mark.sampled
 def test_verdicts_follow_the_definition_in_every_order_of_the_final_reads(seed: int) -> None:
     """Each replica reads each key at the end: all acknowledged elements must be there, and all replicas must agree."""
     rng = random.Random(seed)

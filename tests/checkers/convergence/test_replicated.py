@@ -189,6 +189,7 @@ CASES = {
 
 
 @pytest.mark.parametrize(("text", "final", "expected"), CASES.values(), ids=CASES)
+@pytest.mark.sampled
 def test_replicas_that_agree(text: str, final: str, expected: str) -> None:
     expect(history(text, final), expected)
 

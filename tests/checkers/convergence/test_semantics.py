@@ -108,6 +108,7 @@ def run(semantics: Semantics, steps: list[tuple[str, str, int]]) -> History:
 
 @pytest.mark.parametrize("semantics", [add_wins, remove_wins, last_writer_wins], ids=lambda each: each.__name__)
 @given(st.lists(STEP, max_size=12))
+@pytest.mark.slow
 def test_no_sound_semantics_is_refuted(semantics: Semantics, steps: list[tuple[str, str, int]]) -> None:
     history = run(semantics, steps)
     for checker in (Convergent(), Lossless(), PhantomFree(), DuplicateFree()):

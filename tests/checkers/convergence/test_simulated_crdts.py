@@ -192,6 +192,7 @@ BROKEN = [(run_map, each) for each in (last_arrival_wins, ignores_deletes, delet
 
 @pytest.mark.parametrize("runs", [20, pytest.param(2000, marks=pytest.mark.long)])
 @pytest.mark.parametrize(("simulate", "semantics"), CORRECT, ids=[each.__name__ for _, each in CORRECT])
+@pytest.mark.sampled
 def test_correct_replicas_are_upheld(simulate: Any, semantics: Any, runs: int) -> None:
     verdicts = {seed: assess(simulate(semantics, seed), consistency="eventual").verdict for seed in range(runs)}
     others = {seed: each for seed, each in verdicts.items() if verdict_name(each) != "upheld"}

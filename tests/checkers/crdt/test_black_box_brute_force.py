@@ -189,6 +189,7 @@ CASES = [
 
 @pytest.mark.parametrize("seeds", [80, pytest.param(1_500, marks=pytest.mark.long)])
 @pytest.mark.parametrize(("kind", "policy", "is_valid", "libraries"), CASES, ids=[" ".join(each[:2]) for each in CASES])
+@pytest.mark.sampled
 def test_matches_kind_agrees_with_brute_force(kind, policy, is_valid, libraries, seeds):
     rng, found = Random(kind), Counter()
     for seed in range(seeds):
@@ -202,6 +203,7 @@ def test_matches_kind_agrees_with_brute_force(kind, policy, is_valid, libraries,
 
 @pytest.mark.parametrize("seeds", [15, pytest.param(300, marks=pytest.mark.long)])
 @pytest.mark.parametrize(("kind", "policy", "_", "libraries"), CASES, ids=[" ".join(each[:2]) for each in CASES])
+@pytest.mark.sampled
 def test_any_values_in_any_order_get_a_verdict_with_an_explanation(kind, policy, _, libraries, seeds):
     rng = Random(kind)
     checkers = [

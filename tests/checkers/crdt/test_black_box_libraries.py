@@ -40,6 +40,7 @@ def runs(library, kind, seeds, waits=("all", "own", "references")):
 
 @pytest.mark.parametrize("seeds", [12, pytest.param(200, marks=pytest.mark.long)])
 @pytest.mark.parametrize(("library", "kind", "policy"), CORRECT, ids=[each[0].__name__ for each in CORRECT])
+@pytest.mark.sampled
 def test_a_correct_library_is_upheld(library, kind, policy, seeds):
     policies = {policy} if policy == "grow-only" else {policy, ""}
     checkers = [

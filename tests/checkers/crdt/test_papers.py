@@ -191,16 +191,16 @@ def as_recorded(step):
 
 
 @pytest.mark.parametrize("name", SPECIFIED)
-def test_a_checker_says_what_its_paper_says(name):
+def test_a_checker_says_what_its_paper_says(name, size):
     specification, checker = SPECIFIED[name]
     rng, found = Random(name), Counter()
-    for _ in range(EXECUTIONS):
+    for _ in range(size(EXECUTIONS)):
         updates = some_updates(rng, specification.actions, rng.randrange(6))
         steps = [*updates, *(some_read(rng, updates, specification) for _ in range(rng.choice((1, 1, 2))))]
         verdict = checker.check(CrdtExecution(tuple(map(as_recorded, steps))))
         assert verdict_name(verdict) == ("upheld" if is_right(steps, specification) else "refuted"), steps
         found[verdict_name(verdict)] += 1
-    assert min(found["upheld"], found["refuted"]) > EXECUTIONS // 20
+    assert min(found["upheld"], found["refuted"]) > size(EXECUTIONS) // 20
 
 
 # --- lists: the strong list specification of Attiya and others (2016), section 3
@@ -301,14 +301,14 @@ def some_list(rng):
 
 
 @pytest.mark.parametrize("may_hold_back", [False, True])
-def test_the_checker_of_lists_says_what_its_paper_says(may_hold_back):
+def test_the_checker_of_lists_says_what_its_paper_says(may_hold_back, size):
     rng, found = Random("lists"), Counter()
-    for _ in range(EXECUTIONS):
+    for _ in range(size(EXECUTIONS)):
         steps = some_list(rng)
         verdict = StrongList(may_hold_back=may_hold_back).check(CrdtExecution(tuple(steps)))
         assert verdict_name(verdict) == ("upheld" if is_a_strong_list(steps, may_hold_back) else "refuted"), steps
         found[verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)] += 1
-    assert min(found[kind] for kind in ("upheld", "misplaced-element", "cyclic-order")) > EXECUTIONS // 50
+    assert min(found[kind] for kind in ("upheld", "misplaced-element", "cyclic-order")) > size(EXECUTIONS) // 50
 
 
 def a_long_text(rng, size):
@@ -333,6 +333,7 @@ def a_long_text(rng, size):
 
 
 @pytest.mark.parametrize("seed", range(10))
+@pytest.mark.sampled
 def test_where_everything_went_is_found_in_a_long_text_of_which_one_list_was_read(seed):
     assert verdict_name(StrongList().check(CrdtExecution(tuple(a_long_text(Random(seed), 100))))) == "upheld"
 

@@ -57,6 +57,7 @@ class RandomGraph:
         return {each for each in self.distances() if not self.edges[each]} - self.outside - self.final
 
 
+@pytest.mark.slow
 def test_the_search_agrees_with_the_definitions() -> None:
     for seed in range(200):
         graph = RandomGraph(seed)
@@ -80,6 +81,7 @@ def test_the_search_agrees_with_the_definitions() -> None:
             )
 
 
+@pytest.mark.slow
 def test_a_simulation_finds_what_the_search_finds() -> None:
     for seed in range(60):
         graph = RandomGraph(seed, 6)

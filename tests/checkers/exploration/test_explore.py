@@ -72,6 +72,7 @@ def distances(machine: Machine) -> dict[int, int]:
 
 
 @given(edges, st.sets(numbers, max_size=2), st.sets(numbers.filter(bool), max_size=2))
+@pytest.mark.slow
 def test_the_explorer_agrees_with_the_definition(edges: Edges, wrong: set[int], outside: set[int]) -> None:
     machine = Machine(edges, wrong, outside)
     rules, away = rules_of(machine), distances(machine)
@@ -265,6 +266,7 @@ print(*explore(rules_of(CountsOldVotes())).run.steps)
 """
 
 
+@pytest.mark.slow
 def test_the_run_is_the_same_in_every_process() -> None:
     def told(seed: str) -> str:
         environment = {**os.environ, "PYTHONHASHSEED": seed}

@@ -169,6 +169,7 @@ SEEDS = [pytest.param(range(120), id="quick"), pytest.param(range(120, 8000), id
 
 
 @pytest.mark.parametrize("seeds", SEEDS)
+@pytest.mark.slow
 def test_verdicts_agree_with_the_definition(seeds: range) -> None:
     seen = Counter[tuple[str, type]]()
     for seed in seeds:
@@ -185,6 +186,7 @@ def test_verdicts_agree_with_the_definition(seeds: range) -> None:
 
 
 @pytest.mark.parametrize("seeds", SEEDS)
+@pytest.mark.slow
 def test_bounds_refute_only_by_runs_within_them_and_uphold_only_what_is_decided(seeds: range) -> None:
     for seed in seeds:
         model = random_model(seed)

@@ -40,6 +40,7 @@ def asking(holds: Callable[[Any], bool]) -> Rules:
         ("two-phase", "", {"states_max": 200}),
     ],
 )
+@pytest.mark.sampled
 def test_counts_and_counter_example_are_the_same(name: str, variant: str, how: dict[str, Any]) -> None:
     rules = rules_of(specification(name).build(variant))
     assert explore(rules, jobs=3, **how) == explore(rules, **how)
@@ -55,6 +56,7 @@ def test_the_share_of_a_process_that_dies_is_not_lost() -> None:
     assert explore(asking(lambda _: os.getpid() == first or os._exit(1)), jobs=2).states == 288
 
 
+@pytest.mark.slow
 def test_nobody_waits_for_a_process_when_the_time_is_up() -> None:
     first = os.getpid()
     explored = explore(asking(lambda _: os.getpid() == first or time.sleep(600)), jobs=2, timeout_s=0.5)

@@ -74,6 +74,7 @@ def is_possible(model, order):
         pytest.param(PeekingDeque(), sorted(PeekingDeque.actions), id="deque with peeks"),
     ],
 )
+@pytest.mark.sampled
 def test_the_verdict_agrees_with_brute_force(model, actions):
     for seed in range(30):
         history = random_history(model, actions, Random(seed))

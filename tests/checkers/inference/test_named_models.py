@@ -48,8 +48,8 @@ def to_history(name, operations, rename):
 
 
 @pytest.mark.parametrize("name", ["register", "cas-register", "kv", "queue", "stack", "deque", "set", "log"])
-def test_renaming_values_does_not_change_the_verdict(name):
-    for seed in range(15):
+def test_renaming_values_does_not_change_the_verdict(name, size):
+    for seed in range(size(15)):
         random = Random(seed)
         operations, unused, names = random_operations(name, random), random.sample(NAMES, len(NAMES)), {None: None}
 

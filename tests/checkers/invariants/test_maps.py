@@ -39,6 +39,7 @@ def answers(request: tuple[str, Any, Any]) -> st.SearchStrategy[Any]:
 
 
 @given(small.histories(REQUESTS, answers))
+@pytest.mark.slow
 def test_a_map_is_linearizable_exactly_when_a_search_finds_an_order(history: History) -> None:
     verdict = GrowOnly().check(history)
     searched = outcome(Linearizable(GrowOnlyMap()).check(history))

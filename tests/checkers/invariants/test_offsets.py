@@ -247,6 +247,7 @@ def _may_move(steps: list[str]) -> bool:
 
 
 @given(st.lists(OPERATIONS, max_size=6))
+@pytest.mark.slow
 def test_logs_are_their_definitions(told: list[tuple[int, str, list[str]]]) -> None:
     renamed: list[tuple[int, str, list[str]]] = []
     process = [0, 1]

@@ -228,6 +228,7 @@ def is_vacuous(history: History) -> bool:
 
 
 @given(small.histories(REQUESTS, answers, size=14))
+@pytest.mark.slow
 def test_a_set_is_its_definition(history: History) -> None:
     reads, last = small.ok(history, "read"), last_reads(history)
     ending = closing_reads(history) or [read for read in last if not any(map(read.precedes, reads))]
@@ -261,6 +262,7 @@ def fate(history: History, element: int, node: str) -> str:
 
 
 @given(small.histories(REQUESTS, answers, size=16))
+@pytest.mark.slow
 def test_a_time_line_is_its_definition(history: History) -> None:
     reads = small.ok(history, "read")
     nodes = sorted({read.node for read in reads})

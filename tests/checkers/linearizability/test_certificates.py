@@ -115,6 +115,7 @@ def test_bounds_that_blame_a_right_read(monkeypatch) -> None:
         ("relaxed-queue", 2),
     ],
 )
+@pytest.mark.sampled
 def test_facts_follow_each_other_as_the_model_has_it(name, size) -> None:
     model, met = MODELS[name](size), set()
     for rng in map(Random, range(12)):

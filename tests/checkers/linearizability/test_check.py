@@ -332,6 +332,7 @@ def test_a_step_is_asked_for_once_for_each_state_and_call(engine: Engine) -> Non
     assert len(asked) <= 12
 
 
+@pytest.mark.slow
 def test_a_long_history_of_a_lock_is_refuted_where_two_have_it() -> None:
     honest = ["0 invoke acquire", "0 ok acquire true", "0 invoke release", "0 ok release true"] * 2_600
     history = parse("\n".join([*honest, *honest[:2], "1 invoke acquire", "1 ok acquire true"]))

@@ -44,9 +44,9 @@ def test_what_a_crash_cut_off_may_take_effect_later_unless_that_is_strict(text, 
     assert verdict_name(check_linearizability(history(text), condition="durable")) == durable
 
 
-def test_strict_is_linearizable_with_each_crash_taken_for_a_success_or_for_a_failure() -> None:
+def test_strict_is_linearizable_with_each_crash_taken_for_a_success_or_for_a_failure(size) -> None:
     met = set()
-    for rng in map(Random, range(60)):
+    for rng in map(Random, range(size(60))):
         calls = [Call("write", None, at) if rng.random() < 0.5 else Call("read") for at in range(7)]
         ends = [rng.choice((Kind.OK, Kind.INFO)) if call.action == "write" else Kind.OK for call in calls]
         uses = [Use(call, rng.randrange(3), 0, rng.randrange(2), end) for call, end in zip(calls, ends, strict=True)]
@@ -138,9 +138,9 @@ def has_classes(left, held=()) -> bool:
     return not left or any(has_classes([each for each in left if each not in some], after) for some, after in ways)
 
 
-def test_set_linearizability_lets_takes_at_the_same_time_get_one_element() -> None:
+def test_set_linearizability_lets_takes_at_the_same_time_get_one_element(size) -> None:
     met = set()
-    for rng in map(Random, range(60)):
+    for rng in map(Random, range(size(60))):
         calls = [Call("enqueue", None, at) if at in {0, 3} else Call("dequeue") for at in range(6)]
         events = Execution(Queue(), [Use(call, *rng.choices(range(3), k=3)) for call in calls], 3).history()
         is_changed = [(each.kind, each.action) == (Kind.OK, "dequeue") and rng.random() < 0.3 for each in events]

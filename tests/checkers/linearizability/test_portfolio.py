@@ -26,6 +26,7 @@ def strategies_used(path: Path, root: Path) -> set[str]:
     return {name.removeprefix(f"{PACKAGE}.").partition(".")[0] for name in names} & STRATEGIES
 
 
+@pytest.mark.slow
 def test_only_the_portfolio_uses_more_than_one_strategy() -> None:
     root = Path(checkers.__file__).parent
     used = {path.relative_to(root).as_posix(): strategies_used(path, root) for path in root.rglob("*.py")}

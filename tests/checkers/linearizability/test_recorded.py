@@ -22,6 +22,7 @@ ENGINES: tuple[Engine, ...] = ("native", "pure") if native.ENGINE == "native" el
 
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("folder", "count"), [("etcd", 32), ("kv", 4)])
+@pytest.mark.sampled
 def test_every_recorded_history_gets_its_verdict(data: Path, folder: str, count: int, engine: Engine) -> None:
     paths = find_histories(data / folder)
     assert len(paths) == count
@@ -31,6 +32,7 @@ def test_every_recorded_history_gets_its_verdict(data: Path, folder: str, count:
 
 
 @pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.slow
 def test_every_witness_replays_and_every_counter_example_is_refuted_by_itself(data: Path, engine: Engine) -> None:
     for path in find_histories(data / "etcd"):
         history = read_history(path)

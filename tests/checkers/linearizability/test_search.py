@@ -244,6 +244,7 @@ Linearizable(model, engine="native", steps_max=10**12).check(history)
 
 @pytest.mark.skipif(native.core is None, reason="the native core is not there")
 @pytest.mark.parametrize("model", ["shipped", "mine"])
+@pytest.mark.slow
 def test_an_interrupt_ends_a_search_in_the_native_core(model: str) -> None:
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
     with subprocess.Popen(

@@ -49,6 +49,7 @@ def test_nor_do_refusals_that_writes_explain_which_nobody_answered_or_saw(ordere
 
 
 @pytest.mark.parametrize("model", ["bag", "log", "priority-queue", "queue", "stack"])
+@pytest.mark.sampled
 def test_answers_that_got_lost_need_no_search(model: str, ordered: Any) -> None:
     history = ordered(model=model, operations=3_000, processes=8, pending=0.05)
     verdict = Linearizable(MODELS[model]()).check(history)
@@ -72,6 +73,7 @@ def test_two_elements_contradict_each_other_since_a_third_was_in_front_between_t
     assert {1, 2, 3} == {each.argument for each in verdict.anomaly.operations if each.action == "enqueue"}
 
 
+@pytest.mark.slow
 def test_a_stale_read_among_thousands_is_told_with_the_writes_around_it(ordered: Any) -> None:
     verdict = Linearizable(Register()).check(ordered(operations=5_000, processes=20, anomaly="stale-read"))
     assert isinstance(verdict, Refuted)

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import fields
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -93,6 +94,7 @@ def outcome(trace: Callable[[History, Outside], ReadsFrom], history: History, ou
 
 
 @given(transactions(), st.sampled_from(("nothing", "start", "anything")))
+@pytest.mark.slow
 def test_what_is_found_in_all_transactions_at_once_is_found_one_by_one(history: History, outside: Outside) -> None:
     found = infer_from_transactions(history, outside)
     if found is not None:
@@ -112,6 +114,7 @@ def test_the_fast_way_is_taken_where_every_read_has_its_write(actions: list[str]
 
 
 @given(histories(), st.sampled_from(("nothing", "anything")), st.data())
+@pytest.mark.slow
 def test_a_part_is_what_tracing_finds_in_it(history: History, outside: Outside, data: st.DataObject) -> None:
     try:
         relation = reads_from(history, outside=outside)

@@ -95,6 +95,7 @@ CIRCLE = history("0 read x 1", "0 write y 1", "1 read y 1", "1 write x 1")
         (CIRCLE, {("writes-follow-reads",)}),
     ],
 )
+@pytest.mark.sampled
 def test_the_smallest_combinations_that_a_history_refutes_are_told(of: History, refuted: set[tuple[str, ...]]) -> None:
     report = guarantees(of)
     assert set(report.refuted) == refuted
@@ -103,6 +104,7 @@ def test_the_smallest_combinations_that_a_history_refutes_are_told(of: History, 
         assert isinstance(found, Refuted) == any({*each} <= {*names} for each in refuted), names
 
 
+@pytest.mark.slow
 def test_what_two_sessions_saw_in_opposite_orders_is_allowed_where_each_has_an_order_of_its_own() -> None:
     assert guarantees(OPPOSITE, scope="local").refuted == ()
     assert guarantees(FLIP, scope="local").refuted == (("monotonic-reads",),)
@@ -175,6 +177,7 @@ def test_a_cycle_is_told_in_sentences_that_one_can_check() -> None:
 
 
 @pytest.mark.parametrize("of", [STALE, FLIP, OPPOSITE, LATE, BEHIND, HEARSAY, CIRCLE])
+@pytest.mark.sampled
 def test_an_anomaly_needs_each_of_its_operations_and_has_a_cycle(of: History) -> None:
     anomalies = [found.anomaly for found in guarantees(of).verdicts.values() if isinstance(found, Refuted)]
     assert anomalies
@@ -247,6 +250,7 @@ def test_a_guarantee_that_no_observation_could_have_refuted_is_said_to_be_vacuou
 
 
 @pytest.mark.parametrize("seed", range(40))
+@pytest.mark.sampled
 def test_vacuous_is_what_holds_whatever_the_reads_had_returned(seed: int) -> None:
     of = defined.a_history(seed, cas=seed % 2 == 1, most=6)
     relation = reads_from(of)
@@ -263,6 +267,7 @@ def test_vacuous_is_what_holds_whatever_the_reads_had_returned(seed: int) -> Non
 
 
 @pytest.mark.parametrize("seed", range(45))
+@pytest.mark.sampled
 def test_the_checker_says_what_the_definition_says(seed: int) -> None:
     relation = reads_from(defined.a_history(seed, transactions=seed % 3 == 1, cas=seed % 3 == 2))
     if relation.read_anomalies:
@@ -282,6 +287,7 @@ def test_the_checker_says_what_the_definition_says(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", range(24))
+@pytest.mark.sampled
 def test_every_witness_passes_its_recheck(seed: int) -> None:
     of = defined.a_history(seed, transactions=seed % 3 == 1, cas=seed % 3 == 2)
     found = [each for each in decide(of, list(MODELS)).values() if isinstance(each, Upheld)]

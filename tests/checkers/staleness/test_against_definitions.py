@@ -101,6 +101,7 @@ def stands(history: History, verdict: Verdict) -> None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.sampled
 def test_verdicts_are_those_of_the_definitions(seed: int) -> None:
     rng = random.Random(seed)
     must_agree(parse(defined.random_history(rng, rng.randint(2, LARGEST))))
@@ -108,10 +109,12 @@ def test_verdicts_are_those_of_the_definitions(seed: int) -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(histories())
+@pytest.mark.slow
 def test_verdicts_are_those_of_the_definitions_wherever_hypothesis_looks(history: History) -> None:
     must_agree(history)
 
 
+@pytest.mark.slow
 def test_the_sample_has_all_that_is_to_be_told_apart() -> None:
     seen: set[Any] = set()
     for seed in SEEDS:
@@ -130,6 +133,7 @@ def test_the_sample_has_all_that_is_to_be_told_apart() -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(histories())
+@pytest.mark.slow
 def test_one_version_is_linearizability(history: History) -> None:
     is_stale = isinstance(NoStalerThan(k=1).check(history), Refuted)
     assert is_stale == isinstance(check_linearizability(history, "register"), Refuted)
@@ -137,6 +141,7 @@ def test_one_version_is_linearizability(history: History) -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(histories(), st.sampled_from(["k", "delta_ns", "t_ns"]))
+@pytest.mark.slow
 def test_a_bound_below_the_least_is_refuted_by_a_smallest_part(history: History, bound: str) -> None:
     model = {"k": "register.k-atomic", "delta_ns": "register.delta-atomic", "t_ns": "register.t-visible"}[bound]
     measured = decide(history, [model])[model]

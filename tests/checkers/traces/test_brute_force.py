@@ -123,6 +123,7 @@ def compare(kind: str, seed: int) -> str:
 
 @pytest.mark.parametrize("seeds", [150, pytest.param(5_000, marks=pytest.mark.long)])
 @pytest.mark.parametrize("kind", ["one log", "log per node", "log per node with clocks", "shuffled with clocks"])
+@pytest.mark.sampled
 def test_validation_agrees_with_brute_force(kind: str, seeds: int) -> None:
     outcomes = Counter(compare(kind, seed) for seed in range(seeds))
     assert len(outcomes) == (3 if kind == "one log" else 2)

@@ -120,12 +120,14 @@ class Elections:
         return {"term": node.term, "role": node.role}
 
 
+@pytest.mark.slow
 def test_no_log_of_a_right_program_is_rejected() -> None:
     for seed in range(RUNS):
         assert isinstance(trace_verdict(validate(Elections(), Cluster(seed).log)), Upheld)
 
 
 @pytest.mark.parametrize("bug", ["votes twice", "vote not on disk", "counts old votes"])
+@pytest.mark.sampled
 def test_every_bug_shows_in_some_log(bug: str) -> None:
     verdicts = [trace_verdict(validate(Elections(), Cluster(seed, bug).log)) for seed in range(RUNS)]
     assert sum(isinstance(verdict, Refuted) for verdict in verdicts) >= 10

@@ -200,6 +200,7 @@ def test_a_recorded_trace_is_upheld(upheld: Callable[..., Any], name: str, actio
 
 
 @pytest.mark.parametrize("name", RECORDED)
+@pytest.mark.sampled
 def test_a_changed_value_is_refuted_at_its_line(name: str, tmp_path: Path) -> None:
     lines, path = recorded(name), tmp_path / "changed.ndjson"
     for number, field, changed in choose_changes(lines, 8, Random(name)):

@@ -36,6 +36,7 @@ def verdicts(seeds: Iterable[int], *mutants: str, profile: str = "crash,partitio
 
 
 @pytest.mark.parametrize("profile", ["crash,partition,loss", "crashes", "nodes"])
+@pytest.mark.sampled
 def test_traces_of_the_reference_are_runs_of_the_protocol(profile: str) -> None:
     assert verdicts(range(6), profile=profile) == ["upheld"] * 6
 

@@ -69,6 +69,7 @@ def test_a_trace_as_its_file_has_it_gets_the_verdict_of_its_table(case: str) -> 
     assert verdict_name(trace_verdict(validate(*open_log(MAP, events)))) == ("upheld" if case in RIGHT else "refuted")
 
 
+@pytest.mark.slow
 def test_the_steps_of_a_run_can_be_taken_again_and_most_changes_of_it_are_noticed() -> None:
     trace = run_plan(generate_plan(SYSTEM, workload="key-value", seed=0), SYSTEM).evidence.trace
     mapping, read = open_log(MAP, notes(trace))

@@ -30,6 +30,7 @@ def verdicts(seeds: Iterable[int], *mutants: str) -> list[Verdict]:
     return [check_each_run(MAP, {"trace": notes(run_plan(plan, SYSTEM).evidence.trace)}) for plan in plans]
 
 
+@pytest.mark.slow
 def test_traces_of_the_reference_are_runs_of_the_protocol() -> None:
     found = verdicts(range(10))
     assert list(map(verdict_name, found)) == ["upheld"] * 10

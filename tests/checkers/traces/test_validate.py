@@ -94,6 +94,7 @@ def merged(one: list[Any], other: list[Any]) -> Iterator[list[Any]]:
 
 
 @given(edges, st.lists(events, max_size=3), st.lists(events, max_size=3))
+@pytest.mark.slow
 def test_two_logs_are_one_run_when_some_order_of_them_is(
     edges: Mapping[int, Mapping[str, int]], one: list[dict[str, Any]], other: list[dict[str, Any]]
 ) -> None:

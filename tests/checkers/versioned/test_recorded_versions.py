@@ -206,6 +206,7 @@ def test_other_histories_are_left_alone(operations: list[Events]) -> None:
 
 
 @pytest.mark.parametrize("style", FIELDS)
+@pytest.mark.sampled
 def test_correct_store_is_upheld(style: str) -> None:
     verdict = check_linearizability(key_history(1, 300, style, clients=10))
     assert isinstance(verdict, Upheld), verdict
@@ -213,6 +214,7 @@ def test_correct_store_is_upheld(style: str) -> None:
 
 @pytest.mark.parametrize("style", ["counter", "revision", "opaque"])
 @pytest.mark.parametrize("bug", KEY_BUGS)
+@pytest.mark.sampled
 def test_broken_store_is_refuted(style: str, bug: str) -> None:
     assert isinstance(check_linearizability(key_history(1, 60, style, bug=bug, timeouts=0)), Refuted)
 
@@ -220,6 +222,7 @@ def test_broken_store_is_refuted(style: str, bug: str) -> None:
 @pytest.mark.parametrize(
     "seeds", [pytest.param(range(150), id="some"), pytest.param(range(150, 3000), id="many", marks=pytest.mark.long)]
 )
+@pytest.mark.slow
 def test_verdict_agrees_with_brute_force(seeds: range, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(registers, "ORDERED_OPERATIONS_MIN", 1)
     for seed in seeds:

@@ -211,6 +211,7 @@ def perturbed(history: History, rng: Random) -> History:
 @pytest.mark.parametrize(
     "seeds", [pytest.param(range(300), id="some"), pytest.param(range(300, 6000), id="many", marks=pytest.mark.long)]
 )
+@pytest.mark.slow
 def test_verdict_agrees_with_brute_force(seeds: range) -> None:
     for seed in seeds:
         rng = Random(seed)
@@ -224,6 +225,7 @@ def test_verdict_agrees_with_brute_force(seeds: range) -> None:
 
 @pytest.mark.parametrize("watches", [True, False])
 @pytest.mark.parametrize("values", [0, 3])
+@pytest.mark.sampled
 def test_correct_store_is_upheld_with_a_witness(values: int, *, watches: bool) -> None:
     history = store_history(1, 500, clients=8, keys=10, values=values, watches=watches)
     verdict = check_linearizability(history)
@@ -233,6 +235,7 @@ def test_correct_store_is_upheld_with_a_witness(values: int, *, watches: bool) -
 
 
 @pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.sampled
 def test_broken_store_is_refuted_with_a_few_operations(bug: str) -> None:
     verdict = RevisionChecker().check(store_history(1, 600, bug=bug, clients=4, keys=5, timeouts=0.02))
     assert isinstance(verdict, Refuted), verdict
@@ -240,6 +243,7 @@ def test_broken_store_is_refuted_with_a_few_operations(bug: str) -> None:
 
 
 @pytest.mark.parametrize("operations", [200, 2000])
+@pytest.mark.slow
 def test_search_takes_a_few_steps_per_operation(operations: int) -> None:
     parsed, _ = parse_operations(store_history(2, operations, clients=8, keys=10), VersionedKeyValue())
     assert Search(parsed, Timeline(parsed), steps_max=2 * operations).run(1) is not None

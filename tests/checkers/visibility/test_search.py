@@ -90,6 +90,7 @@ UNCOVERED = "0 put k: 1; 1 put k: 2; 0 put f: 1; 1 get f: -> 1; 1 get k: -> 2; 2
         pytest.param("0 write 1; 1 write 1; 2 cas [1,2] !info; 0 read -> 2; 0 read -> 1; 3 read -> null", CAUSAL, Undecided, id="a pending cas"),
     ],
 )  # fmt: skip
+@pytest.mark.sampled
 def test_verdict(text: str, name: str, expected: type) -> None:
     assessment = assess(history_of(text), consistency=name)
     verdict = assessment.verdict

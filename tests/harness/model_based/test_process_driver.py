@@ -65,6 +65,7 @@ def test_one_process_serves_many_behaviors(connect: Connect) -> None:
         pytest.param("sleep 60", "timed-out", "no answer after 0.4 s", id="hang"),
     ],
 )
+@pytest.mark.slow
 def test_the_process_is_started_again_after_a_failure(connect: Connect, script: str, kind: str, reason: str) -> None:
     driver = connect(START + script, 0.4 if kind == "timed-out" else 30)
     first = driver.start({})
@@ -95,6 +96,7 @@ MISTAKES: dict[str, tuple[str | list[str], str]] = {
 
 
 @pytest.mark.parametrize("case", MISTAKES)
+@pytest.mark.sampled
 def test_a_mistake_in_the_protocol_is_a_usage_error(connect: Connect, case: str) -> None:
     script, message = MISTAKES[case]
     driver = connect(script, 0.15 if case.startswith("slow") else 30)
@@ -117,6 +119,7 @@ SERVE = """while read line; do echo 'DATA RACE' >&2; echo '{"state": {}}'; done;
         pytest.param(SERVE + "sleep 60", "ignored run killed.*", id="no exit"),
     ],
 )
+@pytest.mark.slow
 def test_the_exit_status_is_accounted_for(connect: Connect, script: str, expected: str) -> None:
     driver = connect(script, 0.4 if "killed" in expected else 30)
     assert driver.start({}) == driver.start({})

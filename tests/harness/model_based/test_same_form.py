@@ -5,6 +5,8 @@ from __future__ import annotations
 from enum import IntEnum
 from itertools import product
 
+import pytest
+
 from upheld.harness.model_based.drivers.copies import snapshot
 from upheld.harness.model_based.values import comparison
 from upheld.harness.model_based.values.same_form import is_plainly_equal
@@ -32,6 +34,7 @@ def wrapped(values):
     return [form(value) for form in forms for value in values]
 
 
+@pytest.mark.slow
 def test_it_agrees_with_the_full_comparison(monkeypatch):
     scalars = [1, True, "1", None, (), Color.RED, Size.SMALL]
     values = [*scalars, *wrapped(scalars), *wrapped(wrapped([1, True])), frozenset({1, "1"})]

@@ -48,6 +48,7 @@ def shortest_by_brute_force(table, refuses):
 @pytest.mark.parametrize(
     "seeds", [pytest.param(range(24), id="few"), pytest.param(range(24, 600), id="many", marks=pytest.mark.long)]
 )
+@pytest.mark.slow
 def test_the_result_is_as_short_as_brute_force_finds(seeds) -> None:
     found = 0
     for seed in seeds:
@@ -100,6 +101,7 @@ def test_the_paths_cover_the_job_queue_by_an_independent_count(jobs, states_min)
         pytest.param((4, 2), Options(shrink_timeout_s=600), id="large", marks=pytest.mark.long),
     ],
 )
+@pytest.mark.sampled
 def test_a_planted_bug_is_found_and_shrunk_to_a_shortest_run(bug, size, options) -> None:
     rules = rules_of(JOBS.JobQueue(*size))
     counterexample = run_behaviors(PythonSource(rules), JOBS.Broker(*size, bug), options).counterexample
@@ -124,6 +126,7 @@ def test_the_result_says_whether_it_is_the_shortest(options, is_shortest, note) 
     assert note in verdict.notes[0]
 
 
+@pytest.mark.slow
 def test_shrinking_in_a_small_graph_plays_few_steps() -> None:
     table = Table([(state, f"a{n}", state + (n == 0)) for state in range(12) for n in range(6)])
     walker = Walker(table, refuses=lambda state, _: state == 11)

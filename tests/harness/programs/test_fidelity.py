@@ -48,6 +48,7 @@ def log_of(result, node):
     return Path(result["plan"]).with_name(f"{node}.log").read_text()
 
 
+@pytest.mark.slow
 def test_null_is_an_empty_list(maelstrom, script):
     result = maelstrom("broadcast", script(NULL_READ))
     reads = [each for each in read_history(result["history"]).operations if each.action == "read"]
@@ -64,6 +65,7 @@ def test_null_is_an_empty_list(maelstrom, script):
         ("out['hops'] = 1", "malformed-message", "unknown field `hops`"),
     ],
 )
+@pytest.mark.sampled
 def test_what_a_schema_rejects_is_refuted_but_not_in_an_old_plan(line, kind, text, maelstrom, script, upheld):
     result = maelstrom("echo", script(line), "--node-count 1 --time-limit 0.5")
     assert result["anomaly"]["kind"] == kind
@@ -95,6 +97,7 @@ def test_each_address_has_its_own_name():
     assert list(map(roster.from_program, names)) == addresses
 
 
+@pytest.mark.slow
 def test_nodes_start_in_step(maelstrom, program, tmp_path):
     (tmp_path / "slow.py").write_text(SLOW_STARTER)
     result = maelstrom("broadcast", program(tmp_path / "slow.py"), "--rate 50")
@@ -149,6 +152,7 @@ def test_standard_error_is_a_pipe_that_loses_nothing(size, maelstrom, script):
     assert log_of(result, "n0") == ("x" * size + "\n") * (result["messages"] // 2)
 
 
+@pytest.mark.slow
 def test_one_write_to_standard_error_may_exceed_the_pipe(maelstrom, script):
     result = maelstrom(
         "echo", script("print('x' * 3_000_000, file=sys.stderr)"), "--node-count 1 --time-limit 1 --rate 3"

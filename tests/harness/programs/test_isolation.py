@@ -25,6 +25,7 @@ long = pytest.mark.long
         pytest.param("read-committed", "snapshot-isolation", 3, UNREPEATABLE),
     ],
 )
+@pytest.mark.slow
 def test_store_is_upheld_at_its_level_and_refuted_above(workload, level, asked, seconds, anomalies, maelstrom, program):
     options = f"{BUSY} --time-limit {seconds} --consistency-models {asked}"
     result = maelstrom(workload, f"{program('txn.py')} {level}", options)
@@ -45,6 +46,7 @@ def test_shrunk_failure_reports_the_original_levels_and_replays_at_its_level(mae
     assert (again["consistency"], again["anomaly"], again["repeats"]) == ("isolation.snapshot", shrunk["anomaly"], True)
 
 
+@pytest.mark.slow
 def test_plan_without_a_model_is_checked_by_the_linearizability_search(maelstrom, program, upheld):
     path = Path(maelstrom("txn-rw-register", f"{program('txn.py')} serializable", "--time-limit 1")["plan"])
     plan = json.loads(path.read_text())
@@ -66,6 +68,7 @@ MAP_STORE = """store = globals().get("store", {{}})
     ("default", "stores", "anomaly"),
     [("0", True, None), ("0", False, "internal-read"), ("-1", True, "thin-air-read")],
 )
+@pytest.mark.sampled
 def test_unwritten_register_may_be_read_as_zero(default, stores, anomaly, maelstrom, script):
     node = script(MAP_STORE.format(default=default, stores=stores))
     result = maelstrom("txn-rw-register", node, "--time-limit 2 --rate 50 --node-count 1")

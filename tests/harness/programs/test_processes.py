@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 
+@pytest.mark.slow
 def test_a_folder_outlives_a_kill_and_not_a_wipe(maelstrom, program):
     command, options = f"{program('ids.c')} disk", "--nemesis"
     assert maelstrom("unique-ids", command, f"{options} kill")["verdict"] == "upheld"
@@ -30,6 +31,7 @@ def test_a_run_leaves_no_process_and_no_open_file(maelstrom, program):
 
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, pytest.param(signal.SIGTERM, marks=pytest.mark.long)])
+@pytest.mark.slow
 def test_a_program_and_its_children_end_with_upheld(number, script, tmp_path):
     os.mkfifo(fifo := tmp_path / "alive")
     command = script(f"held = open({str(fifo)!r}, 'w'); os.fork(); time.sleep(120)")
@@ -53,6 +55,7 @@ def test_a_program_and_its_children_end_with_upheld(number, script, tmp_path):
         ("del reply['in_reply_to']", "unavailable", "0 of "),
     ],
 )
+@pytest.mark.sampled
 def test_a_node_that_breaks_the_protocol_is_refuted(line, kind, said, maelstrom, script):
     anomaly = maelstrom("echo", script(line), "--node-count 1")["anomaly"]
     assert anomaly["kind"] == kind

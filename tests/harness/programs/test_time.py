@@ -15,6 +15,7 @@ from upheld.harness.plan import Program
 @pytest.mark.parametrize(
     ("workload", "node"), [("broadcast", "broadcast.js"), ("g-set", "set.rb"), ("unique-ids", "ids.rs")]
 )
+@pytest.mark.slow
 def test_timers_threads_and_luck_are_the_same_in_a_replay_from_another_shell(
     workload, node, maelstrom, program, replayed, monkeypatch
 ):
@@ -39,6 +40,7 @@ def test_a_script_may_start_the_node(maelstrom, program):
     assert (told["verdict"], told["time"]) == ("upheld", "preload")
 
 
+@pytest.mark.slow
 def test_of_a_static_program_the_kernel_is_asked(maelstrom, program, replayed):
     told = maelstrom("unique-ids", program("ids.c", "-static"))
     assert (told["verdict"], told["time"], replayed(told)) == ("upheld", "kernel", told["digest"])
@@ -49,6 +51,7 @@ def test_without_the_library_the_kernel_is_asked(maelstrom, program, monkeypatch
     assert maelstrom("unique-ids", program("ids.c"))["time"] == "kernel"
 
 
+@pytest.mark.slow
 def test_a_timer_that_nobody_governs_leads_to_real_time_and_the_verdict_says_so(maelstrom, script):
     told = maelstrom("echo", script("import signal; signal.alarm(100)"), "--time-limit 0.3")
     assert (told["verdict"], told["time"]) == ("upheld", "real")
@@ -70,6 +73,7 @@ def test_go_with_a_ticker_runs_in_real_time(maelstrom, program):
 
 
 @pytest.mark.parametrize("way", ["preload", "kernel", "real"])
+@pytest.mark.sampled
 def test_a_message_may_be_larger_than_a_pipe(way, maelstrom, script):
     command = script("out = out if 'pad' in body else {**message, 'body': {**body, 'pad': 'x' * 300_000}}")
     assert maelstrom("echo", command, f"--time {way} --time-limit 0.2 --availability total")["verdict"] == "upheld"
@@ -95,6 +99,7 @@ for line in sys.stdin:
 
 
 @pytest.mark.parametrize("poll", ["time.monotonic()", "requests.empty()", "lock.acquire(); lock.release()"])
+@pytest.mark.sampled
 def test_polling_thread_gives_way(poll, maelstrom, program, replayed, tmp_path):
     (tmp_path / "polling.py").write_text(POLLING_THREADS % poll)
     options = "--node-count 1 --time-limit 1 --rate 3 --time preload --step-timeout 5"
@@ -103,6 +108,7 @@ def test_polling_thread_gives_way(poll, maelstrom, program, replayed, tmp_path):
     assert replayed(result) == result["digest"]
 
 
+@pytest.mark.slow
 def test_progress_shows_how_far_a_flood_of_messages_has_come(script, tmp_path):
     program, lines = Program(tuple(shlex.split(script("out = message"))), "preload", events_max=1_500), []
     setup = Setup(workload="echo", program=program, nodes=1)

@@ -15,6 +15,7 @@ from upheld.impl.node import Context
 
 
 @pytest.mark.parametrize("workload", WORKLOADS)
+@pytest.mark.sampled
 def test_a_node_that_keeps_everything_in_lin_kv_is_upheld(workload, maelstrom, program):
     told = maelstrom(workload, f"{program('node.py')} {workload}", "--nemesis partition --latency 5")
     assert (told["verdict"], told["time"]) == ("upheld", "preload")
@@ -69,12 +70,14 @@ def test_a_wrong_node_is_refuted_by_a_minimal_plan_that_replays(
     assert [replayed(told) for _ in range(replays)] == [told["digest"]] * replays
 
 
+@pytest.mark.slow
 def test_shrinking_ends_when_its_process_starts_are_spent(maelstrom, program):
     told = maelstrom("unique-ids", program("ids.c"), "--nemesis kill --shrink-starts 5")
     assert 5 <= told["shrink_starts"] < 25
     assert "raise --shrink-starts" in told["notes"][-1]
 
 
+@pytest.mark.slow
 def test_availability_is_judged_where_it_is_asked_for(maelstrom, program):
     command, options = f"{program('ids.c')} disk", "--nemesis kill --availability"
     assert maelstrom("unique-ids", command, f"{options} 0.5")["verdict"] == "upheld"
@@ -82,6 +85,7 @@ def test_availability_is_judged_where_it_is_asked_for(maelstrom, program):
 
 
 @pytest.mark.parametrize(("code", "outcome"), [(11, "fail"), (13, "info"), (1000, "info")])
+@pytest.mark.sampled
 def test_an_error_ends_an_operation_as_its_code_says_and_errors_alone_uphold_nothing(code, outcome, maelstrom, script):
     told = maelstrom("unique-ids", script(f"reply.update(type='error', code={code})"))
     assert told["verdict"] == "undecided"

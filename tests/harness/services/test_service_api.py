@@ -63,6 +63,7 @@ def test_an_invalid_argument_is_named(name, value):
         pytest.param(":BROKEN", (), "n1 raised AttributeError", marks=pytest.mark.long),
     ],
 )
+@pytest.mark.sampled
 def test_a_mistake_stops_the_command(upheld, suffix, options, message):
     result = upheld("run", f"{FILE}{suffix}", "--engine", "inline", *options)
     assert result.status == 2
@@ -73,6 +74,7 @@ def test_a_file_selects_all_its_services():
     assert len(open_registry([str(FILE)]).select([str(FILE)])) == 12
 
 
+@pytest.mark.slow
 def test_crashes_spare_protected_nodes_and_a_majority():
     for plan in plans("PROTECTED", "power-loss", 30):
         assert plan.settings["power_loss"]
@@ -80,6 +82,7 @@ def test_crashes_spare_protected_nodes_and_a_majority():
         assert {each.nodes or (each.on.node,) for each in plan.faults} <= {("n2",), ("n3",), ("n4",)}
 
 
+@pytest.mark.slow
 def test_plans_scale_to_the_recovery_time():
     phases = plans("SLOW", "crash", 1)[0].phases
     assert 10 * SECOND <= phases.quiet_ns - phases.heal_ns <= 16 * SECOND

@@ -72,6 +72,7 @@ def test_show_lists_the_account_in_order(upheld, saved):
     assert "PUT /x" not in filtered
 
 
+@pytest.mark.slow
 def test_json_and_the_page_have_the_account(upheld, saved):
     account = json.loads(upheld("show", saved, "--json").out)["account"]
     assert [each["text"] for each in account if each["is_marked"]][-1] == 'get("x") -> null'
@@ -79,6 +80,7 @@ def test_json_and_the_page_have_the_account(upheld, saved):
     assert r"<td>stored &lt;b&gt;[red]\x1b[2J</td>" in Path("page.html").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_lines_wrap_within_their_column(saved):
     Console(file=(file := io.StringIO()), width=80).print(AccountText(load_run(saved).account))
     assert all(len(line) <= 80 and line[0] in " *" for line in file.getvalue().splitlines())

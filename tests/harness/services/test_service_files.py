@@ -40,6 +40,7 @@ def survivors(*steps, **options):
 
 
 @pytest.mark.parametrize("behavior", ["names", "errors", "locks", "cleanup", "mapped", "synchronous", "busy_database"])
+@pytest.mark.sampled
 def test_a_crash_leaves_the_same_files_as_a_real_kill(behavior, tmp_path):
     assert subprocess.call([sys.executable, PROGRAM, behavior], cwd=tmp_path) == -signal.SIGKILL
     real = {str(each.relative_to(tmp_path)): each.read_text("latin1") for each in tmp_path.rglob("*") if each.is_file()}
@@ -64,11 +65,13 @@ def test_a_crash_leaves_the_same_files_as_a_real_kill(behavior, tmp_path):
         pytest.param([["synchronous"]], {"a": "1", "b": "2"}, id="O_SYNC"),
     ],
 )
+@pytest.mark.sampled
 def test_a_power_loss_keeps_only_what_was_synced(steps, files):
     assert survivors(*steps) == files
 
 
 @pytest.mark.parametrize("seed", [*range(2), *(pytest.param(each, marks=pytest.mark.long) for each in range(2, 60))])
+@pytest.mark.slow
 def test_power_losses_agree_with_a_model(seed):
     rng, names, durable, rounds, expected = random.Random(seed), {}, {}, [], [{}]
     for _ in range(5):
@@ -111,6 +114,7 @@ def test_a_crash_during_a_sync_loses_its_data(fault):
     assert survivors(*[["write", "a", "1", "a"], ["sync", "a"]] * 2, faults=[fault]) == {"a": "1"}
 
 
+@pytest.mark.slow
 def test_a_torn_write_keeps_a_prefix():
     steps, faults = [["write", "a", "1"], ["sync", "a"], ["write", "a", "23", "a"]], [Fault(fault="torn", at_ns=0)]
     assert {survivors(*steps, faults=faults, seed=seed)["a"] for seed in range(12)} == {"1", "12", "123"}

@@ -57,6 +57,7 @@ def wait_until(condition):
     ("action", "result"),
     [("alarms", ((2, 5), 2, 16)), ("interrupt", "interrupted"), ("masked", "SIGHUP"), ("loop_handler", True)],
 )
+@pytest.mark.sampled
 def test_signals_are_simulated(action, result):
     assert results(run(action)) == [result]
 
@@ -103,10 +104,12 @@ def test_c_code_opens_no_connection():
         long("cpu_timer", "a timer of CPU time"),
     ],
 )
+@pytest.mark.slow
 def test_a_refusal_names_the_call_and_the_line(action, call):
     assert refusal(action).startswith(f"{call} cannot be simulated; ")
 
 
+@pytest.mark.slow
 def test_an_accelerator_is_hidden_if_optional_and_otherwise_refused(tmp_path):
     (tmp_path / "uvloop.py").write_text("class Loop: pass")
     assert results(run("optional_uvloop", str(tmp_path))) == ["asyncio"]
@@ -135,6 +138,7 @@ def test_an_import_in_the_fork_server_opens_no_socket(tmp_path):
 @pytest.mark.parametrize(
     ("action", "problem"), [long("loop", "computed"), long("backtrack", "computed"), ("c_block", "blocked")]
 )
+@pytest.mark.slow
 def test_a_stuck_machine_is_refused(action, problem, monkeypatch):
     run("masked")
     monkeypatch.setattr(watchdog, "PATIENCE_S", 0.5)
@@ -164,6 +168,7 @@ def test_a_stopped_server_can_be_closed():
     assert not server.folder.exists()
 
 
+@pytest.mark.slow
 def test_the_calling_process_is_as_before():
     def state():
         close_servers()

@@ -40,6 +40,7 @@ def test_real_sockets(name, tmp_path, monkeypatch):
 
 @seeds(1, 12)
 @pytest.mark.parametrize("far", ["on_loopback", "on_node"])
+@pytest.mark.slow
 def test_simulated_sockets(far, seeds):
     operations = [PlannedOperation(0, SECOND, name, far) for name in BEHAVIORS]
     for seed in seeds:
@@ -48,6 +49,7 @@ def test_simulated_sockets(far, seeds):
 
 
 @seeds(2, 60)
+@pytest.mark.slow
 def test_streams_arrive_intact_over_a_faulty_network(seeds):
     links = {"*": Link(Delay(max_ns=SECOND // 10), loss=0.2, duplicate=0.2)}
     for seed in seeds:
@@ -55,6 +57,7 @@ def test_streams_arrive_intact_over_a_faulty_network(seeds):
         assert results(result) == [True], seed
 
 
+@pytest.mark.slow
 def test_some_runs_split_writes_and_some_join_them():
     lengths = {len(results(run("first_read hello world", seed=seed))[0]) for seed in range(8)}
     assert min(lengths) < 5
@@ -77,6 +80,7 @@ CRASH = Fault(fault="crash", at_ns=SECOND, undo_after_ns=9 * SECOND)
         pytest.param(partition(1, 999), "write", ("ETIMEDOUT", 929), id="retransmission gives up"),
     ],
 )
+@pytest.mark.sampled
 def test_a_connection_under_a_fault(fault, how, expected):
     assert results(run(f"after_fault {how}", faults=(fault,), until_s=1000)) == [expected]
 

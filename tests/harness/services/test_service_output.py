@@ -2,6 +2,7 @@
 
 from functools import partial
 
+import pytest
 import service_runs
 
 from upheld.harness.services.host import close_servers
@@ -15,6 +16,7 @@ def lines(result):
     return [(note.time // 10**9, note.fact("line")) for note in result.evidence.trace.of_kind(OUTPUT)]
 
 
+@pytest.mark.slow
 def test_output_is_traced_outside_the_digest(capfd):
     close_servers()
     traced, untraced = run("everything"), run("everything", trace="notes")

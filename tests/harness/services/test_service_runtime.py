@@ -13,6 +13,7 @@ from upheld.harness.services.host import close_servers
 run = partial(service_runs.run, "standard_library.py")
 
 
+@pytest.mark.slow
 def test_all_clocks_are_virtual():
     assert results(run("clocks", "spin")) == [((100,) * 5, "2020", 2020), 2]
 
@@ -22,6 +23,7 @@ def test_every_random_value_depends_on_the_seed():
     assert all(a != b for a, b in zip(one, other, strict=True))
 
 
+@pytest.mark.slow
 def test_the_seed_decides_the_order_of_threads():
     orders = {results(run("threads", seed=seed))[0] for seed in range(5)}
     assert len(orders) > 1
@@ -51,6 +53,7 @@ def test_an_exception_in_a_thread_is_recorded():
     assert error.site.startswith("KeyError at standard_library.py:")
 
 
+@pytest.mark.slow
 def test_a_run_repeats_in_another_process_with_the_hash_seed_of_its_plan():
     actions = "strings", "objects", "callables", "sockets", "randomness", "threads", "tasks"
     first = run(*actions)
