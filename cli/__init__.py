@@ -16,16 +16,20 @@ from importlib import import_module
 from pathlib import Path
 from typing import Final, cast
 
-import click
+try:
+    import click
 
-from ..histories.errors import UpheldError
-from ..histories.io.standard_output import standard_output
-from .epilogs import epilog
-from .memory import is_out_of_memory, preload_numpy
-from .output import Commands, command, print_error, write
-from .passwords import hide_passwords
-from .signals import interrupt_on_signals
-from .status import Status
+    from ..histories.errors import UpheldError
+    from ..histories.io.standard_output import standard_output
+    from .epilogs import epilog
+    from .memory import is_out_of_memory, preload_numpy
+    from .output import Commands, command, print_error, write
+    from .passwords import hide_passwords
+    from .signals import interrupt_on_signals
+    from .status import Status
+except (MemoryError, ImportError) as failure:  # Python would exit with 1, which means refuted
+    sys.stderr.write(f"upheld: cannot start: {failure!r}; check the memory limit and the installation\n")
+    raise SystemExit(2) from None
 
 INTERNAL_ERROR: Final = 70
 """Exit status for a bug in upheld (EX_SOFTWARE in sysexits.h), distinct from the status of every verdict."""

@@ -38,7 +38,9 @@ def preload_numpy() -> None:
 
 
 def is_out_of_memory(error: BaseException) -> bool:
-    """Return whether `error` means that memory ran out. Under a limit, so does a library that cannot be loaded."""
+    """Return whether `error` means that memory ran out. Under a limit, so does a library or thread that cannot start."""
     if isinstance(error, ImportError) and not isinstance(error, ModuleNotFoundError):
         return not (error.path or ".py").endswith(".py") and is_memory_limited()
+    if isinstance(error, RuntimeError):
+        return error.args == ("can't start new thread",) and is_memory_limited()
     return isinstance(error, MemoryError) or (isinstance(error, OSError) and error.errno == errno.ENOMEM)

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import os
 import signal
+import sys
 import threading
+from _thread import interrupt_main, start_new_thread
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -30,7 +32,8 @@ class StopSignal:
 def interrupt_on_signals() -> Iterator[StopSignal]:
     """Raise `KeyboardInterrupt` in this context when one of `SIGNALS` arrives.
 
-    A signal that is already ignored, as under `nohup`, stays ignored.
+    A signal that is already ignored, as under `nohup`, stays ignored. Python discards an exception that is raised in
+    a finalizer, so an interrupt that arrives there is repeated.
     """
     stopped = StopSignal()
     handled = [number for number in SIGNALS if signal.getsignal(number) is signal.SIG_DFL]
@@ -43,10 +46,19 @@ def interrupt_on_signals() -> Iterator[StopSignal]:
             stopped.by, stopped.at = signal.Signals(number), now
             raise KeyboardInterrupt
 
+    def repeat_if_discarded(unraisable: sys.UnraisableHookArgs) -> None:
+        if isinstance(unraisable.exc_value, KeyboardInterrupt):
+            stopped.at = -DEBOUNCE_S
+            start_new_thread(interrupt_main, (stopped.by or signal.SIGINT,))
+        else:
+            previous_hook(unraisable)
+
+    previous_hook, sys.unraisablehook = sys.unraisablehook, repeat_if_discarded
     for number in handled:
         signal.signal(number, stop)
     try:
         yield stopped
     finally:
+        sys.unraisablehook = previous_hook
         for number in handled:
             signal.signal(number, signal.SIG_DFL)

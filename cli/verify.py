@@ -71,7 +71,8 @@ def verify(
         settings = options.to_options(output, shared, line)
         claims = applicable_claims(registry.select(names or ()), registry, settings, names or ())
         results = verification.verify(claims, registry, settings, variants)
-    results = with_kills_provenance(with_stored_searches(results, registry, Store(shared.store)), registry)
+    with output.control.stoppable(enforces_limit=False):
+        results = with_kills_provenance(with_stored_searches(results, registry, Store(shared.store)), registry)
     output.show(lambda: render_verify(results))
     if options.details:
         output.show(lambda: overview(results))

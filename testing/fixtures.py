@@ -24,7 +24,7 @@ from ..checkers.assessment import Question
 from ..checkers.consistency import LINEARIZABLE
 from ..checkers.coverage import account_for_input
 from ..checkers.invariants import Invariant
-from ..checkers.verdict import Checker, Upheld, Verdict, describe
+from ..checkers.verdict import Checker, Upheld, Verdict, describe, verdict_name
 from ..harness.campaigns.store import Store
 from ..harness.fault_names import split_faults
 from ..harness.faults import FAULTS
@@ -32,7 +32,7 @@ from ..harness.plan import Expectation, Plan, read_plan
 from ..harness.simulator.node_errors import first_programming_error
 from ..harness.simulator.run import Run, run_plan
 from ..harness.swarm import generate_plan
-from ..harness.threads import stress
+from ..harness.threads import StressResult, stress
 from ..harness.transactions import asking_for_levels, is_about_isolation, with_levels
 from ..histories.errors import UpheldError, UsageError
 from ..histories.files import read_history, write_history
@@ -43,6 +43,7 @@ from ..reports.verdicts import render_verdict
 from ..specs.model import Model, model_name
 from ..specs.objects import MODELS
 from .campaign import registry_of, render_text, resolve_system
+from .keywords import CampaignFixture, take_keywords
 
 __all__ = ["CheckHistory", "RecordHistory", "Simulate", "Stress"]
 
@@ -254,36 +255,24 @@ class RecordHistory:
             recorder.close()
 
 
-class Stress:
-    """The `stress` fixture, which tests a Python object for thread safety.
+class Stress(CampaignFixture):
+    """The `stress` fixture, which tests a Python object for thread safety."""
 
-    Args:
-        store: The directory in which to save a failure.
-        seed: The random seed of the runs.
-        runs: If not None, overrides the number of runs of every call.
-    """
-
-    def __init__(self, store: Path, seed: int, runs: int | None) -> None:
-        self._store, self._seed, self._runs = store, seed, runs
-
-    def __call__(
-        self, factory: Any, model: Model[Any] | str | None = None, *, runs: int = 1000, **options: Any
-    ) -> None:
-        """Call an object from several threads or tasks, and fail the test unless the verdict is upheld.
+    def __call__(self, factory: Any, model: Model[Any] | str | None = None, **options: Any) -> StressResult:
+        """Call an object from several threads or tasks, and fail the test unless the verdict is the expected one.
 
         Args:
             factory: A callable that creates the object, or an importable reference to one.
             model: A model or the name of a built-in one. Default: the object itself, run sequentially.
-            runs: The number of runs.
-            **options: Passed to `upheld.harness.threads.stress`.
+            **options: The fields of `upheld.testing.keywords.Keywords`, and the other arguments of `upheld.stress`.
         """
-        try:
-            result = stress(
-                factory, model, **{"runs": self._runs or runs, "seed": self._seed, "store": self._store, **options}
-            )
-        except UpheldError as error:
-            raise pytest.fail.Exception(f"upheld: {error}") from None
-        if not isinstance(result.verdict, Upheld):
+        no_faults = "stress only switches threads and cancels tasks; see preemptions and cancel"
+        with self._testing(take_keywords(options), faults=no_faults) as (shared, control):
+            options |= {name: getattr(shared, name) for name in ("seed", "jobs", "keep_going", "accept")}
+            options |= {"runs": shared.runs} if shared.runs else {}
+            store = None if shared.store is None else Path(shared.store)
+            result = stress(factory, model, store=store, control=control, **options)
             subject = factory if isinstance(factory, str) else getattr(factory, "__qualname__", repr(factory))
             run = shlex.quote(str(result.folder)) if result.folder else ""
-            pytest.fail(render_text([render_stress_result(subject, result, run)]))
+            shared.conclude(control, verdict_name(result.verdict), lambda: render_stress_result(subject, result, run))
+        return result

@@ -218,7 +218,8 @@ class Runner:
             with self.control.saving(store.root):
                 for folder in dict.fromkeys(store.root / each.group.system.name for each in campaigns):
                     folder.mkdir(parents=True, exist_ok=True)
-                    TemporaryFile(dir=folder).close()
+                    with TemporaryFile(dir=folder) as probe:
+                        probe.write(b".")
 
     def _run_round(
         self, campaigns: Sequence[Campaign], on_failure: Callable[[FailureKey], None] = lambda _: None

@@ -10,6 +10,7 @@ import pytest
 
 from upheld.testing.campaign import MarkerArguments, run_campaign
 from upheld.testing.conforming import Conform
+from upheld.testing.fixtures import Stress
 from upheld.testing.model_based import SpecTest
 from upheld.testing.services import CheckService
 
@@ -21,6 +22,7 @@ HERE = sys.modules[__name__]
 CALLS = {
     "conform": lambda store, **keywords: Conform(HERE, store, 0, None)("raft", "absent.py", **keywords),
     "check_service": lambda store, **keywords: CheckService(HERE, store, 0, None)("absent.py", **keywords),
+    "stress": lambda store, **keywords: Stress(store, 0, None)("absent.py:Absent", **keywords),
     "spec_test": lambda store, **keywords: SpecTest(store, store, 0, None)("absent.py", "absent.py", **keywords),
 }
 
@@ -46,6 +48,24 @@ def test_an_invalid_keyword_fails_the_test(tmp_path: Path, fixture: str, keyword
 def test_a_keyword_without_a_meaning_is_refused(tmp_path: Path) -> None:
     with pytest.raises(pytest.fail.Exception, match="faults has no meaning here: only the actions"):
         CALLS["spec_test"](tmp_path, faults="crash")
+
+
+class Tally:
+    def __init__(self) -> None:
+        self.total = 0
+
+    def read(self) -> int:
+        return self.total
+
+    def add(self, amount: int) -> None:
+        self.total = self.read() + amount
+
+
+def test_stress_passes_only_with_the_expected_verdict(tmp_path: Path) -> None:
+    stress = Stress(tmp_path, 0, None)
+    assert stress(Tally, "counter", expect="refuted", time_limit="1m").folder.is_relative_to(tmp_path)
+    with pytest.raises(pytest.fail.Exception, match="expected refuted, got"):
+        stress(Tally, "counter", expect="refuted", threads=1, runs=2)
 
 
 @pytest.mark.slow
