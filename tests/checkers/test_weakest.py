@@ -77,13 +77,12 @@ def stale_reads(seed: int) -> History:
     return builder.build()
 
 
-def test_a_model_that_an_excerpt_violates_is_violated_by_the_whole_history(
-    monkeypatch: pytest.MonkeyPatch, size
-) -> None:
+@pytest.mark.slow
+def test_a_model_that_an_excerpt_violates_is_violated_by_the_whole_history(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(weakest, "WHOLE_OPERATIONS_MAX", 10)
     monkeypatch.setattr(weakest, "NEIGHBORS", 2)
     named = set()
-    for seed in range(size(HISTORIES)):
+    for seed in range(HISTORIES):
         history = stale_reads(seed)
         if (violated := assess(history, weakest=True).also_violated) is not None:
             assert isinstance(assess(history, consistency=violated.consistency).verdict, Refuted), seed
@@ -95,7 +94,6 @@ def test_an_upheld_history_violates_nothing() -> None:
     assert assess(parse(sequential("0 write 1", "1 read 1")), weakest=True).also_violated is None
 
 
-@pytest.mark.slow
 def test_the_frontier_is_shown_only_with_details_and_in_json(upheld, tmp_path) -> None:
     (tmp_path / "run.txt").write_text(sequential("0 write 1", "0 read null"))
     sentence = "It also violates read-your-writes: a client did not see its own write."
