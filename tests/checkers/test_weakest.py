@@ -94,6 +94,7 @@ def test_an_upheld_history_violates_nothing() -> None:
     assert assess(parse(sequential("0 write 1", "1 read 1")), weakest=True).also_violated is None
 
 
+@pytest.mark.slow
 def test_the_frontier_is_shown_only_with_details_and_in_json(upheld, tmp_path) -> None:
     (tmp_path / "run.txt").write_text(sequential("0 write 1", "0 read null"))
     sentence = "It also violates read-your-writes: a client did not see its own write."
