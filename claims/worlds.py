@@ -4,20 +4,26 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
 
+from ..checkers.verdict import Verdict
+from ..harness.campaigns.checking import apply_checker
 from ..harness.campaigns.store import Store
 from ..harness.modules import origin_of_file, split_origin
 from ..harness.plan import Plan, module_of, read_plan
 from ..harness.services.plans.faults import SUPPORTED
 from ..harness.services.versions import version_changes
 from ..harness.simulator.run import Run, Simulator
-from ..harness.world import ReplayOptions, World
+from ..harness.world import ReplayOptions, Requirements, SavedRun, World
 from ..histories.errors import UsageError
+from ..histories.evidence import Evidence
+from ..histories.history import History
 from ..usercode.locations import locate_module
 from . import verification
+from .claim import Trials
 from .registry import BUILT_IN, Registry, open_registry
 from .verification import ReplayResult
 
@@ -60,6 +66,23 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
         with options.saving():
             cls.save(replace(result, run=dataclasses.replace(result.run, plan=plan)), options.store, name)
         return result
+
+    @classmethod
+    def requirements(cls, run: SavedRun, history: History, /) -> Requirements | None:
+        """Return the default, or else the checkers of the run's claims if all are built in. They read the trace, too."""
+        if default := super().requirements(run, history):
+            return default
+        names = [each.get("claim", "") for each in run.verdicts()]
+        claims = {} if read_plan(run.plan_file).module else open_registry().claims
+        trials = {name: by for name in names if name in claims and isinstance(by := claims[name].by, Trials)}
+        if not names or len(trials) < len(names):
+            return None
+        trace = run.trace()
+
+        def check(name: str, checked: History) -> Verdict:
+            return apply_checker(name, trials[name].checker, Evidence(checked, trace))
+
+        return Requirements(history=history, checkers={name: partial(check, name) for name in names}, is_exact=False)
 
 
 class ServicesWorld(SimulatorWorld):

@@ -6,34 +6,46 @@ import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields
-from typing import TYPE_CHECKING, Annotated, Any
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated, Any, Final
 
 from ..histories.errors import UpheldError, UsageError
+from ..usercode.ownership import display_path
 from .interpreting import Interpreting
 from .models import parse_model_option, report_model_errors
 from .options import (
+    STORE,
     ConditionOption,
     ConsistencyOption,
     ExcerptOption,
     ModelOption,
+    StoreOption,
     parse_seconds,
     parse_size,
 )
 from .output import Output
 from .parameters import Argument, Option
 from .reading import Reading, expand_path
+from .resolving import resolve_run
 from .startup import start_quickly
-from .status import Status, most_severe, status_of
+from .status import Status
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
 
     from ..checkers.assessment import Assessment, Question
+    from ..harness.world import SavedRun
+    from ..histories.history import History
+
+NEUTRAL_OPTIONS: Final = frozenset({"accept", "limit", "lenient", "format", "encoding"})
+"""The options for reading and interpreting that do not change what a saved run is checked against."""
 
 
 def check(
     output: Output,
-    histories: Annotated[list[str], Argument(metavar="HISTORY", help="Files, directories, or - for standard input.")],
+    histories: Annotated[
+        list[str], Argument(metavar="HISTORY", help="Files, directories, saved runs, or - for standard input.")
+    ],
     *,
     model: ModelOption = None,
     consistency: ConsistencyOption = None,
@@ -53,6 +65,7 @@ def check(
     follow: Annotated[
         bool, Option("--follow", help="Keep checking as the file grows, until it is refuted or --timeout expires.")
     ] = False,
+    store: StoreOption = STORE,
 ) -> Status:
     """Check histories against a consistency model.
 
@@ -60,6 +73,8 @@ def check(
     linearizability, and names a weaker consistency model that is also violated. The exit status is then that of
     linearizability: 0 if upheld, 1 if refuted, 2 on invalid input and 3 if undecided. For transactions, it decides all
     isolation levels, and the exit status is that of strict serializability.
+
+    A saved run (its name, its directory or `latest`) is checked against what that run required.
     """
     start_quickly()
     from ..checkers.assessment import Question
@@ -80,17 +95,17 @@ def check(
         **interpreting.fields(),
     )
     shared = {"model": model, "consistency": consistency, "condition": condition, "excerpt": excerpt}
-    show_arguments = [*_format_options(shared | _given(reading) | _given(interpreting))]
-    session = _Session(output, reading, question, show_arguments, details=details, dot=dot)
+    given = {name: value for name, value in (shared | _given(reading) | _given(interpreting)).items() if value}
+    session = _Session(output, reading, question, given, store, details=details, dot=dot)
     if dot is not None and (follow or len(histories) > 1 or not dot.endswith((".dot", ".gv"))):
         raise UsageError("--dot takes a file that ends in .dot or .gv, and needs a single history without --follow")
     if follow:
         session.follow(histories)
         return session.end()
     with output.progress("checking") as line:
-        for path in session.paths(histories):
+        for path, is_in_folder in session.paths(histories):
             line.text = f"checking {path} ({session.done + 1})"
-            session.check(path)
+            session.check(path, is_in_folder=is_in_folder)
     return session.end()
 
 
@@ -114,10 +129,12 @@ class _Session:
     output: Output
     reading: Reading
     question: Question
-    show_arguments: Sequence[str]
+    given: Mapping[str, Any]
+    store: Path
     results: list[dict[str, Any]] = field(default_factory=list)
     errors: list[dict[str, Any]] = field(default_factory=list)
     interrupted: bool = False
+    subject: str = ""
     is_batch: bool = False
     details: bool = False
     dot: str | None = None
@@ -127,11 +144,17 @@ class _Session:
         """The number of histories processed so far."""
         return len(self.results) + len(self.errors)
 
-    def paths(self, names: Sequence[str]) -> Iterator[str]:
-        """Yield the path of every history under these names, until the user interrupts."""
+    @property
+    def is_overridden(self) -> bool:
+        """Whether the options ask for another check than the one that a saved run required."""
+        return not NEUTRAL_OPTIONS.issuperset(self.given)
+
+    def paths(self, names: Sequence[str]) -> Iterator[tuple[str, bool]]:
+        """Yield the path of every history under these names and whether it was in a folder, until the user interrupts."""
         for name in names:
             try:
-                paths = expand_path(name, self.reading.limit)
+                resolved = resolve_run(name, self.store)
+                paths = expand_path(resolved, self.reading.limit)
             except UpheldError as error:
                 self.report_error(name, error)
                 continue
@@ -141,27 +164,35 @@ class _Session:
             for path in paths:
                 if self.interrupted:
                     return
-                yield path
+                yield path, path != resolved
 
-    def check(self, path: str) -> None:
+    def check(self, path: str, *, is_in_folder: bool) -> None:
         """Read and check one history, and record its verdicts before printing them."""
         from ..checkers.assess import assess
 
         try:
+            run = _run_of(Path(path)) if is_in_folder else None
             with report_model_errors(self.question.model):
-                assessment = assess(self.reading.read(path, self.question.actions), self.question)
-            report = {**assessment.to_json(), "jepsen": self._jepsen(path)}
+                history = self.reading.read(path, self.question.actions)
+                result = assess(history, self.question) if run is None else self._recheck(run, history)
+            report = {**_to_json(result), "jepsen": self._jepsen(path)}
         except UpheldError as error:
             self.report_error(path, error)
             return
         except KeyboardInterrupt:
             self.interrupted = True
             return
-        self.interrupted = assessment.interrupted
+        self.interrupted = not isinstance(result, list) and result.interrupted
+        self.subject = display_path(run.folder) if run and not self.is_overridden else path
         self.results.append({"path": path, **report})
         self.output.show(lambda: self._render(path, report))
         if self.dot is not None:
-            _write_dot(assessment, self.dot)
+            _write_dot(assess(history, self.question) if isinstance(result, list) else result, self.dot)
+
+    def _recheck(self, run: SavedRun, history: History) -> Assessment | list[dict[str, Any]]:
+        from .rechecking import recheck
+
+        return recheck(run, history, self.question, is_overridden=self.is_overridden)
 
     def follow(self, paths: Sequence[str]) -> None:
         """Check one history while it is being written."""
@@ -171,12 +202,12 @@ class _Session:
         if len(paths) != 1:
             raise UsageError("--follow takes one file; run a separate command for each file")
         options = self.reading.options(self.question.actions)
-        with self.output.progress(f"following {paths[0]}") as line, report_model_errors(self.question.model):
-            verdict, self.interrupted = follow_file(paths[0], options, self.question, line)
-        verdicts = [{**describe(verdict), "implied_by": ""}]
-        report = {"verdicts": verdicts, "frontier": None, "also_violated": None, "jepsen": None}
-        self.results.append({"path": paths[0], **report})
-        self.output.show(lambda: self._render(paths[0], report))
+        path = self.subject = resolve_run(paths[0], self.store, file="history.jsonl")
+        with self.output.progress(f"following {path}") as line, report_model_errors(self.question.model):
+            verdict, self.interrupted = follow_file(path, options, self.question, line)
+        report = {**_to_json([describe(verdict)]), "jepsen": None}
+        self.results.append({"path": path, **report})
+        self.output.show(lambda: self._render(path, report))
 
     def _render(self, path: str, report: dict[str, Any]) -> RenderableType:
         if self.is_batch and not self.details:
@@ -211,14 +242,31 @@ class _Session:
             self.output.show(lambda: render_totals(outcomes, len(self.errors), interrupted=self.interrupted))
         if self.is_batch and {"refuted", "undecided"} & set(outcomes):
             self.output.show(lambda: StyledLine(("for details, run `upheld check` on a single history", "")))
-        elif outcomes == ["refuted"] and self.results[0]["path"] != "-":
-            show_command = shlex.join(["upheld", "show", self.results[0]["path"], *self.show_arguments])
+        elif outcomes == ["refuted"] and self.subject != "-":
+            show_command = shlex.join(["upheld", "show", self.subject, *_format_options(self.given)])
             self.output.show(lambda: unwrapped(f"to see the timeline, run `{show_command}`", "dim"))
-        self.output.emit_json({"verdict": most_severe_name(outcomes), "histories": self.results, "errors": self.errors})
-        statuses = [status_of(outcome) for outcome in outcomes]
-        statuses += [Status.USAGE_ERROR] if self.errors else []
-        statuses += [Status.INTERRUPTED] if self.interrupted else []
-        return most_severe(statuses)
+        self.output.control.stopped_by = "interrupt" if self.interrupted else None
+        verdict = most_severe_name([*outcomes, *["undecided"] * len(self.errors)])
+        status = self.output.conclude(verdict, {"verdict": verdict, "histories": self.results, "errors": self.errors})
+        return Status.USAGE_ERROR if self.errors else status
+
+
+def _run_of(history: Path) -> SavedRun | None:
+    """Return the saved run that has this history, or None."""
+    from ..histories.loading.directories import is_saved_run
+
+    if history.name != "history.jsonl" or not is_saved_run(history.parent):
+        return None
+    from ..harness.world import SavedRun
+
+    run = SavedRun.open(history.parent)
+    return run if run.plan_file.is_file() else None
+
+
+def _to_json(result: Assessment | list[dict[str, Any]]) -> dict[str, Any]:
+    if not isinstance(result, list):
+        return result.to_json()
+    return {"verdicts": [{**each, "implied_by": ""} for each in result], "frontier": None, "also_violated": None}
 
 
 def _write_dot(assessment: Assessment, path: str) -> None:
@@ -261,7 +309,10 @@ def _render_fully(path: str, assessment: dict[str, Any], *, details: bool) -> Re
         *(
             [render_levels(path, verdicts)]
             if are_levels
-            else (render_verdict(path, {**each, "coverage": None}) for each in shown)
+            else (
+                render_verdict(f"{path}, {each['claim']}" if "claim" in each else path, {**each, "coverage": None})
+                for each in shown
+            )
         ),
         *([render_also_violated(assessment["also_violated"])] if assessment["also_violated"] else []),
         *([frontier_lines] if frontier_lines else []),

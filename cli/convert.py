@@ -6,9 +6,11 @@ from pathlib import Path
 from typing import Annotated, Final
 
 from ..histories.errors import UsageError
+from .options import STORE, StoreOption
 from .output import Output
 from .parameters import Argument, Option
 from .reading import Reading
+from .resolving import resolve_run
 from .status import Status
 
 BY_SUFFIX: Final = {
@@ -24,13 +26,14 @@ BY_SUFFIX: Final = {
 
 def convert(
     output: Output,
-    source: Annotated[str, Argument(metavar="HISTORY", help="A file, or - for standard input.")],
+    source: Annotated[str, Argument(metavar="HISTORY", help="A file, a saved run, or - for standard input.")],
     target: Annotated[str, Argument(metavar="FILE", help="Output file, or - for standard output.")],
     *,
     to: Annotated[
         str | None, Option("--to", metavar="F", help="Output format. Default: chosen by the file suffix.")
     ] = None,
     reading: Reading,
+    store: StoreOption = STORE,
 ) -> Status:
     """Convert a history to another format.
 
@@ -43,6 +46,7 @@ def convert(
     if output.json and target == "-":
         raise UsageError("--json and - both write to standard output; give an output file")
     output_format = to or format_of(target)
+    source = resolve_run(source, store, file="history.jsonl")
     result = convert_history(source, target, format=output_format, options=reading.options())
     for remark in result.remarks:
         if ("--outcomes" in remark or remark.startswith(OMITTED_FIELDS)) and not output.json:  # the file cannot say so

@@ -11,15 +11,14 @@ from ..histories.errors import UsageError
 from .options import STORE, StoreOption
 from .output import Output, write
 from .parameters import Argument, Option
+from .resolving import resolve_run
 from .status import Status
 from .worlds import PRINTERS, print_verdict
 
 
 def replay(
     output: Output,
-    plan: Annotated[
-        Path, Argument(metavar="PLAN | RUN", help="A run's name, directory or plan file (such as plan.json).")
-    ],
+    plan: Annotated[Path, Argument(metavar="PLAN | RUN", help="A run's name, directory or plan file, or `latest`.")],
     modules: Annotated[
         list[str] | None,
         Argument(metavar="[MODULE]...", help="Modules that define the system. Default: the one in the plan."),
@@ -41,11 +40,9 @@ def replay(
 
     A plan can name code to import or run, which is listed on standard error. Replay only plans that you trust.
     """
-    from ..harness.campaigns.store import Store
     from ..harness.world import ReplayOptions, find_plan, load_world
 
-    if not plan.exists() and plan.suffix != ".json":
-        plan = Store(store).find(str(plan))
+    plan = Path(resolve_run(str(plan), store))
     saved = find_plan(plan)
     is_service = saved.world == "services"
     if (debug or debug_at is not None) and not is_service:
@@ -56,7 +53,7 @@ def replay(
             raise UsageError(f"--as-test: {plan} is not a run of `upheld stress`; `upheld runs` lists the saved runs")
         return _print_test(output, saved.path, modules or [])
     warn = cache(output.print_error)  # --debug replays twice
-    options = ReplayOptions(store=store, modules=modules or (), warn=warn)
+    options = ReplayOptions(store=store, modules=modules or (), warn=warn, control=output.control)
     run = partial(load_world(saved.world, options.modules).replay, saved.path, options)
     if is_service:
         return _replay_service(output, saved.path, run, debug=debug, debug_at=debug_at)
@@ -83,8 +80,7 @@ def _replay_service(
             result = run()
     except DebuggerQuit as error:
         output.print_error(str(error))
-        output.emit_json({"plan": str(path.absolute()), "claims": []})
-        return Status.UNDECIDED
+        return output.conclude("undecided", {"plan": str(path.absolute()), "claims": []})
     if stop := session.stop:
         raise UsageError(
             f"{stop.machine} does not run at or after {format_time(stop.since_ns)}; "

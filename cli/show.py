@@ -22,6 +22,7 @@ from .options import (
 from .output import Output
 from .parameters import Argument, Option
 from .reading import Reading
+from .resolving import resolve_run
 from .startup import start_quickly
 from .status import Status
 
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
     from rich.console import RenderableType
 
     from ..checkers.assessment import Question
+    from ..harness.world import SavedRun
     from ..reports.inputs import ReportInput
     from ..reports.services.account import Entry
     from ..reports.timeline import View
@@ -107,60 +109,42 @@ def load_subject(subject: str, store: Path, reading: Reading, question: Question
     Raises:
         UsageError: There is no such file or run.
     """
+    from ..harness.world import HISTORY_FILE, VERDICTS_FILE, SavedRun
     from ..histories.formats.third_party import etcd
     from ..reports.inputs import load_run
 
-    plan = _find_stress_plan(Path(subject).parent)
-    if plan and Path(subject).name in {"history.jsonl", plan.name}:
-        return _load_stress_failure(plan.parent, reading, question)
-    if subject == "-" or Path(subject).is_file() or etcd.is_report(subject):
-        return _read_and_check(subject, reading, question)
-    folder = Path(subject)
-    if not (folder / "history.jsonl").is_file():
-        folder = _in_store(subject, store)
-    if _find_stress_plan(folder):
-        return _load_stress_failure(folder, reading, question)
-    path = str(folder / "history.jsonl")
-    if not (folder / "verdicts.json").is_file():  # a run that was killed
+    subject = resolve_run(subject, store)
+    is_folder = Path(subject).is_dir() and not etcd.is_report(subject)
+    folder = Path(subject) if is_folder else Path(subject).parent
+    path = str(folder / HISTORY_FILE) if is_folder else subject
+    if is_folder and not Path(path).is_file():
+        raise UsageError(f"{subject}: this folder has no {HISTORY_FILE}; pass a history file, or a run that saved one")
+    try:
+        run = SavedRun.open(folder)
+    except UsageError:  # a history can be drawn without a valid `world.json`
         return _read_and_check(path, reading, question)
-    if question.consistency is None and question.condition is None and question.outside != "anything":
+    is_asked = question.consistency is not None or question.condition is not None or question.outside == "anything"
+    if run.world == "threads" and Path(path) in {run.history_file, run.plan_file}:
+        return _load_stress_failure(run, reading, question, is_asked=is_asked)
+    if not is_folder or not (folder / VERDICTS_FILE).is_file():  # a run that was killed has no verdicts
+        return _read_and_check(path, reading, question)
+    if not is_asked:
         return load_run(folder, reading.read(path))
     checked = _read_and_check(path, reading, question)
     return replace(load_run(folder, checked.history), verdicts=checked.verdicts, frontier=checked.frontier)
 
 
-def _find_stress_plan(folder: Path) -> Path | None:
-    """Return the plan file if `folder` holds a run of `upheld stress`."""
-    from ..harness.world import find_plan
-
-    try:
-        saved = find_plan(folder)
-    except UsageError:  # a history can be drawn without a valid `world.json`
-        return None
-    return saved.path if saved.world == "threads" else None
-
-
-def _load_stress_failure(folder: Path, reading: Reading, question: Question) -> ReportInput:
+def _load_stress_failure(run: SavedRun, reading: Reading, question: Question, *, is_asked: bool) -> ReportInput:
     """Load a run of `upheld stress`. Its history is checked again only on request, and never with a guessed model."""
     from ..reports.stress import load_failure
 
-    path = str(folder / "history.jsonl")
-    saved = load_failure(folder, reading.read(path))
+    saved = load_failure(run, reading.read(str(run.history_file)))
     if question.model is None:
-        if question.consistency is None and question.condition is None and question.outside != "anything":
+        if not is_asked:
             return saved
         if saved.stress and not saved.stress.plan.model:
-            raise UsageError(f"{folder}: this run has no model; to check its history again, pass --model")
-    return replace(_read_and_check(path, reading, question), stress=saved.stress)
-
-
-def _in_store(name: str, store: Path) -> Path:
-    from ..harness.campaigns.store import Store
-
-    try:
-        return Store(store).find(name)
-    except UsageError as error:
-        raise UsageError(f"{name}: no such file, and {error}") from error
+            raise UsageError(f"{run.folder}: this run has no model; to check its history again, pass --model")
+    return replace(_read_and_check(saved.path, reading, question), stress=saved.stress)
 
 
 def _read_and_check(path: str, reading: Reading, question: Question) -> ReportInput:

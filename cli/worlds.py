@@ -31,8 +31,7 @@ def print_verdict(output: Output, path: Path, verdict: Verdict) -> Status:
 
     fields = describe(verdict)
     output.show(lambda: render_verdict(display_path(path), fields))
-    output.emit_json({**fields, "plan": str(path.absolute())})
-    return status_of(verdict_name(verdict))
+    return output.conclude(verdict_name(verdict), {**fields, "plan": str(path.absolute())})
 
 
 def _print_simulation(output: Output, path: Path, result: ReplayResult) -> Status:
@@ -51,17 +50,19 @@ def _print_schedule(output: Output, path: Path, result: ScheduleReplayResult) ->
 
 def _report_claims(output: Output, path: Path, result: ReplayResult) -> Status:
     """Emit the JSON and return the exit status. A different digest from unchanged code is a usage error."""
-    output.emit_json(
+    verdict = most_severe(status_of(row.verdict) for row in result.results).name.lower()
+    differs = result.is_same_code and result.expected not in {"", result.digest}
+    status = output.conclude(
+        "undecided" if differs and verdict == "upheld" else verdict,
         {
             "plan": str(path.absolute()),
             "digest": result.digest,
             "expected": result.expected,
             "differs_at": result.differs_at,
             "claims": result.results,
-        }
+        },
     )
-    status = most_severe(status_of(row.verdict) for row in result.results)
-    if not result.is_same_code or result.expected in {"", result.digest}:
+    if not differs:
         return status
     from ..harness.campaigns.determinism import SERVICE_ADVICE
 
@@ -73,7 +74,7 @@ def _report_claims(output: Output, path: Path, result: ReplayResult) -> Status:
         f"{path}: the replay differs from the saved run: digest {result.digest}, expected {result.expected}. "
         f"The code has not changed; {SERVICE_ADVICE if result.run.plan.python else advice}."
     )
-    return most_severe([status, Status.USAGE_ERROR])
+    return Status.USAGE_ERROR
 
 
 PRINTERS: Final[Mapping[str, Callable[[Output, Path, Any], Status]]] = {

@@ -15,7 +15,7 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from importlib import import_module
 from pathlib import Path
-from typing import Any, ClassVar, Final, Generic, TypeAlias, TypeVar
+from typing import Any, ClassVar, Final, Generic, Literal, TypeAlias, TypeVar
 
 import msgspec
 
@@ -203,9 +203,21 @@ class World(PlanRunner[PlanT, RunT], Generic[PlanT, RunT, CheckedT]):
         )
 
     @classmethod
-    def requirements(cls, _run: SavedRun, _history: History, /) -> Requirements | None:
-        """Return what `upheld check` checks in the run's history, or None to take that from the saved verdicts."""
-        return None
+    def requirements(cls, run: SavedRun, history: History, /) -> Requirements | None:
+        """Return what `upheld check` checks in the run's history, or None if a history cannot decide the run.
+
+        The default is the model and the consistency models that the saved verdicts name.
+        """
+        saved = run.verdicts()
+        deciding = [each for each in saved if each["verdict"] == "refuted"] or saved
+        if not deciding or not all(each.get("model") or each.get("consistency") for each in deciding):
+            return None
+        return Requirements(
+            history=history,
+            model=next(filter(None, (each.get("model") for each in deciding)), None),
+            consistency=",".join(filter(None, (each.get("consistency") for each in deciding))) or None,
+            is_exact=False,
+        )
 
 
 AnyWorld: TypeAlias = type[World[Any, Any, Any]]
@@ -303,6 +315,13 @@ def find_plan(path: Path) -> SavedPlan:
     return _infer_plan(path)
 
 
+class _SavedVerdict(msgspec.Struct):
+    """The fields that every reader of a saved verdict needs."""
+
+    verdict: Literal["upheld", "refuted", "undecided"]
+    anomaly: dict[str, Any] | None
+
+
 @dataclass(frozen=True)
 class SavedRun:
     """The files of a saved run, of any world and any release. Reading them imports none of the user's code.
@@ -340,11 +359,13 @@ class SavedRun:
         """Return the saved verdicts in the form of `describe`. A run that was killed has none."""
         path = self.folder / VERDICTS_FILE
         try:
-            return msgspec.json.decode(path.read_bytes(), type=list[dict[str, Any]]) if path.is_file() else []
-        except (OSError, msgspec.DecodeError) as error:
+            verdicts = msgspec.json.decode(path.read_bytes(), type=list[dict[str, Any]]) if path.is_file() else []
+            msgspec.convert(verdicts, list[_SavedVerdict])
+        except (OSError, UnicodeError, RecursionError, msgspec.DecodeError) as error:
             raise UsageError(
                 f"{path}: cannot read the verdicts: {error}. Replay the run's plan to recompute them"
             ) from error
+        return verdicts
 
     def known_world(self) -> AnyWorld:
         """Return the run's world if it is built in or registered, and otherwise `World` for its default methods."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from pathlib import Path
 from typing import Any, Final
 
 from ..checkers.assess import assess
@@ -51,19 +50,19 @@ def render_stress_result(subject: str, result: StressResult, run: str = "") -> P
     return Passage(*parts)
 
 
-def load_failure(folder: Path, history: History) -> ReportInput:
+def load_failure(run: SavedRun, history: History) -> ReportInput:
     """Load a saved failure, without importing the user's code.
 
     Raises:
         UsageError: One of its files cannot be read.
     """
-    plan, rows = saved.read_plan(folder / saved.PLAN_FILE), saved.read_interleaving(folder)
-    explanation = saved.read_explanation(folder, plan)
-    verdict = next(iter(SavedRun.open(folder).verdicts()), None) or _recover_verdict(plan, history, explanation)
+    plan, rows = saved.read_plan(run.plan_file), saved.read_interleaving(run.folder)
+    explanation = saved.read_explanation(run.folder, plan)
+    verdict = next(iter(run.verdicts()), None) or _recover_verdict(plan, history, explanation)
     if rows:
         verdict = _with_story(verdict, without_interleaving(verdict["anomaly"]["story"]))
     failure = StressFailure(plan, rows)
-    return ReportInput(path=str(folder / "history.jsonl"), history=history, verdicts=[verdict], stress=failure)
+    return ReportInput(path=str(run.history_file), history=history, verdicts=[verdict], stress=failure)
 
 
 def _recover_verdict(plan: StressPlan, history: History, explanation: Sequence[str]) -> dict[str, Any]:

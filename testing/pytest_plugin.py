@@ -180,7 +180,7 @@ def _cache_key(item: pytest.Item) -> str:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, Any]:
-    """Save the last simulated run of a failed test, and add its replay command to the report."""
+    """Save the last simulated run of a failed test, add its replay command to the report, and record `latest`."""
     report = yield
     simulate = item.stash.get(SIMULATED, None)
     if simulate is not None and call.when == "call" and report.failed:
@@ -192,7 +192,17 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         report.sections.append(
             ("upheld", "\n".join(filter(None, [replay, rerun_command(_absolute_node_id(item), seed=seed)])))
         )
+    if report.failed and FOLDER in item.stash:
+        _record_latest(item, call.start)
     return report
+
+
+def _record_latest(item: pytest.Item, started: float) -> None:
+    """Record the run that a failed test saved last, where `upheld show latest` looks for it."""
+    cache, link = getattr(item.config, "cache", None), item.stash[FOLDER] / "latest"
+    is_from_this_test = link.exists() and link.lstat().st_mtime >= started - 1  # file times can be coarse
+    if cache is not None and is_from_this_test:
+        cache.set("upheld/latest", str(link.resolve()))
 
 
 @pytest.fixture

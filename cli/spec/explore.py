@@ -13,7 +13,7 @@ from ..options import parse_seconds
 from ..output import Output, one_of
 from ..parameters import Option
 from ..specifications import load_specification, parse_bounds, report_user_errors
-from ..status import Status, most_severe, status_of
+from ..status import Status
 from .parameters import BoundsOption, MutantOption, ProtocolArgument
 
 if TYPE_CHECKING:
@@ -125,7 +125,11 @@ def explore(
         [specification.name, *([mutant] if mutant else []), *(f"{name}={bound}" for name, bound in all_bounds.items())]
     )
     results = []
-    with output.progress(f"exploring {subject}") as line, report_user_errors(specification.protocol):
+    with (
+        output.control.stoppable(),
+        output.progress(f"exploring {subject}") as line,
+        report_user_errors(specification.protocol),
+    ):
 
         def on_progress(count: int, stage: int) -> None:
             line.text = f"exploring {subject}: {count:,} states, {'run' if simulation else 'depth'} {stage:,}"
@@ -187,10 +191,8 @@ def _write_counterexample(path: Path | None, results: list[PropertyResult]) -> N
 def _finish(output: Output, header: dict[str, Any], results: list[PropertyResult]) -> Status:
     from ...checkers.verdict import most_severe_name, verdict_name
 
-    outcomes = [verdict_name(result.verdict) for result in results]
-    if output.json:
-        output.emit_json({**header, "verdict": most_severe_name(outcomes), "verdicts": list(map(_to_json, results))})
-    return most_severe(map(status_of, outcomes))
+    verdict = most_severe_name(verdict_name(result.verdict) for result in results)
+    return output.conclude(verdict, {**header, "verdicts": list(map(_to_json, results)) if output.json else []})
 
 
 def _to_json(result: PropertyResult) -> dict[str, Any]:

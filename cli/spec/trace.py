@@ -6,11 +6,12 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 from ...specs.maps import MAPPING_MODULES
 from ..limits import LimitOption, apply_limits, input_limits
-from ..options import parse_nanoseconds, parse_seconds
+from ..options import STORE, StoreOption, parse_nanoseconds, parse_seconds
 from ..output import Output
 from ..parameters import Argument, Option
+from ..resolving import resolve_run
 from ..specifications import load_mapping
-from ..status import Status, status_of
+from ..status import Status
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -26,7 +27,9 @@ def mappings(incomplete: str) -> list[str]:
 
 def trace(
     output: Output,
-    logs: Annotated[list[str], Argument(metavar="LOG...", help="JSON Lines, compressed or not; - for standard input.")],
+    logs: Annotated[
+        list[str], Argument(metavar="LOG...", help="JSON Lines, compressed or not; a saved run; - for standard input.")
+    ],
     *,
     map: Annotated[
         str,
@@ -57,6 +60,7 @@ def trace(
     ] = "",
     details: Annotated[bool, Option("--details", help="Show which actions, fields and lines were checked.")] = False,
     limit: LimitOption = None,
+    store: StoreOption = STORE,
 ) -> Status:
     """Validate a trace against a protocol.
 
@@ -68,6 +72,7 @@ def trace(
 
     apply_limits(limit)
     mapping, window_ns = load_mapping(map), parse_nanoseconds(window, "--window")
+    logs = [resolve_run(name, store, file="trace.jsonl") for name in logs]
     subject = ", ".join(logs)
     with output.progress(f"validating {subject}") as line:
 
@@ -88,8 +93,7 @@ def trace(
             seed=output.seed or 0,
         )
     output.show(lambda: _render_trace(subject, describe(result), details=details))
-    output.emit_json({"logs": logs, **describe(result)})
-    return status_of(verdict_name(result))
+    return output.conclude(verdict_name(result), {"logs": logs, **describe(result)})
 
 
 def _render_trace(subject: str, verdict: dict[str, Any], *, details: bool) -> RenderableType:

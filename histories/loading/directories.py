@@ -111,14 +111,19 @@ def find_histories(directory: Path | str, limits: Limits = DEFAULT_LIMITS) -> li
     return paths
 
 
+def is_saved_run(folder: Path) -> bool:
+    """Return whether upheld saved a run in this folder, or was killed while it did."""
+    markers = {"plan.json"} if folder.name.startswith("running-") else _RUN_MARKERS
+    return any((folder / name).is_file() for name in markers)
+
+
 def _files(directory: Path) -> Iterator[Path]:
     for folder, subfolders, names in os.walk(directory):
         if etcd.is_report(folder, subfolders):
             subfolders.clear()
             yield Path(folder)  # its files are one history
             continue
-        is_run = _RUN_HISTORY in names and not _RUN_MARKERS.isdisjoint(names)
-        if stored := _RUN_HISTORY if is_run else stored_history(names):
+        if stored := _RUN_HISTORY if _RUN_HISTORY in names and is_saved_run(Path(folder)) else stored_history(names):
             subfolders.clear()
             yield Path(folder, stored)  # the other files are derived from it
             continue

@@ -15,6 +15,7 @@ from ...checkers.verdict import most_severe_name
 from ...claims.claim import Claim
 from ...claims.results import ClaimResult
 from ...harness.plan import write_plan
+from ...harness.world import SavedRun
 from ...histories.event import echoes_argument
 from ...histories.text import counted
 from ...histories.values import to_json
@@ -105,10 +106,9 @@ def cases_of(
 
 
 def _replay(item: ReportInput) -> str:
-    plan = Path(item.path).absolute().with_name("stress.json" if item.stress else "plan.json")
-    return (
-        shlex.join(["upheld", "replay", str(plan)]) if item.plan or (item.stress and item.stress.plan.factory) else ""
-    )
+    if not item.plan and not (item.stress and item.stress.plan.factory):
+        return ""
+    return shlex.join(["upheld", "replay", str(SavedRun.open(Path(item.path).absolute().parent).plan_file)])
 
 
 def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult], replay: str) -> Case:

@@ -37,7 +37,7 @@ KEPT = {
 }  # fmt: skip
 
 COMMANDS: dict[str, tuple[list[object], set[str]]] = {
-    "check": (["check", "stale.txt", "nowhere.txt"], {"verdict", "histories", "errors"}),
+    "check": (["check", "stale.txt", "nowhere.txt"], {"verdict", "stopped_by", "histories", "errors"}),
     "show": (["show", "stale.txt"], {"path", "events", "marked", "frontier", "verdicts"}),
     "convert": (["convert", "stale.txt", "out.jsonl"], {"path", "output", "format", "events", "notes"}),
     "generate": (["generate", "out.jsonl"], {"output", "model", "operations", "anomaly", "seed"}),
@@ -50,7 +50,10 @@ COMMANDS: dict[str, tuple[list[object], set[str]]] = {
         {"suite", "implementation", "verdict", "claims", "tiers", "notes", "not_applicable", "skipped"},
     ),
     "run": (["run", CELL, "--runs", "3", "--engine", "inline", "--variant", "as-written"], {"claims", "groups"}),
-    "replay": (["replay", "runs/latest/plan.json", CELL], {"plan", "digest", "expected", "differs_at", "claims"}),
+    "replay": (
+        ["replay", "runs/latest/plan.json", CELL],
+        {"verdict", "stopped_by", "plan", "digest", "expected", "differs_at", "claims"},
+    ),
 }
 
 

@@ -1,0 +1,104 @@
+"""`upheld check` on a saved run: checks what the run required, without importing the user's code.
+
+A run may have checked more than its history shows, such as a hang or whether its faults fired. So the result of the
+new check is compared with the saved verdicts, and a weaker check never turns a failure into a pass.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Any
+
+from ..checkers.assess import assess
+from ..checkers.assessment import Assessment, Question
+from ..checkers.verdict import Undecided, describe, most_severe_name
+from ..harness.world import Requirements, SavedRun
+from ..histories.coverage import ACCEPT_ALL
+from ..histories.errors import UsageError
+from ..histories.history import History
+from ..reports.stress import load_failure
+from ..specs.objects import MODELS
+from ..usercode.ownership import display_path
+from ..usercode.time_limits import TimeUp, time_limit
+
+
+def recheck(
+    run: SavedRun, history: History, question: Question, *, is_overridden: bool
+) -> Assessment | list[dict[str, Any]]:
+    """Return the assessment of a run's history, or else the described verdict of each of its claims.
+
+    Args:
+        run: The saved run.
+        history: Its history.
+        question: The options of the command. The run supplies those that are not set.
+        is_overridden: Whether the options ask for another check than the run's, so that its verdicts do not apply.
+    """
+    saved = list(load_failure(run, history).verdicts) if run.world == "threads" else run.verdicts()
+    required = run.known_world().requirements(run, history)
+    if required is None:
+        return assess(history, question) if is_overridden else _saved_verdicts(run, saved)
+    if is_overridden:
+        return assess(required.history, _complete(question, required))
+    try:
+        result = _check(required, question)
+    except UsageError:  # the user's checker may have named its own consistency model
+        if required.is_exact:
+            raise
+        result = []
+    verdicts = result if isinstance(result, list) else list(map(describe, result.verdicts))
+    accept = (*question.accept, *required.accept)
+    return result if verdicts and _is_conclusive(verdicts, saved, required, accept) else _saved_verdicts(run, saved)
+
+
+def _complete(question: Question, required: Requirements) -> Question:
+    """Return the question with the run's value for each option that is not set."""
+    return replace(
+        question,
+        model=question.model or (required.model if required.model in MODELS else None),
+        consistency=question.consistency or (None if question.condition else required.consistency),
+        accept=(*question.accept, *required.accept),
+    )
+
+
+def _check(required: Requirements, question: Question) -> Assessment | list[dict[str, Any]]:
+    """Make the required check. Return no verdict if it needs the user's model or runs out of time."""
+    if required.checkers:
+        with suppress(TimeUp), time_limit(question.timeout_s):
+            return [{"claim": name, **describe(check(required.history))} for name, check in required.checkers.items()]
+    elif required.model is None or required.model in MODELS:
+        return assess(required.history, _complete(question, required))
+    return []
+
+
+def _is_conclusive(
+    verdicts: Sequence[Mapping[str, Any]],
+    saved: Sequence[Mapping[str, Any]],
+    required: Requirements,
+    accept: Collection[str],
+) -> bool:
+    """Return whether the new verdicts hold for the whole run, and not only for its history."""
+    outcome, saved_outcome = (most_severe_name(each["verdict"] for each in side) for side in (verdicts, saved))
+    if outcome == saved_outcome:
+        return True
+    if saved_outcome == "refuted":
+        return False
+    if outcome != "upheld":
+        return outcome == "undecided" or required.is_exact
+    entries = [entry for each in saved for entry in each.get("coverage", {}).get("entries", ())]
+    has_gap = any(
+        each["treatment"] == "unchecked" and {each["name"], ACCEPT_ALL}.isdisjoint(accept) for each in entries
+    )
+    return required.is_exact and not has_gap and not any(each.get("is_vacuous") for each in saved)
+
+
+def _saved_verdicts(run: SavedRun, saved: Sequence[Mapping[str, Any]]) -> list[dict[str, Any]]:
+    """Return the saved verdicts that are not upheld, marked as saved, or else one undecided verdict."""
+    advice = f"to check it again, run `{shlex.join(['upheld', 'replay', display_path(run.folder)])}`"
+    reason = f"the history alone does not decide what this run required; {advice}, or pass --model or --consistency"
+    undecided = describe(Undecided(reason, checker="saved run"))
+    note = f"this verdict was saved with the run, and the history alone does not confirm it; {advice}"
+    failures = [{**undecided, "reason": "", **each} for each in saved if each["verdict"] != "upheld"]
+    return [{**each, "notes": [*each["notes"], note]} for each in failures] or [undecided]

@@ -1,0 +1,52 @@
+"""Resolves the argument that names a saved run: `latest`, the run's name, or a path."""
+
+from __future__ import annotations
+
+import json
+import os
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from ..histories.errors import UsageError
+from .options import STORE
+
+PYTEST_LATEST: Final = Path(".pytest_cache/v/upheld/latest")
+"""The entry of the pytest cache in which the plugin records the run of the last failed test."""
+
+
+def resolve_run(name: str, store: Path, *, file: str = "") -> str:
+    """Return the path that an argument stands for. A file or folder of that name wins over a run in the store.
+
+    Args:
+        name: A path, `-`, `latest` or the name of a saved run.
+        store: The root folder of the store.
+        file: The file to return in place of a folder that has it, such as `history.jsonl`.
+
+    Raises:
+        UsageError: There is no such file or run.
+    """
+    is_path = name == "-" or name.endswith((".json", ".jsonl")) or os.path.lexists(name)
+    path = name if is_path else str(_find_in_store(name, store))
+    return str(Path(path, file)) if file and Path(path, file).is_file() else path
+
+
+def _find_in_store(name: str, store: Path) -> Path:
+    from ..harness.campaigns.store import Store
+
+    if name == "latest" and store == STORE and (folder := _newer_pytest_failure(store / name)):
+        return folder
+    try:
+        return Store(store).find(name)
+    except UsageError as error:
+        raise UsageError(f"{name}: no such file, and {error}") from error
+
+
+def _newer_pytest_failure(latest: Path) -> Path | None:
+    """Return the run of the last failed test, unless it was deleted or the store's `latest` link is newer."""
+    with suppress(OSError, ValueError, TypeError):
+        folder = Path(json.loads(PYTEST_LATEST.read_bytes()))
+        is_newer = not latest.exists() or PYTEST_LATEST.stat().st_mtime_ns >= latest.lstat().st_mtime_ns
+        if is_newer and folder.is_dir():
+            return folder
+    return None
