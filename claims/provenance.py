@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any, Final
 
 from ..harness.campaigns.run_group import RunGroup
-from ..harness.campaigns.source import code_digest
+from ..harness.campaigns.source import code_digest, load_user_code
 from .registry import Registry
 
 GROUP_FIELDS: Final = (
@@ -24,9 +24,14 @@ GROUP_FIELDS: Final = (
 
 
 def provenance(groups: Sequence[RunGroup], registry: Registry, seeds: range) -> dict[str, Any]:
-    """Return the seeds, run groups and code digest of a campaign as JSON values."""
+    """Return the seeds, run groups and code digest of a campaign as JSON values.
+
+    Raises:
+        UsageError: A file has changed since it was imported, so that workers would run other code than this process.
+    """
     origins = [group.origin for group in groups]
     origins += [registry.origin_of_claim(claim) for group in groups for claim in group.claims]
+    load_user_code(origins).require_unchanged()
     described = list(map(_group, groups))
     return {"seed": seeds.start, "runs": len(seeds), "groups": described, "code": code_digest(origins)}
 

@@ -23,6 +23,7 @@ from ..histories.errors import UsageError
 from .blame import format_exception, is_stop, user_location
 from .local_functions import LOCALS, rebuild_local_function
 from .ownership import display_path
+from .sources import RecordingLoader, record_imports
 
 
 def resolve_origin(name: str, folder: Path = Path()) -> str:
@@ -36,6 +37,7 @@ def import_code(origin: str) -> ModuleType:
     Raises:
         UsageError: The file does not exist.
     """
+    record_imports()
     if not origin.endswith(".py"):
         return importlib.import_module(origin)
     if not Path(origin).exists():
@@ -116,6 +118,7 @@ def is_module(origin: str) -> bool:
     Raises:
         UsageError: A parent package exists, but cannot be imported.
     """
+    record_imports()
     if origin.endswith(".py") or _has_spec(origin):
         return True
     original_path = list(sys.path)
@@ -154,7 +157,7 @@ def _import_file(path: Path) -> ModuleType:
     if (module := _find_imported(path)) is not None:
         return sys.modules.setdefault(hashed_name, module)
     name = path.stem if _owns_plain_name(path) else hashed_name
-    spec = importlib.util.spec_from_file_location(name, path)
+    spec = importlib.util.spec_from_file_location(name, path, loader=RecordingLoader(name, str(path)))
     assert spec is not None
     assert spec.loader is not None
     module = sys.modules[name] = sys.modules[hashed_name] = importlib.util.module_from_spec(spec)

@@ -4,25 +4,19 @@ from __future__ import annotations
 
 import platform
 from collections.abc import Iterator, Mapping
-from functools import cache
 from importlib import metadata
 
+from ...usercode.digests import package_versions
 
-@cache
+
 def versions_of(packages: frozenset[str]) -> dict[str, str]:
     """Return the versions of Python and of the distributions that provide these top-level packages."""
-    names = {each.name for each in metadata.distributions() if packages & _packages_of(each)} if packages else set()
-    return {name: _version(name) for name in ("python", *sorted(filter(None, names)))}
+    return {"python": _version("python"), **package_versions(packages)}
 
 
 def version_changes(saved: Mapping[str, str]) -> Iterator[str]:
     """Describe each saved version that differs from the installed one."""
     return (f"{name} {version} (now {now})" for name, version in saved.items() if (now := _version(name)) != version)
-
-
-def _packages_of(distribution: metadata.Distribution) -> set[str]:
-    lines = (distribution.read_text("top_level.txt") or distribution.read_text("RECORD") or "").splitlines()
-    return {line.partition("/")[0].partition(".")[0] for line in lines}
 
 
 def _version(name: str) -> str:

@@ -1,0 +1,145 @@
+"""Finds and digests the user's code that a run depends on: source files, wherever they lie, and package versions.
+
+The search starts at the modules under test and follows their import statements, including those inside functions. So
+the result does not depend on which runs a process has made, or on what else it has imported. For a module name that is
+computed, it takes what was really imported along with the importing module, and all modules in that module's folder.
+"""
+
+from __future__ import annotations
+
+import ast
+import sys
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import cache
+from hashlib import blake2b
+from importlib import metadata
+from importlib.machinery import ModuleSpec, PathFinder
+from importlib.util import find_spec, resolve_name
+from pathlib import Path
+from typing import Final
+
+from ..histories.errors import UsageError
+from .ownership import PACKAGE, display_path, owner
+from .sources import IMPORTED_BY, read_source, sources_on_disk
+
+IMPORT_FUNCTIONS: Final = frozenset({"import_module", "__import__", "spec_from_file_location", "run_path"})
+NEVER_TRUE: Final = frozenset({"TYPE_CHECKING", "typing.TYPE_CHECKING", "__name__ == '__main__'"})
+"""Conditions that are false in an imported module."""
+
+
+@dataclass(frozen=True)
+class UserCode:
+    """The user's code that some modules depend on.
+
+    Attributes:
+        digest: A digest of the names and sources of the modules. It does not depend on their location.
+        origins: The modules, by name or by path.
+        sources: The contents of their files, by path.
+        folders: The folders from which the top-level modules are imported, in the order of `sys.path`.
+        versions: The versions of the installed packages that they import, by distribution.
+    """
+
+    digest: str
+    origins: frozenset[str]
+    sources: Mapping[str, bytes]
+    folders: tuple[str, ...]
+    versions: Mapping[str, str]
+
+    def require_unchanged(self) -> None:
+        """Raise `UsageError` if a file has changed since this process imported it."""
+        on_disk = sources_on_disk()
+        if changed := [file for file, source in self.sources.items() if on_disk.get(file) != source]:
+            raise UsageError(f"{display_path(min(changed))} has changed since it was imported; start again")
+
+
+def find_user_code(origins: Iterable[str]) -> UserCode:
+    """Return the code that these modules depend on, given their names or absolute paths. Nothing is imported."""
+    pending, visited = set(origins), set[str]()
+    found, sources, folders, packages, entries = set[str](), {}, set[str](), set[str](), set[str]()
+    while pending:
+        visited.add(origin := pending.pop())
+        spec = _find_module(origin)
+        if spec is None or spec.origin is None:
+            continue
+        if owner(spec.origin) == "user" or origin.endswith(".py"):
+            file, sources[spec.origin] = Path(spec.origin), read_source(spec.origin)
+            found.add(origin)
+            entries.add(f"{spec.name} {blake2b(sources[spec.origin]).hexdigest()}")
+            depth = spec.name.count(".") + (spec.submodule_search_locations is not None)
+            folders.update(map(str, file.parents[depth : depth + 1]))
+            pending |= {*_imports(spec, file, sources[spec.origin]), *IMPORTED_BY[spec.origin]} - visited
+        elif owner(spec.origin) == "library":
+            found.add(origin)
+            packages.add(origin.partition(".")[0])
+    digest = blake2b("\n".join(sorted(entries)).encode(), digest_size=16).hexdigest()
+    in_order = dict.fromkeys([*filter(folders.__contains__, sys.path), *sorted(folders)])
+    return UserCode(digest, frozenset(found), sources, tuple(in_order), package_versions(frozenset(packages)))
+
+
+def _find_module(origin: str) -> ModuleSpec | None:
+    """Return the spec of a module outside of upheld if it has a file or is a package. No parent package is imported."""
+    if origin.endswith(".py") and Path(origin).is_absolute():
+        spec: ModuleSpec | None = ModuleSpec(Path(origin).stem, None, origin=origin)
+    else:
+        package, _, name = origin.rpartition(".")
+        if not name or origin in {PACKAGE, "__main__"}:
+            return None
+        parent = _find_module(package)
+        try:
+            search_path = list(parent.submodule_search_locations or ()) if parent else []
+            spec = PathFinder.find_spec(name, search_path) if package else find_spec(name)
+        except (ImportError, ValueError):
+            return None
+        if spec and package:
+            spec.name = origin
+    return spec if spec and (spec.origin is None or Path(spec.origin).is_file()) else None
+
+
+def _imports(spec: ModuleSpec, file: Path, source: bytes) -> Iterator[str]:
+    """Yield the name of each module that a module may import, and of the packages that contain it."""
+    for name in (spec.name, *_imported_names(source)):
+        if name == "*":
+            below = (path.relative_to(file.parent).with_suffix("").parts for path in file.parent.rglob("*.py"))
+            names = [".".join(parts) for parts in below if all(map(str.isidentifier, parts))]
+            yield from (f"{spec.parent}.{each}".lstrip(".").removesuffix(".__init__") for each in names)
+            continue
+        with suppress(ImportError):  # a relative import outside of a package
+            parts = resolve_name(name, spec.parent).split(".")
+            yield from (".".join(parts[:end]) for end in range(1, len(parts) + (name != spec.name)))
+
+
+@cache
+def _imported_names(source: bytes) -> frozenset[str]:
+    """Return the possibly relative module names that a source imports, with `*` if it computes one."""
+    try:
+        nodes: list[ast.AST] = [ast.parse(source)]
+    except (SyntaxError, ValueError):  # an extension module, or an error that the import will report
+        return frozenset()
+    names: set[str] = set()
+    while nodes:
+        match node := nodes.pop():
+            case ast.Import():
+                names.update(alias.name for alias in node.names)
+            case ast.ImportFrom():
+                prefix = "." * node.level + (f"{node.module}." if node.module else "")
+                names.update(prefix + alias.name for alias in node.names)
+            case ast.Call(ast.Name(called) | ast.Attribute(_, called), arguments) if called in IMPORT_FUNCTIONS:
+                is_named = "import" in called and arguments and isinstance(arguments[0], ast.Constant)
+                names.add(str(ast.literal_eval(arguments[0])) if is_named else "*")
+        is_skipped = isinstance(node, ast.If) and ast.unparse(node.test) in NEVER_TRUE
+        nodes += node.orelse if isinstance(node, ast.If) and is_skipped else ast.iter_child_nodes(node)
+    return frozenset(names)
+
+
+@cache
+def package_versions(packages: frozenset[str]) -> dict[str, str]:
+    """Return the versions of the distributions that provide these top-level packages, sorted by name."""
+    names = {each.name for each in metadata.distributions() if packages & _packages_of(each)} if packages else set()
+    return {name: metadata.version(name) for name in sorted(filter(None, names))}
+
+
+def _packages_of(distribution: metadata.Distribution) -> set[str]:
+    lines = (distribution.read_text("top_level.txt") or distribution.read_text("RECORD") or "").splitlines()
+    return {line.partition("/")[0].partition(".")[0] for line in lines}
