@@ -11,8 +11,8 @@ killed writer, is truncated.
 
 from __future__ import annotations
 
-import fcntl
 import os
+import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from io import FileIO
@@ -25,6 +25,11 @@ import msgspec
 from ...histories.errors import UsageError
 from .executors import SeedResult
 from .run_group import RunResult
+
+if sys.platform == "win32":
+    import msvcrt
+else:
+    import fcntl
 
 FORMAT: Final = 1
 DIFFERENCES_MAX: Final = 3
@@ -100,7 +105,7 @@ def open_results_file(path: Path, campaign: Mapping[str, Any], seeds: Sequence[i
     header = msgspec.json.encode({"upheld": FORMAT, "campaign": campaign}) + b"\n"
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        file = FileIO(os.open(path, os.O_RDWR | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC, 0o666), "a+")
+        file = FileIO(path, "a+")
     except OSError as error:
         raise UsageError(f"{path}: cannot write results: {error.strerror or error}") from error
     with file:
@@ -112,7 +117,11 @@ def open_results_file(path: Path, campaign: Mapping[str, Any], seeds: Sequence[i
 
 def _lock(file: FileIO, path: Path) -> None:
     try:
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        if sys.platform == "win32":
+            file.seek(1 << 40)  # a locked byte cannot be read, so lock one far beyond the end
+            msvcrt.locking(file.fileno(), msvcrt.LK_NBLCK, 1)
+        else:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError as error:
         raise UsageError(f"{path}: another campaign is writing it") from error
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
+import subprocess
 import threading
 import time
 from pathlib import Path
@@ -91,3 +92,8 @@ def answers_no_more(seed: int) -> int:
     threading.Thread(target=time.sleep, args=(1000,)).start()  # which keeps the process
     os.closerange(3, 256)
     return seed
+
+
+def starts_children(seed: int) -> list[int]:
+    """Return the ids of this process and of a child, which for an odd seed leaves the process group."""
+    return [os.getpid(), subprocess.Popen(["sleep", "100"], start_new_session=bool(seed % 2)).pid]

@@ -151,11 +151,11 @@ def test_a_worker_that_is_killed_from_outside_costs_no_seed(works: ModuleType, n
 
 @needs_dask
 @pytest.mark.slow
-def test_a_block_that_ends_its_workers_is_halved_down_to_the_seed_that_does_it(works: ModuleType) -> None:
+def test_a_seed_that_kills_its_process_on_a_cluster_is_named(works: ModuleType) -> None:
     with started(engines.create_executor("dask", jobs=2)) as engine:
         engine.submit(Job("deadly", partial(works.killed_by, 2), range(4)))
         results = by_seed(list(engine.completed()))
-    assert "seed 2 killed every worker that ran it" in str(results.pop(("deadly", 2)))
+    assert results.pop(("deadly", 2)) == "seed 2 killed its process (signal SIGKILL)"
     assert results == {("deadly", n): n for n in range(4) if n != 2}
 
 
@@ -271,7 +271,7 @@ def test_what_a_work_raises_is_raised_here_and_names_the_seed(
     assert any("seed 0 of bad" in note for note in caught.value.__notes__)
 
 
-@pytest.mark.parametrize(("name", "pinned"), [("local", "0"), pytest.param("dask", "6640", marks=needs_dask)])
+@pytest.mark.parametrize(("name", "pinned"), [("local", "0"), pytest.param("dask", "0", marks=needs_dask)])
 @pytest.mark.slow
 def test_workers_have_a_pinned_hash_seed_and_may_print(
     works: ModuleType, name: str, pinned: str, capfd: pytest.CaptureFixture[str]

@@ -13,6 +13,7 @@ from importlib.util import find_spec
 from typing import Any
 
 import engine_works as works
+import psutil
 import pytest
 
 from upheld.harness.campaigns.executors import Job, Local, NoWorkers, SeedResult, create_executor
@@ -101,7 +102,7 @@ def test_a_cluster_of_our_own_replaces_its_workers_however_long_it_takes(distrib
         seen = set[int]()
         for done in ours.completed():
             if not seen:
-                os.kill(done.result, signal.SIGKILL)
+                os.kill(psutil.Process(done.result).ppid(), signal.SIGKILL)
             seen.add(done.result)
         ours.cancel()
     assert len(seen) == 2

@@ -1,38 +1,27 @@
 """An executor that runs seeds on an existing dask.distributed cluster, or on a local one that it starts.
 
-The scheduler retries a block whose worker dies. A block that keeps killing workers is bisected down to the responsible
-seed. Its halves run in isolation, so that another seed on the same worker is never blamed.
+Each task is a block of seeds, which runs in a child of the Dask worker (see `remote`). The scheduler retries a block
+whose worker dies.
 
 All waits are bounded: while waiting, the executor checks every second that the cluster still has workers.
 """
 
 from __future__ import annotations
 
-import faulthandler
-import pickle
+import asyncio
 import signal
-import sys
 import time
-from collections import deque
-from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, contextmanager, redirect_stdout, suppress
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
-from threading import Lock
+from functools import partial
 from typing import Any, Final
 
 from ....histories.errors import UsageError
-from .. import hash_seeds
 from .backlog import Backlog
 from .contract import Job, NoWorkers, SeedResult
-from .work import (
-    HANG_TIMEOUT_S,
-    MEMORY_MAX,
-    SINGLE_THREADED,
-    SeedRunner,
-    WorkerReply,
-    memory_limited,
-    out_of_memory_reason,
-)
+from .remote import HOST, Session, loads, pack
+from .work import HANG_TIMEOUT_S, MEMORY_MAX, SINGLE_THREADED
 
 try:
     import dask
@@ -45,9 +34,6 @@ except ImportError as error:
 BLOCK_S: Final = 2.0
 """Target duration of a task: about a thousand times the scheduler's overhead per task."""
 BLOCK_MAX: Final = 10_000
-
-FAILURES_ALLOWED: Final = 1
-"""Number of times that a local cluster retries a block whose worker died."""
 
 CONNECT_S: Final = 10
 """Timeout for connecting to the scheduler."""
@@ -81,9 +67,8 @@ class Dask:
         self._jobs, self._scheduler = jobs, scheduler
         self._memory_max, self._hang_s, self._no_worker_s = memory_max, hang_s, no_worker_s
         self._backlog = Backlog(block_s=BLOCK_S, block_max=BLOCK_MAX)
-        self._suspects: deque[Job] = deque()
+        self._session = Session(memory_max, hang_s)
         self._in_flight: dict[Any, Job] = {}
-        self._is_isolating = False
         self._empty_since: float | None = None
         self._client: Any = None
         self._to_close = ExitStack()
@@ -105,37 +90,27 @@ class Dask:
                     yield from self._collect(self._in_flight.pop(future), future)
 
     def cancel(self, key: str | None = None) -> None:
-        """Drop the outstanding results of a job, or stop everything. A running seed is not interrupted."""
+        """Drop the outstanding results of a job, or stop everything. Only the latter interrupts a running seed."""
         self._backlog.discard(key)
-        self._suspects = deque(job for job in self._suspects if key is not None and job.key != key)
         for future in [future for future, job in self._in_flight.items() if key in {None, job.key}]:
             del self._in_flight[future]
             future.cancel()
-        if key is None:
-            self._to_close.close()
-            self._client = None
+        if key is None and (client := self._client) is not None:
+            self._client, session, self._session = None, self._session, Session(self._memory_max, self._hang_s)
+            with self._to_close, suppress(OSError, AttributeError):  # the scheduler may be gone
+                client.run(end_session, session.id, on_error="ignore", callback_timeout=CONNECT_S)
 
     def _dispatch(self) -> bool:
-        """Give each worker a block, or run one suspect block in isolation. Return whether any block is in flight."""
+        """Give each worker a block, and return whether any block is in flight."""
+        self._backlog.discard_expired()
         if self._client is None and len(self._backlog):
             self._client = self._connect()
-        if self._suspects:
-            if not self._in_flight:
-                self._is_isolating = True
-                self._send(self._suspects.popleft())
-            return True
-        if self._is_isolating and self._in_flight:
-            return True
-        self._is_isolating = False
         workers = max(1, self._count_workers()) if len(self._backlog) else 0
         while len(self._in_flight) < workers and (block := self._backlog.next_block(workers)):
-            self._send(block)
+            job, self._session = pack(block, self._session)
+            task = partial(run_block, job, self._session, time.time())  # Dask would take a dataclass argument apart
+            self._in_flight[self._client.submit(task, pure=False)] = block
         return bool(self._in_flight)
-
-    def _send(self, block: Job) -> None:
-        limits = (self._memory_max, block.timeout_factor * self._hang_s)
-        future = self._client.submit(run_block, pickle.dumps(block.work), tuple(block.seeds), *limits, pure=False)
-        self._in_flight[future] = block
 
     def _poll(self) -> list[Any]:
         """Wait up to `POLL_INTERVAL_S`, and return the futures that are no longer pending."""
@@ -169,41 +144,26 @@ class Dask:
         match future.status:
             case "finished":
                 try:
-                    replies = future.result(timeout=RESULT_TIMEOUT_S)
+                    results = future.result(timeout=RESULT_TIMEOUT_S)
                 except (TimeoutError, distributed.KilledWorker, distributed.CancelledError):
                     self._in_flight[future] = block  # the worker has died since; the future's next status decides
                     return
-                yield from self._unpack(block, replies)
+                for each in results:
+                    if each.lost:
+                        yield each
+                    else:
+                        yield loads(each.result).to_result(block.key, each.seed, self._backlog)
             case "error":
                 error = future.exception()
-                if not isinstance(error, distributed.KilledWorker):
-                    raise error
-                yield from self._bisect(block)
+                if isinstance(error, distributed.KilledWorker):
+                    raise NoWorkers(f"the cluster lost every worker that ran seed {block.seeds[0]}") from error
+                raise UsageError(
+                    f"the dask cluster cannot run a job: {error}; its scheduler and workers need this version of upheld"
+                ) from error
             case "cancelled":
                 self._backlog.add(block, first=True)
             case _:  # lost with its worker: the scheduler reruns it on another one
                 self._in_flight[future] = block
-
-    def _unpack(self, block: Job, replies: Sequence[WorkerReply | str]) -> Iterator[SeedResult]:
-        """Yield the result of each seed in a block. A string reply is the reason why the seed was lost."""
-        for seed, reply in zip(block.seeds, replies, strict=False):
-            if isinstance(reply, str):
-                yield SeedResult(block.key, seed, None, lost=f"seed {seed} {reply}")
-            else:
-                yield reply.to_result(block.key, seed, self._backlog)
-
-    def _bisect(self, block: Job) -> Iterator[SeedResult]:
-        """Split a block that kills workers in two. A single seed is reported as lost only if it ran in isolation."""
-        if len(block.seeds) > 1:
-            middle = len(block.seeds) // 2
-            halves = (block.seeds[:middle], block.seeds[middle:])
-            self._suspects.extendleft(replace(block, seeds=seeds) for seeds in reversed(halves))
-        elif self._is_isolating:
-            (seed,) = block.seeds
-            reason = f"killed every worker that ran it (it crashes, or takes more than {block.timeout_factor * self._hang_s:g} s)"
-            yield SeedResult(block.key, seed, None, lost=f"seed {seed} {reason}")
-        else:
-            self._suspects.appendleft(block)
 
     def _connect(self) -> Any:
         address = self._scheduler or self._to_close.enter_context(_cluster(self._jobs))
@@ -215,18 +175,12 @@ class Dask:
 
 @contextmanager
 def _cluster(jobs: int) -> Iterator[Any]:
-    """Start a loopback cluster of `jobs` single-threaded processes with a fixed hash seed.
+    """Start a loopback cluster of `jobs` single-threaded processes.
 
     By default, Dask permanently drops a worker that is not replaced within 15 seconds. That timeout is disabled,
     because repeated crashes or a busy machine would otherwise remove every worker.
     """
-    config = {
-        "distributed.scheduler.allowed-failures": FAILURES_ALLOWED,
-        "distributed.deploy.lost-worker-timeout": "365 days",
-    }
-    if hash_seeds.PINNED:
-        config["distributed.nanny.pre-spawn-environ.PYTHONHASHSEED"] = hash_seeds.PINNED
-    with dask.config.set(config):
+    with dask.config.set({"distributed.deploy.lost-worker-timeout": "365 days"}):
         cluster = distributed.LocalCluster(
             n_workers=jobs,
             threads_per_worker=1,
@@ -262,31 +216,12 @@ def dask_setup(_: Any) -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)
 
 
-RUNNER: Final = SeedRunner()
-SIMULATION_LOCK: Final = Lock()
-"""Limits a process to one simulation at a time, however many threads the cluster gives it."""
+def run_block(job: Job, session: Session, sent_at: float) -> list[SeedResult]:
+    """Run a block that the client sent at `sent_at` by its own clock."""
+    worker, until = distributed.get_worker(), job.until and job.until - sent_at + time.time()
+    return HOST.run(replace(job, until=until), session, worker.address, worker.local_directory)
 
 
-def run_block(work: bytes, seeds: Sequence[int], memory_max: int, hang_s: float) -> list[WorkerReply | str]:
-    """Run seeds up to the first error and return the replies. A string reply is the reason why the seed was lost.
-
-    A seed that hangs terminates this process, because nothing else can stop it.
-    """
-    replies: list[WorkerReply | str] = []
-    with (
-        SIMULATION_LOCK,
-        memory_limited(memory_max),
-        redirect_stdout(sys.stderr),
-    ):  # keep the system's output out of ours
-        for seed in seeds:
-            faulthandler.dump_traceback_later(hang_s, exit=True)
-            try:
-                replies.append(reply := RUNNER.run(work, seed))
-            except MemoryError:
-                replies.append(out_of_memory_reason(memory_max))
-                continue
-            finally:
-                faulthandler.cancel_dump_traceback_later()
-            if reply.error is not None:
-                break
-    return replies
+async def end_session(session_id: str) -> None:
+    """Apply `Host.end` without blocking the worker's event loop."""
+    await asyncio.to_thread(HOST.end, session_id)

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
+from functools import partial
 from multiprocessing.connection import wait
 from typing import Final
 
+from ....usercode.sources import record_imports, sources_on_disk
+from .. import hash_seeds
 from .backlog import Backlog
 from .contract import Job, SeedResult
 from .work import HANG_TIMEOUT_S, MEMORY_MAX
@@ -31,8 +34,22 @@ class Local:
     worker, so it is not blamed for state left by an earlier seed or for an external signal.
     """
 
-    def __init__(self, jobs: int, *, hang_s: float = HANG_TIMEOUT_S, memory_max: int = MEMORY_MAX) -> None:
-        """Use up to `jobs` workers, each limited to `memory_max` bytes of data."""
+    def __init__(
+        self,
+        jobs: int,
+        *,
+        hang_s: float = HANG_TIMEOUT_S,
+        memory_max: int = MEMORY_MAX,
+        hash_seed: str | None = None,
+        setup: Callable[[], object] | None = None,
+    ) -> None:
+        """Use up to `jobs` workers, each limited to `memory_max` bytes of data.
+
+        Each worker first calls `setup`. By default, it pins the user's files as they are when the first worker starts,
+        so that an edit during a campaign does not reach the workers that start later.
+        """
+        self._hash_seed, self._setup = hash_seed, setup
+        self._sources: dict[str, bytes] = {}
         self._jobs, self._hang_s, self._memory_max = jobs, hang_s, memory_max
         self._backlog = Backlog(block_s=BLOCK_S, block_max=BLOCK_MAX)
         self._workers: list[Worker] = []
@@ -67,18 +84,24 @@ class Local:
                 worker.seeds.clear()
                 worker.close()
             self._workers.clear()
+            self._sources = {}
 
     def _dispatch(self) -> bool:
         """Give each idle worker a block, and return whether any worker is busy."""
         self._backlog.discard_expired()
         idle = sum(not worker.seeds for worker in self._workers)
         while len(self._workers) < self._jobs and len(self._backlog) > idle:
-            self._workers.append(Worker.start(self._memory_max))
+            self._workers.append(self._start_worker())
             idle += 1
         for worker in self._workers:
             if not worker.seeds and (block := self._backlog.next_block(self._jobs)):
                 worker.assign(block)
         return any(worker.seeds for worker in self._workers)
+
+    def _start_worker(self) -> Worker:
+        self._sources = self._sources or sources_on_disk()
+        setup = self._setup or partial(record_imports, self._sources)
+        return Worker.start(self._memory_max, self._hash_seed or hash_seeds.PINNED or "0", setup)
 
     def _collect(self, worker: Worker) -> Iterator[SeedResult]:
         """Yield the results that the worker has already sent."""
@@ -100,7 +123,7 @@ class Local:
                 self._suspects.add((worker.block.key, culprit))
                 remaining.insert(0, culprit)
         if remaining:
-            replacement = Worker.start(self._memory_max)
+            replacement = self._start_worker()
             replacement.assign(replace(worker.block, seeds=remaining))
             self._workers.append(replacement)
 

@@ -1,14 +1,12 @@
-"""Worker-side code shared by the executors: running one seed and limiting memory."""
+"""Worker-side code shared by the executors: running one seed."""
 
 from __future__ import annotations
 
 import gc
 import pickle
-import resource
 import time
 import traceback
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Final
 
@@ -59,7 +57,8 @@ class WorkerReply:
 class SeedRunner:
     """Runs seeds in a worker, caching each job's unpickled function."""
 
-    def __init__(self) -> None:
+    def __init__(self, load: Callable[[bytes], Any] = pickle.loads) -> None:
+        self._load = load
         self._functions: dict[bytes, Callable[[int], Any]] = {}
 
     def run(self, pickled: bytes, seed: int) -> WorkerReply:
@@ -71,7 +70,7 @@ class SeedRunner:
         start, is_cached = time.perf_counter(), pickled in self._functions
         try:
             if not is_cached:
-                self._functions[pickled] = pickle.loads(pickled)  # noqa: S301  # from our own parent
+                self._functions[pickled] = self._load(pickled)
                 gc.freeze()  # a long first seed would otherwise scan the imported modules in every collection
             result = self._functions[pickled](seed)
         except MemoryError:
@@ -118,20 +117,3 @@ class _Copy(Exception):
 
 def _restore(kind: type[UpheldError], arguments: tuple[Any, ...]) -> UpheldError:
     return kind.__new__(kind, *arguments)
-
-
-@contextmanager
-def memory_limited(memory_max: int) -> Iterator[None]:
-    """Limit the data size of this process. Exceeding the limit raises `MemoryError`, or may abort in native code."""
-    soft, hard = resource.getrlimit(resource.RLIMIT_DATA)
-    limit = memory_max if hard == resource.RLIM_INFINITY else min(memory_max, hard)
-    resource.setrlimit(resource.RLIMIT_DATA, (limit, hard))
-    try:
-        yield
-    finally:
-        resource.setrlimit(resource.RLIMIT_DATA, (soft, hard))
-
-
-def out_of_memory_reason(memory_max: int) -> str:
-    """Return the reason to report for a seed that exceeded the memory limit."""
-    return f"needed more than {memory_max >> 20:,} MB of memory"

@@ -2,33 +2,31 @@
 
 The worker replies once per seed, in order. It publishes the position of its current seed in shared memory, so that
 after a crash the parent can determine which seed was running, if any.
+
+The worker is a new interpreter, which receives its connection as standard input. It leads a process group, so that
+Ctrl-C reaches only the parent, and so that the processes that it starts end with it.
 """
 
 from __future__ import annotations
 
 import os
 import pickle
-import select
 import signal
 import subprocess
 import sys
 import time
 from collections import deque
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 from mmap import mmap
-from multiprocessing.connection import Connection, Pipe
-from tempfile import TemporaryFile
-from threading import Thread
-from typing import Final
+from multiprocessing.connection import Connection
+from tempfile import NamedTemporaryFile
+from typing import IO, Final
 
-from .. import hash_seeds
 from .contract import Job
-from .work import SINGLE_THREADED, SeedRunner, WorkerReply, memory_limited, out_of_memory_reason
-
-STANDARD_ERROR: Final = 2
-"""The file descriptor for a worker's standard output, which must not mix with ours."""
+from .processes import connect_to_parent, end_with_parent, kill_own_tree, kill_tree, limit_memory, start_process
+from .work import SINGLE_THREADED, SeedRunner, WorkerReply
 
 OUT_OF_MEMORY: Final = 112
 """The exit status of a worker that exceeded its memory limit."""
@@ -48,7 +46,7 @@ class Worker:
 
     Attributes:
         process, connection: The process and the connection to it.
-        position: The shared memory that holds the position of the current seed.
+        shared, position: The file and the shared memory that hold the position of the current seed.
         memory_max: The worker's data size limit in bytes.
         block: The most recently assigned block.
         seeds: The seeds of that block that have no reply yet.
@@ -57,8 +55,10 @@ class Worker:
 
     process: subprocess.Popen[bytes]
     connection: Connection
+    shared: IO[bytes]
     position: mmap
     memory_max: int
+    _unsent: list[object]
     block: Job = EMPTY_JOB
     seeds: deque[int] = field(default_factory=deque)
     has_started: bool = False
@@ -66,33 +66,29 @@ class Worker:
     _is_disconnected: bool = False
 
     @classmethod
-    def start(cls, memory_max: int) -> Worker:
-        """Start an interpreter with our `sys.path`, a fixed hash seed and single-threaded libraries."""
-        parent_end, child_end = Pipe()
-        overrides = {"PYTHONHASHSEED": hash_seeds.PINNED or "0", "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
-        with TemporaryFile() as shared:
-            shared.write(bytes(POSITION_BYTES))
-            shared.flush()
-            script = f"from {__name__} import serve; serve({child_end.fileno()}, {shared.fileno()}, {memory_max})"
-            with _sigint_blocked():
-                process = subprocess.Popen(  # noqa: S603  # our own interpreter
-                    [sys.executable, "-u", "-P", "-c", script],
-                    env={**os.environ, **SINGLE_THREADED, **overrides},
-                    pass_fds=[child_end.fileno(), shared.fileno()],
-                    stdin=subprocess.DEVNULL,
-                    stdout=STANDARD_ERROR,
-                )
-            position = mmap(shared.fileno(), POSITION_BYTES)
-        child_end.close()
-        return cls(process, parent_end, position, memory_max)
+    def start(cls, memory_max: int, hash_seed: str, setup: Callable[[], object]) -> Worker:
+        """Start an interpreter with our `sys.path` and single-threaded libraries. It calls `setup` before any seed."""
+        overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
+        shared = NamedTemporaryFile(prefix="upheld-", buffering=0)  # noqa: SIM115  # open until the worker has mapped it
+        shared.write(bytes(POSITION_BYTES))
+        script = f"from {__name__} import serve; serve({os.getpid()}, {shared.name!r}, {memory_max})"
+        process, connection = start_process(script, {**os.environ, **SINGLE_THREADED, **overrides})
+        return cls(process, connection, shared, mmap(shared.fileno(), POSITION_BYTES), memory_max, [setup])
 
     def assign(self, block: Job) -> None:
         """Send a block to the worker."""
         self.block = block
         self._since = time.monotonic()
         self.seeds.extend(block.seeds)
+        message = pickle.dumps(block.work), tuple(block.seeds)
+        if self.has_started:
+            self._send(message)
+        else:
+            self._unsent.append(message)
+
+    def _send(self, message: object) -> None:
         with suppress(BrokenPipeError, ConnectionResetError):  # a dead worker is detected on the next read
-            self.connection.send((pickle.dumps(block.work), tuple(block.seeds)))
+            self.connection.send(message)
 
     def replies(self) -> Iterator[tuple[int, WorkerReply]]:
         """Yield each seed whose reply has arrived, with the reply."""
@@ -102,7 +98,11 @@ class Worker:
                 self._since = time.monotonic()
                 if isinstance(reply, WorkerReply):
                     yield self.seeds.popleft(), reply
-                self.has_started = True
+                else:  # sending only now keeps a large message from blocking us while the worker starts
+                    self.has_started = True
+                    self.shared.close()
+                    for message in self._unsent:
+                        self._send(message)
         except (EOFError, OSError):  # the connection is closed, possibly in the middle of a reply
             self._is_disconnected = True
 
@@ -123,50 +123,39 @@ class Worker:
         try:
             status = self.process.wait(ENDING_S)
         except subprocess.TimeoutExpired:
-            self.process.kill()
+            self.kill()
             status = self.process.wait()
         if status == OUT_OF_MEMORY:
-            return out_of_memory_reason(self.memory_max)
+            return f"needed more than {self.memory_max >> 20:,} MB of memory"
         return f"killed its process ({_format_status(status)})"
 
     def kill(self) -> None:
-        """Kill the process and wait for it."""
-        self.process.kill()
-        self.process.wait()
+        """Kill the process and its descendants, and wait for them."""
+        kill_tree(self.process)
 
     def close(self) -> None:
         """Kill the process, and release the connection and the shared memory."""
         self.kill()
         self.connection.close()
         self.position.close()
-
-
-@contextmanager
-def _sigint_blocked() -> Iterator[None]:
-    """Block SIGINT, so that a child started here inherits the mask. The parent receives a pending signal afterward."""
-    previous_mask = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
-    try:
-        yield
-    finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, previous_mask)
+        self.shared.close()
 
 
 def _format_status(status: int) -> str:
     return f"signal {signal.Signals(-status).name}" if status < 0 else f"exit status {status}"
 
 
-PARENT_POLL_MS: Final = 250
-"""Timeout of each poll for the parent's exit. The connection cannot be closed while a poll is in progress."""
-
-
-def serve(descriptor: int, shared: int, memory_max: int) -> None:
-    """Run the worker's main loop: process blocks from the connection `descriptor` until it is closed."""
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent also receives it, and handles it
-    Thread(target=_exit_with_parent, args=(descriptor,), name="upheld-parent", daemon=True).start()
+def serve(parent: int, shared: str, memory_max: int) -> None:
+    """Run the worker's main loop: process blocks from the parent until it closes the connection."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    end_with_parent(parent)
+    limit_memory(memory_max)
+    descriptor = os.open(shared, os.O_RDWR | getattr(os, "O_TEMPORARY", 0))
     runner = SeedRunner()
-    with Connection(descriptor) as connection, mmap(shared, POSITION_BYTES) as position, memory_limited(memory_max):
+    with connect_to_parent() as connection, mmap(descriptor, POSITION_BYTES) as position:
         try:
             connection.send("here")
+            connection.recv()()  # the setup
             while True:
                 pickled, seeds = connection.recv()
                 for number, seed in enumerate(seeds, start=1):
@@ -175,15 +164,6 @@ def serve(descriptor: int, shared: int, memory_max: int) -> None:
                     position[:] = bytes(POSITION_BYTES)
                     connection.send(reply)
         except (EOFError, BrokenPipeError, ConnectionResetError):
-            return  # the parent is gone, or done
+            kill_own_tree()  # the parent is gone
         except MemoryError:
             os._exit(OUT_OF_MEMORY)
-
-
-def _exit_with_parent(descriptor: int) -> None:
-    """Exit as soon as the parent closes its end of the connection, even in the middle of a seed."""
-    poller = select.poll()
-    poller.register(descriptor, 0)  # a hangup is reported regardless of the event mask
-    while not poller.poll(PARENT_POLL_MS):
-        pass
-    os._exit(0)

@@ -1,0 +1,107 @@
+"""Starting, limiting and ending a worker process: the parts that differ between Windows and other systems."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+from collections.abc import Mapping
+from contextlib import suppress
+from multiprocessing import connection, reduction
+from threading import Thread
+from time import sleep
+from typing import Any, Final
+
+import psutil
+
+if sys.platform == "win32":
+    import msvcrt
+else:
+    import resource
+
+STANDARD_ERROR: Final = 2
+"""The file descriptor for a worker's standard output, which must not mix with ours."""
+
+PARENT_POLL_S: Final = 0.25
+CLEANUP_S: Final = 0.5
+"""Time for descendants outside of a worker's process group to end by themselves. Some remove temporary files first."""
+
+
+def start_process(script: str, environment: Mapping[str, str]) -> tuple[subprocess.Popen[bytes], Any]:
+    """Run a script in a new interpreter and process group, and return the process and a connection to it."""
+    ours, theirs = connection.Pipe()
+    with theirs:
+        if sys.platform == "win32":
+            descriptor = msvcrt.open_osfhandle(reduction.duplicate(theirs.fileno()), 0)
+        else:
+            descriptor = os.dup(theirs.fileno())
+    with os.fdopen(descriptor, "rb", buffering=0) as stdin:
+        return subprocess.Popen(  # noqa: S603  # our own interpreter
+            [sys.executable, "-u", "-P", "-c", script],
+            env=environment,
+            stdin=stdin,
+            stdout=STANDARD_ERROR,
+            start_new_session=True,
+            creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),
+        ), ours
+
+
+def connect_to_parent() -> Any:
+    """Return the other end of the connection from `start_process`, and leave standard input empty."""
+    if sys.platform == "win32":
+        parent = connection.PipeConnection(reduction.duplicate(msvcrt.get_osfhandle(0)))
+    else:
+        parent = connection.Connection(os.dup(0))
+    with open(os.devnull, "rb") as empty:  # noqa: PTH123  # not a path
+        os.dup2(empty.fileno(), 0)
+    return parent
+
+
+def limit_memory(memory_max: int) -> None:
+    """Limit the data size of this process, unless the system has no such limit (Windows) or refuses it (macOS)."""
+    if sys.platform != "win32":
+        with suppress(ValueError, OSError):  # a lower hard limit stays in effect
+            resource.setrlimit(resource.RLIMIT_DATA, (memory_max, resource.getrlimit(resource.RLIMIT_DATA)[1]))
+
+
+def kill_tree(process: subprocess.Popen[bytes]) -> None:
+    """Kill a process from `start_process` and its descendants, and wait for them."""
+    descendants = []
+    with suppress(psutil.Error):
+        descendants = psutil.Process(process.pid).children(recursive=True) if process.poll() is None else []
+    if sys.platform != "win32":
+        with suppress(ProcessLookupError, PermissionError):  # the group includes the orphans of a crashed process
+            os.killpg(process.pid, signal.SIGKILL)
+    process.kill()
+    process.wait()
+    _kill_all(psutil.wait_procs(descendants, CLEANUP_S)[1])
+
+
+def kill_own_tree() -> None:
+    """Kill this process, which `start_process` started, and its process group, or on Windows its descendants."""
+    if sys.platform == "win32":
+        _kill_all([*psutil.Process().children(recursive=True), psutil.Process()])
+    else:
+        os.killpg(0, signal.SIGKILL)
+
+
+def _kill_all(processes: list[psutil.Process]) -> None:
+    for process in processes:
+        with suppress(psutil.Error):
+            process.kill()
+
+
+def end_with_parent(parent: int) -> None:
+    """Call `kill_own_tree` as soon as the parent process has ended, even in the middle of a seed."""
+
+    def watch() -> None:
+        if sys.platform == "win32":
+            with suppress(psutil.Error):
+                psutil.Process(parent).wait()
+        else:
+            while os.getppid() == parent:
+                sleep(PARENT_POLL_S)
+        kill_own_tree()
+
+    Thread(target=watch, name="upheld-parent", daemon=True).start()

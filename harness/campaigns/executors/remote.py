@@ -1,0 +1,200 @@
+"""Runs jobs on a machine that may not share the client's files.
+
+The seeds run in a child process, which serves one session and one version of the user's code, so that no module of an
+earlier version survives. If the machine lacks any of the user's files, or has other contents, all of them are written
+to a *mirror*: a folder that stands for the client's root directory. Paths in jobs get the mirror as a prefix, and
+paths in replies lose it.
+
+Dask's `upload_file` and `UploadDirectory` do not suffice: they leave imported modules in place unless workers restart.
+"""
+
+from __future__ import annotations
+
+import os
+import pickle
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from functools import partial
+from io import BytesIO
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from threading import Lock
+from typing import Any, ClassVar, Final
+from uuid import uuid4
+
+from ....histories.errors import UsageError
+from ....usercode.digests import UserCode, find_user_code
+from ....usercode.ownership import owner
+from ....usercode.sources import record_imports
+from ...modules import split_origin
+from .. import hash_seeds
+from ..run_group import RunGroup
+from ..source import runtime_digest
+from ..store import Store
+from .contract import Job, SeedResult
+from .local import Local
+from .work import SeedRunner
+
+
+@dataclass(frozen=True)
+class Session:
+    """The limits, the working directory and the code with which a client wants its jobs to run."""
+
+    memory_max: int
+    hang_s: float
+    hash_seed: str = hash_seeds.PINNED or "0"
+    id: str = field(default_factory=lambda: uuid4().hex)
+    cwd: str = field(default_factory=os.getcwd)
+    runtime: str = field(default_factory=runtime_digest)
+    code: UserCode = field(default_factory=partial(find_user_code, ()))
+
+
+def pack(job: Job, session: Session) -> tuple[Job, Session]:
+    """Return the job to send, and the session with the user's code that the job refers to."""
+    origins = set(session.code.origins)
+
+    def to_reference(value: Any) -> Any:
+        if isinstance(value, str):
+            origin = split_origin(value)[0]
+            is_file = origin.endswith(".py") and Path(origin).is_absolute()
+            origins.update([origin] if is_file or origin in sys.modules else [])
+            return value if is_file else None
+        if isinstance(value, RunGroup):
+            return replace(value, store=None)  # the histories of runs in progress would not reach the client
+        return value.root.resolve() if isinstance(value, Store) else None
+
+    job = replace(job, work=partial(_Child.run_seed, _dumps(job.work, to_reference)))
+    code = find_user_code(origins - session.code.origins)
+    if code.origins:
+        session = replace(session, code=find_user_code(origins))
+        session.code.require_unchanged()
+    return job, session
+
+
+def _dumps(value: object, to_reference: Callable[[Any], Any]) -> bytes:
+    """Pickle a value. Each part for which `to_reference` does not return None is replaced with the result."""
+    pickler = type("Pickler", (pickle.Pickler,), {"persistent_id": staticmethod(to_reference)})
+    pickler(file := BytesIO()).dump(value)
+    return file.getvalue()
+
+
+def loads(pickled: bytes, from_reference: Callable[[Any], Any] = lambda reference: reference) -> Any:
+    """Unpickle a result of `_dumps`, such as a reply."""
+    unpickler = type("Unpickler", (pickle.Unpickler,), {"persistent_load": staticmethod(from_reference)})
+    return unpickler(BytesIO(pickled)).load()
+
+
+# --- on the other machine
+
+
+class Host:
+    """Runs blocks one at a time, and keeps the child of the latest session."""
+
+    def __init__(self) -> None:
+        self._lock = Lock()
+        self._session: Session | None = None
+
+    def run(self, job: Job, session: Session, name: str, scratch: str) -> list[SeedResult]:
+        """Return the results of a block, which hold pickled replies."""
+        with self._lock:
+            if session.id in _ENDED:
+                return []
+            if session != self._session:
+                self._close()
+                self._folder = TemporaryDirectory(prefix="upheld-", dir=scratch)
+                setup = _Child(session, name, str(Path(self._folder.name).resolve())).start
+                limits: dict[str, Any] = {"hang_s": session.hang_s, "memory_max": session.memory_max}
+                self._session, self._local = session, Local(1, hash_seed=session.hash_seed, setup=setup, **limits)
+            self._local.submit(_SessionJob(**vars(job), session_id=session.id))
+            return list(self._local.completed())
+
+    def end(self, session_id: str) -> None:
+        """Stop the child of a session, even in the middle of a seed, and remove its mirror."""
+        _ENDED.add(session_id)
+        with self._lock:
+            if self._session and self._session.id == session_id:
+                self._close()
+
+    def _close(self) -> None:
+        if self._session is not None:
+            self._session = None
+            self._local.cancel()
+            self._folder.cleanup()
+
+
+HOST: Final = Host()
+_ENDED: Final[set[str]] = set()
+
+
+@dataclass(frozen=True)
+class _SessionJob(Job):
+    session_id: str = ""
+
+    @property
+    def is_expired(self) -> bool:
+        return self.session_id in _ENDED or super().is_expired
+
+
+@dataclass
+class _Child:
+    """The state of a child process. `mirror` is "" if it uses the machine's own copy of the code."""
+
+    session: Session
+    name: str
+    mirror: str
+    runner: ClassVar[SeedRunner]
+    current: ClassVar[_Child]
+
+    def start(self) -> None:
+        """Use this machine's copy of the user's code if it has the client's digest, and otherwise write the mirror."""
+        _Child.current, _Child.runner = self, SeedRunner(self._load)
+        with suppress(OSError):
+            self._found = self._enter("")
+            if self._found.digest == self.session.code.digest:
+                self.mirror = ""
+                record_imports(self._found.sources)
+                return
+        Path(self.mirror + self.session.cwd).mkdir(parents=True, exist_ok=True)
+        for file, source in self.session.code.sources.items():
+            Path(self.mirror + file).parent.mkdir(parents=True, exist_ok=True)
+            Path(self.mirror + file).write_bytes(source)
+        self._found = self._enter(self.mirror)
+
+    def _enter(self, prefix: str) -> UserCode:
+        """Take on the client's working directory and import path below `prefix`, and return the code found there."""
+        with suppress(OSError):
+            os.chdir(prefix + self.session.cwd)
+        folders = dict.fromkeys([*(prefix + each for each in self.session.code.folders), *sys.path])
+        sys.path[:] = sorted(folders, key=lambda folder: owner(folder + os.sep) != "stdlib")
+        return find_user_code(prefix + each if each.endswith(".py") else each for each in self.session.code.origins)
+
+    @classmethod
+    def run_seed(cls, work: bytes, seed: int) -> bytes:
+        """Run a seed, and return the pickled reply. Only the client unpickles it, because that may import its code."""
+        return _dumps(cls.runner.run(work, seed), cls.current.to_client)
+
+    def _load(self, work: bytes) -> Any:
+        """Unpickle a job's function, or raise `UsageError` if it would run other code than on the client."""
+        wanted, code = self.session.code, self._found
+        problems = [
+            f"{name} is {code.versions.get(name, 'missing')} there and {wanted.versions.get(name, 'missing')} here"
+            for name in sorted({name for name, _ in code.versions.items() ^ wanted.versions.items()})
+        ]
+        problems += ["its upheld is another version"] if runtime_digest() != self.session.runtime else []
+        problems += ["it imports other modules in place of yours"] if code.digest != wanted.digest else []
+        if problems:
+            raise UsageError(f"worker {self.name} has other code: {'; '.join(problems)}. Install the same versions")
+        return loads(work, self._from_client)
+
+    def _from_client(self, reference: Any) -> Any:
+        if isinstance(reference, Path):
+            return Store(Path(self.mirror + str(reference)))
+        return self.mirror + reference if isinstance(reference, str) else reference
+
+    def to_client(self, value: Any) -> Any:
+        """Return a text or a path without the mirror, or None if the value does not contain it."""
+        if self.mirror and isinstance(value, str | Path) and self.mirror in str(value):
+            return type(value)(str(value).replace(self.mirror, ""))
+        return None
