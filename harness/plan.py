@@ -288,6 +288,8 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
         forsaken: The nodes that crash permanently at the heal, so that only a quorum recovers.
         phases: The times at which the phases begin.
         fences: The mode of the determinism guards.
+        all_clocks: Whether the guards also cover `datetime`, and clock functions that were saved outside the module of
+            a node, or as a default. Generated plans set it; plans of earlier releases do not.
         module: The module that defines the system, as a dotted name or as a path relative to the plan file. It is "" if
             upheld finds the system by name.
         program: The program that each node runs, or None if the nodes are Python objects.
@@ -315,6 +317,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     forsaken: tuple[str, ...] = ()
     phases: Phases = Phases()
     fences: Fences = "strict"
+    all_clocks: bool = False
     expect: Expectation = Expectation()
     module: str = ""
     program: Program | None = None
@@ -337,13 +340,13 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 def write_plan(plan: Plan) -> bytes:
     """Return the plan as canonical JSON, with one line per operation and fault so that plans are easy to diff.
 
-    `fences`, `program` and `python` are omitted if they have their default values.
+    `fences`, `all_clocks`, `program` and `python` are omitted if they have their default values.
     """
     fields: dict[str, Any] = msgspec.to_builtins(plan, enc_hook=plain)
     if plan.fences == "strict":
         del fields["fences"]
-    for optional in ("program", "python"):
-        if fields[optional] is None:
+    for optional in ("all_clocks", "program", "python"):
+        if not fields[optional]:
             del fields[optional]
     lines = []
     for name, value in fields.items():

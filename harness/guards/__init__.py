@@ -3,12 +3,12 @@
 The guards are active during a run, on the simulating thread only, in the factories and handlers of nodes and clients.
 They do not affect checkers, other threads or the simulator. There are two modes:
 
-- *strict*: a call to anything in `guarded.GUARDED` ends the run with an error that names the call site.
+- *strict*: a call to anything that `guarded` lists ends the run with an error that names the call site.
 - *virtual*, for code that was not written for a simulator: clock functions return the node's simulated time, and random
   functions use a stream derived from the plan's seed. Threads, processes, sockets and sleep remain forbidden.
 
-The guards cannot intercept `datetime` (it reads the clock in C, and its types cannot be patched), set iteration order,
-`id()` or module-level state. Running a plan twice detects dependence on those.
+The guards cannot intercept native code, set iteration order, `id()` or module-level state. Running a plan twice detects
+dependence on those.
 """
 
 from __future__ import annotations
@@ -17,16 +17,19 @@ import sys
 import threading
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from functools import partial, wraps
+from functools import lru_cache, partial, wraps
+from operator import setitem
 from random import Random
 from threading import get_ident
 from types import FrameType, ModuleType
 from typing import Any, Final
 
 from ...histories.errors import NondeterministicRun
+from ...usercode.clocks import patch_methods, rebind
 from ..plan import Plan
 from ..randomness import stream
-from .guarded import GUARDED, Caller, Guarded
+from .guarded import CLOCKS, GUARDED, Caller, Guarded, guarded_clock
+from .references import contents_of, find_references
 from .sites import CallSite, call_of
 
 Guard = Callable[..., Any]
@@ -37,14 +40,14 @@ def determinism_guards(plan: Plan, factories: Iterable[Any] = ()) -> Iterator[No
     """Guard a run of `plan` on the current thread.
 
     Args:
-        plan: The plan, whose field `fences` selects the mode.
+        plan: The plan, whose fields `fences` and `all_clocks` select the mode.
         factories: The node and client factories. Guarded functions that their modules imported by name are patched too.
 
     Raises:
         NondeterministicRun: A node or client made a forbidden call, even if it caught the exception.
     """
     scope = _Scope(plan)
-    with _activate(scope, modules_of(factories)):
+    with _activate(scope, modules_of(factories), all_clocks=plan.all_clocks):
         yield
     if scope.caught is not None:
         raise scope.caught
@@ -68,6 +71,8 @@ class _Scope:
         Raises:
             NondeterministicRun: The call is forbidden.
         """
+        if target.module == "datetime" and not self._plan.all_clocks:
+            return original
         if self._plan.fences == "virtual" and target.substitute is not None:
             return target.substitute(Caller(call.clock, self._rng_of(call.address)), original)
         alternative = " (or simulate the call with --determinism virtual)" if target.substitute is not None else ""
@@ -89,8 +94,8 @@ class _Scope:
 _scopes: Final[dict[int, list[_Scope]]] = {}
 """The active scopes by thread, innermost last."""
 
-_patched: Final[list[tuple[Any, str, Guard]]] = []
-"""The patched attributes as (owner, name, original), in the order of patching."""
+_undo: Final[list[Callable[[], None]]] = []
+"""The functions that undo the patches, in the order of patching."""
 
 _guards: Final[dict[Guarded, tuple[Guard, Guard]]] = {}
 """The (original, guard) pairs. A new guard is created if other code has patched the original."""
@@ -99,30 +104,38 @@ _patch_lock: Final = threading.Lock()
 
 
 @contextmanager
-def _activate(scope: _Scope, modules: Iterable[ModuleType]) -> Iterator[None]:
+def _activate(scope: _Scope, modules: list[ModuleType], *, all_clocks: bool) -> Iterator[None]:
     thread = get_ident()
-    with _patch_lock:
-        _scopes.setdefault(thread, []).append(scope)
     try:
         with _patch_lock:
-            _install_guards(modules)
+            _scopes.setdefault(thread, []).append(scope)
+            if not _undo:
+                _guard_standard_library()
+            _guard_references(modules, all_clocks=all_clocks)
         yield
     finally:
         with _patch_lock:
             _scopes[thread].remove(scope)
             if not _scopes[thread]:
                 del _scopes[thread]
-            if not _scopes:
-                _restore()
+            while _undo and not _scopes:
+                _undo.pop()()
 
 
-def _install_guards(modules: Iterable[ModuleType]) -> None:
-    """Install the guards that are not yet installed."""
-    if not _patched:
-        for target in GUARDED:
-            owner, original = target.find()
-            if original is not None:
-                _patch(owner, target.attribute, original, _guard_of(target, original))
+def _guard_standard_library() -> None:
+    for target in GUARDED:
+        owner, original = target.find()
+        if original is not None:
+            _patch(owner, target.attribute, original, _guard_of(target, original))
+    _undo.append(patch_methods((each, _CLOCK_GUARDS[id(each.real)]) for each in CLOCKS))
+
+
+def _guard_references(modules: list[ModuleType], *, all_clocks: bool) -> None:
+    """Patch the names that `modules` imported and, with `all_clocks`, every saved clock function that they can reach."""
+    for holder, key in _clock_references(*modules) if all_clocks else ():
+        value = contents_of(holder).get(key)
+        if (guarded := _with_clock_guards(value)) is not value:
+            _patch(holder, key, value, guarded)
     by_identity = {id(original): guard for original, guard in _guards.values()}
     for module in modules:
         for name, value in list(vars(module).items()):
@@ -131,15 +144,22 @@ def _install_guards(modules: Iterable[ModuleType]) -> None:
                 _patch(module, name, value, guard)
 
 
-def _patch(owner: Any, name: str, original: Guard, guard: Guard) -> None:
-    _patched.append((owner, name, original))
-    setattr(owner, name, guard)
+@lru_cache
+def _clock_references(*modules: ModuleType) -> list[tuple[Any, Any]]:
+    return list(find_references(modules, _with_clock_guards))
 
 
-def _restore() -> None:
-    while _patched:
-        owner, name, original = _patched.pop()
-        setattr(owner, name, original)
+def _with_clock_guards(value: Any) -> Any:
+    """Return the guarded version of a clock function or of a tuple of defaults, or else `value` itself."""
+    if type(value) is tuple and any(_with_clock_guards(each) is not each for each in value):
+        return tuple(map(_with_clock_guards, value))
+    return _CLOCK_GUARDS.get(id(value)) or rebind(value, _with_clock_guards)
+
+
+def _patch(owner: Any, name: Any, original: Any, guard: Any) -> None:
+    write = setitem if type(owner) is dict else setattr
+    _undo.append(partial(write, owner, name, original))
+    write(owner, name, guard)
 
 
 def _guard_of(target: Guarded, original: Guard) -> Guard:
@@ -160,6 +180,9 @@ def _new_guard(target: Guarded, original: Guard) -> Guard:
         return original(*arguments, **keywords)
 
     return guard
+
+
+_CLOCK_GUARDS: Final = {id(each.real): _new_guard(guarded_clock(each), each.real) for each in CLOCKS}
 
 
 def _caller() -> FrameType:

@@ -18,12 +18,14 @@ import sys
 import threading
 import time
 import uuid
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from functools import partial
 from random import Random
 from typing import Any, Final, TypeAlias
 
 from ...impl.node import SECOND, Clock
+from ...usercode.clocks import ClockFunction, clock_functions
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,74 +90,18 @@ STEPS: Final = "timers; a handler is one atomic step"
 # --- clocks
 
 
-def _wall_ns(caller: Caller, _: Function) -> Function:
-    return lambda: caller.clock.wall_ns()  # noqa: PLW0108  # the call takes no arguments, as the original
+CLOCKS: Final = tuple(clock_functions(second=SECOND, is_utc=True))
 
 
-def _wall(caller: Caller, _: Function) -> Function:
-    return lambda: caller.clock.wall_ns() / SECOND
+def guarded_clock(clock: ClockFunction) -> Guarded:
+    """Describe the guard of a clock function."""
 
+    def substitute(caller: Caller, _: Function) -> Function:
+        return partial(clock.virtual, caller.clock)
 
-def _monotonic_ns(caller: Caller, _: Function) -> Function:
-    return lambda: caller.clock.monotonic_ns()  # noqa: PLW0108  # as above
-
-
-def _monotonic(caller: Caller, _: Function) -> Function:
-    return lambda: caller.clock.monotonic_ns() / SECOND
-
-
-def _clock_gettime_ns(caller: Caller, _: Function) -> Function:
-    def read(clock: int) -> int:
-        is_wall = clock == getattr(time, "CLOCK_REALTIME", None)
-        return caller.clock.wall_ns() if is_wall else caller.clock.monotonic_ns()
-
-    return read
-
-
-def _clock_gettime(caller: Caller, original: Function) -> Function:
-    return lambda clock: _clock_gettime_ns(caller, original)(clock) / SECOND
-
-
-def _gmtime(caller: Caller, _: Function) -> Function:
-    """Return the node's date. Simulated nodes use UTC."""
-    return lambda *_: time.gmtime(caller.clock.wall_ns() // SECOND)
-
-
-def _asctime(caller: Caller, _: Function) -> Function:
-    return lambda *_: time.asctime(time.gmtime(caller.clock.wall_ns() // SECOND))
-
-
-def _strftime(caller: Caller, original: Function) -> Function:
-    return lambda template: original(template, time.gmtime(caller.clock.wall_ns() // SECOND))
-
-
-def _has_no_time(*arguments: Any) -> bool:
-    """Return whether a date function is called without a time, so that it reads the clock."""
-    return not arguments or arguments[0] is None
-
-
-def _formats_now(*arguments: Any) -> bool:
-    return len(arguments) == 1
-
-
-COUNTING: Final = ("monotonic", "perf_counter", "process_time", "thread_time")
-
-CLOCKS: Final[Mapping[str, tuple[Substitute, Callable[..., bool]]]] = {
-    "time": (_wall, _always),
-    "time_ns": (_wall_ns, _always),
-    **dict.fromkeys(COUNTING, (_monotonic, _always)),
-    **{f"{name}_ns": (_monotonic_ns, _always) for name in COUNTING},
-    "clock_gettime": (_clock_gettime, _always),
-    "clock_gettime_ns": (_clock_gettime_ns, _always),
-    **dict.fromkeys(("gmtime", "localtime"), (_gmtime, _has_no_time)),
-    **dict.fromkeys(("ctime", "asctime"), (_asctime, _has_no_time)),
-    "strftime": (_strftime, _formats_now),
-}
-
-
-def _clocks() -> Iterator[Guarded]:
-    for name, (substitute, is_nondeterministic) in CLOCKS.items():
-        yield Guarded("time", "", name, f"time.{name}", CLOCK, substitute, is_nondeterministic)
+    owner = clock.owner.__name__
+    module, kind = ("time", "") if clock.owner is time else ("datetime", owner)
+    return Guarded(module, kind, clock.name, f"{owner}.{clock.name}", CLOCK, substitute, clock.reads_clock)
 
 
 # --- randomness
@@ -213,7 +159,11 @@ FORBIDDEN: Final[tuple[tuple[str, str, str, str, str], ...]] = (
 )
 """Calls forbidden in both modes: module, class, attribute, display name and alternative."""
 
-GUARDED: Final[tuple[Guarded, ...]] = (*_clocks(), *_random_sources(), *(Guarded(*fields) for fields in FORBIDDEN))
+GUARDED: Final[tuple[Guarded, ...]] = (
+    *(guarded_clock(each) for each in CLOCKS if each.owner is time),
+    *_random_sources(),
+    *(Guarded(*fields) for fields in FORBIDDEN),
+)
 
 IMPORTED: Final = (_thread, multiprocessing.process, os, random, secrets, socket, subprocess, threading, time, uuid)
 """Modules imported here so that they are guarded from the start. asyncio is guarded only if already loaded."""

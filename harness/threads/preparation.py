@@ -59,7 +59,7 @@ def take_control(
     points_type: type[Points] = Points,
 ) -> Iterator[Runner]:
     """Yield a runner for plans like `template`. The state that is reachable from `roots` is restored before each run."""
-    points, substitute = points_type(template.scheduler), make_substitute()
+    points, substitute = points_type(template.scheduler), make_substitute(all_clocks=template.all_clocks)
     user_modules = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
     shared_state = SharedState(substitute)
     on_import = shared_state.track_imported if template.scheduler > 1 else lambda _: None
@@ -67,7 +67,9 @@ def take_control(
         stack.callback(random.setstate, random.getstate())
         stack.enter_context(guard := SideEffectGuard(("all",) if template.model else template.allow))
         stack.enter_context(monitor_threads(points))
-        stack.enter_context(patch_modules(substitute, [*user_modules, pools], on_import))
+        stack.enter_context(
+            patch_modules(substitute, [*user_modules, pools], on_import, all_clocks=template.all_clocks)
+        )
         stack.enter_context(shared_state.restore_on_exit())
         shared_state.track_reachable(*roots)
         yield Runner(

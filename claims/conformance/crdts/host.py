@@ -26,7 +26,8 @@ PARENT: Final = "UPHELD_CRDT_PARENT"
 class LibraryHost:
     """A `Host` that runs every plan with the virtual determinism guards, since no library is written for a simulator."""
 
-    def __init__(self) -> None:
+    def __init__(self, adapter: type) -> None:
+        self._adapter = adapter
         # A worker cannot wait for its first panic, because each worker that the library aborts is replaced by a new one.
         self._is_worker = os.getenv(PARENT) == str(os.getppid())
         if not self._is_worker:
@@ -44,7 +45,7 @@ class LibraryHost:
     @contextmanager
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # part of the interface
         """Span one run."""
-        guards = determinism_guards(replace(plan, fences="virtual"), self._importers)
+        guards = determinism_guards(replace(plan, fences="virtual"), [self._adapter, *self._importers])
         with _without_stderr() if self._is_worker or LibraryError.has_panicked else nullcontext(), guards:
             yield
 

@@ -51,7 +51,7 @@ def build(kind: Kind, name: str, adapter: type[CrdtAdapter]) -> tuple[System, Se
         settings={**SETTINGS, "transport": profile.transports[0]},
         ranges={"transport": lambda rng: rng.choice(profile.transports)},
         runs=RUNS,
-        host=LibraryHost(),
+        host=LibraryHost(adapter),
         drops_late=True,
         duplicates_requests=False,
     )

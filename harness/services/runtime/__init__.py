@@ -1,1 +1,1 @@
-"""The code that runs inside a machine's process. It imports only the standard library, and never undoes a patch."""
+"""The code that runs inside a machine's process. It imports no third-party library, and never undoes a patch."""

@@ -17,13 +17,14 @@ from os import open as real_open
 from stat import S_ISDIR, S_ISREG
 from typing import Any, Final
 
+from ....usercode.clocks import patch_builtin_type
 from ..tree import HOME, TEMPORARY
 from . import file_status, syncs
 from .audit import on_event
 from .errors import refuse
 from .imports import machine_dependent
 from .link import LINK
-from .patching import patch, patch_builtin_type
+from .patching import patch
 from .paths import STREAMS, check_change, check_read, is_own, path_of, resolve
 from .scheduler import SCHEDULER, wait
 from .syncs import JOURNAL, fsync

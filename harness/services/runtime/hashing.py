@@ -19,7 +19,8 @@ from types import AsyncGeneratorType, CoroutineType, FunctionType, GeneratorType
 from typing import Final
 from weakref import ref
 
-from .patching import patch, patch_builtin_type
+from ....usercode.clocks import patch_builtin_type
+from .patching import patch
 
 PY_TP_HASH: Final = 59
 """The number of the hash slot in the C API."""

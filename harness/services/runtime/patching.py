@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import sys
 from functools import partial, update_wrapper
 from types import BuiltinFunctionType, FunctionType, ModuleType
@@ -43,10 +42,3 @@ def patch_aliases() -> None:
             names = vars(module)
             names.update({name: _replacements[id(old)][1] for name, old in names.items() if id(old) in _replacements})
     _replacements.clear()
-
-
-def patch_builtin_type(kind: type, /, **replacements: Any) -> None:
-    """Replace methods of a class that is written in C. A subclass would break `isinstance` and pickling."""
-    (attributes,) = gc.get_referents(kind.__dict__)
-    attributes.update(replacements)
-    vars(sys).get("_clear_internal_caches", vars(sys).get("_clear_type_cache", int))()

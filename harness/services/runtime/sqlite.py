@@ -8,10 +8,10 @@ from functools import cache
 from typing import Any
 from urllib.parse import parse_qs, unquote, urlsplit
 
+from ....usercode.clocks import patch_builtin_type
 from .audit import on_event
 from .imports import note_machine_dependence
 from .link import LINK
-from .patching import patch_builtin_type
 from .paths import check_change, check_read, resolve
 from .scheduler import SCHEDULER
 from .sqlite_vfs import replace_vfs

@@ -19,6 +19,7 @@ from functools import partial
 from types import BuiltinMethodType, ModuleType, SimpleNamespace
 from typing import Any, Final, TypeAlias
 
+from ....usercode.clocks import clock_functions, patch_methods, rebind
 from .locks import REAL_LOCK, REAL_START, WAITERS, VisibleLock, Waiter, launch
 from .loop import ControlledLoop
 
@@ -36,22 +37,34 @@ class _Replacement:
     def __init__(self, real: Callable[..., Any], controlled: Callable[..., Any]) -> None:
         self._real, self._controlled, self.__name__ = real, controlled, real.__name__
 
-    def __call__(self, *arguments: Any) -> Any:
+    def __call__(self, *arguments: Any, **keywords: Any) -> Any:
         waiter = WAITERS.get(_thread.get_ident())
-        return self._real(*arguments) if waiter is None else self._controlled(waiter, *arguments)
+        if waiter is None:
+            return self._real(*arguments, **keywords)
+        return self._controlled(waiter, *arguments, **keywords)
 
 
-FUNCTIONS: Final[Mapping[Callable[..., Any], Callable[..., Any]]] = {
-    time.sleep: lambda waiter, duration_s: waiter.sleep(duration_s),
-    time.time: lambda waiter: waiter.clock.wall_ns(str(waiter)) / 1e9,
-    time.time_ns: lambda waiter: waiter.clock.wall_ns(str(waiter)),
-    time.monotonic: lambda waiter: waiter.clock.monotonic_ns(str(waiter)) / 1e9,
-    time.monotonic_ns: lambda waiter: waiter.clock.monotonic_ns(str(waiter)),
-    time.perf_counter: lambda waiter: waiter.clock.monotonic_ns(str(waiter)) / 1e9,
-    time.perf_counter_ns: lambda waiter: waiter.clock.monotonic_ns(str(waiter)),
-    asyncio.new_event_loop: ControlledLoop,
-}
+class _ThreadClock:
+    """The clock of a run, as one of its threads reads it."""
 
+    def __init__(self, waiter: Waiter) -> None:
+        self._waiter = waiter
+
+    def wall_ns(self) -> int:
+        return self._waiter.clock.wall_ns(str(self._waiter))
+
+    def monotonic_ns(self) -> int:
+        return self._waiter.clock.monotonic_ns(str(self._waiter))
+
+
+def _read_clock(virtual: Callable[..., Any], waiter: Waiter, *arguments: Any, **keywords: Any) -> Any:
+    return virtual(_ThreadClock(waiter), *arguments, **keywords)
+
+
+CLOCKS: Final = [(each, _Replacement(each.real, partial(_read_clock, each.virtual))) for each in clock_functions()]
+
+BASIC_CLOCKS: Final = frozenset({"time", "time_ns", "monotonic", "monotonic_ns", "perf_counter", "perf_counter_ns"})
+"""The clocks that are virtual even in a plan without `all_clocks`."""
 
 OnImport: TypeAlias = Callable[[Sequence[object]], None]
 """Receives a module that a controlled thread has imported but not yet used, and those that were imported with it."""
@@ -118,7 +131,9 @@ REPLACEMENTS: Final[Sequence[tuple[Any, Any]]] = (
     (threading.Lock, VisibleLock),
     (threading.RLock, threading._RLock),  # noqa: SLF001  # the Python version, which is built on a plain lock
     (type(threading.RLock()), threading._RLock),  # noqa: SLF001  # as above
-    *((real, _Replacement(real, controlled)) for real, controlled in FUNCTIONS.items()),
+    (time.sleep, _Replacement(time.sleep, lambda waiter, duration_s: waiter.sleep(duration_s))),
+    (asyncio.new_event_loop, _Replacement(asyncio.new_event_loop, ControlledLoop)),
+    *((each.real, other) for each, other in CLOCKS if each.name in BASIC_CLOCKS),
     (REAL_START, start),
     (REAL_JOINABLE, start_joinable),
     (REAL_SENTINEL, sentinel),
@@ -139,19 +154,20 @@ Substitute: TypeAlias = Callable[[Any], Any]
 """Returns the replacement that controlled threads should see for a value. Most values are returned unchanged."""
 
 
-def make_substitute() -> Substitute:
+def make_substitute(*, all_clocks: bool) -> Substitute:
     """Return a substitution function that always maps the same object to the same replacement."""
     replacements: dict[int, tuple[Any, Any]] = {}  # holds the original, so that its id is not reused
+    by_id = REPLACEMENTS_BY_ID | {id(each.real): other for each, other in CLOCKS if all_clocks and each.owner is time}
 
     def substitute(value: Any) -> Any:
         # A condition holds the bound methods of its lock.
         if type(value) is BuiltinMethodType and type(value.__self__) in FACTORIES:
             owner = substitute(value.__self__)
             return value if owner is value.__self__ else getattr(owner, value.__name__)
-        if id(value) in REPLACEMENTS_BY_ID:
-            return REPLACEMENTS_BY_ID[id(value)]
+        if id(value) in by_id:
+            return by_id[id(value)]
         if type(value) not in FACTORIES or _is_in_use(value):
-            return value
+            return rebind(value, substitute) if all_clocks else value
         if id(value) not in replacements:
             replacements[id(value)] = value, FACTORIES[type(value)]()
         return replacements[id(value)][1]
@@ -174,7 +190,9 @@ def _report_exception(hook: Callable[[Any], object], arguments: Any) -> None:
 
 
 @contextmanager
-def patch_modules(substitute: Substitute, modules: Iterable[ModuleType], on_import: OnImport) -> Iterator[None]:
+def patch_modules(
+    substitute: Substitute, modules: Iterable[ModuleType], on_import: OnImport, *, all_clocks: bool
+) -> Iterator[None]:
     """Patch the standard library and `modules` for the duration of the block."""
     handlers = [handler for each in logging._handlerList if (handler := each())]  # type: ignore[attr-defined]  # noqa: SLF001  # handlers call user code while holding their locks
     with ExitStack() as undo:
@@ -183,6 +201,8 @@ def patch_modules(substitute: Substitute, modules: Iterable[ModuleType], on_impo
             undo.callback(setattr, owner, name, getattr(owner, name))
             setattr(owner, name, value)
 
+        if all_clocks:
+            undo.callback(patch_methods(CLOCKS))
         patch(threading, "excepthook", partial(_report_exception, threading.excepthook))
         patch(IMPORTLIB, "_find_and_load", _Replacement(REAL_IMPORT, _Importer(on_import)))
         patch(IMPORTLIB, "_thread", SimpleNamespace(**vars(_thread)))  # only the first run would take its locks

@@ -1,0 +1,52 @@
+"""Finds the references to clock functions that code saved before a run, as in `default_factory=datetime.now`.
+
+Patching `time` and `datetime` does not change these references, so the guards replace each one.
+"""
+
+from __future__ import annotations
+
+import gc
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
+from types import CellType, FunctionType, ModuleType
+from typing import Any
+
+from ...usercode.ownership import is_user_file, is_user_module
+
+
+def find_references(modules: Iterable[ModuleType], substitute: Callable[[Any], Any]) -> Iterator[tuple[Any, Any]]:
+    """Yield (holder, key) for each value that `substitute` replaces in the code that `modules` can reach.
+
+    The search covers the user's code and libraries, but neither upheld nor the standard library.
+    """
+    holders: list[Any] = list(modules)
+    seen = set(map(id, holders))
+    for holder in holders:
+        with suppress(Exception):  # an object that cannot be inspected is left alone
+            for key, value in list(contents_of(holder).items()):
+                if substitute(value) is not value:
+                    yield holder, key
+                elif gc.is_tracked(value) and id(value) not in seen:
+                    seen.add(id(value))
+                    holders.append(value)
+
+
+def contents_of(holder: Any) -> Mapping[Any, Any]:
+    """Return the items of a dict, or the attributes through which another object can reach a clock function."""
+    kind = type(holder)
+    if kind is dict:
+        return holder  # type: ignore[no-any-return]  # mypy does not narrow through `kind`
+    if kind is CellType:
+        return {"cell_contents": holder.cell_contents}
+    if kind is ModuleType:
+        return {"__dict__": vars(holder)} if is_user_module(holder.__name__) else {}
+    if kind is FunctionType and is_user_file(holder.__code__.co_filename):
+        attributes = {name: getattr(holder, name) for name in ("__defaults__", "__kwdefaults__", "__globals__")}
+        return {**attributes, **dict(enumerate(holder.__closure__ or ()))}
+    if kind is staticmethod or kind is classmethod:
+        return {"__func__": holder.__func__}
+    if issubclass(kind, type):
+        return {**vars(holder), **dict(enumerate(holder.__bases__))} if is_user_module(str(holder.__module__)) else {}
+    if kind.__dictoffset__ and is_user_module(str(kind.__module__)):
+        return {"__class__": kind, "__dict__": object.__getattribute__(holder, "__dict__")}
+    return {}

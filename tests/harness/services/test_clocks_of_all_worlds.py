@@ -1,0 +1,171 @@
+"""Every way to read the time is virtual in the simulator, in threads and in services."""
+
+import time
+from datetime import UTC, date, datetime, timedelta
+from importlib import import_module
+
+import msgspec
+import pytest
+import service_runs
+from programs import every_clock
+
+from upheld import generate_plan, run_plan
+from upheld.harness.plan import parse_plan, write_plan
+from upheld.harness.simulator.clock import EPOCH_NS
+from upheld.harness.threads.control.clock import DAY_S, WALL_START_NS
+from upheld.harness.threads.methods import MethodCaller
+from upheld.harness.threads.plan import StressPlan, ThreadOperation
+from upheld.harness.threads.preparation import take_control
+from upheld.histories.errors import NondeterministicRun
+from upheld.testing.regression import check_program
+from upheld.usercode.time_limits import time_limit
+
+toys = import_module("toys")
+
+
+@pytest.fixture
+def zone(monkeypatch):
+    """Return a function that sets the time zone."""
+
+    def set_zone(name):
+        monkeypatch.setenv("TZ", name)
+        time.tzset()
+
+    yield set_zone
+    monkeypatch.undo()
+    time.tzset()
+
+
+def in_simulator(read, *, fences="virtual", all_clocks=True):
+    results = []
+
+    class Reader(toys.Counter):
+        def __init__(self, context):
+            super().__init__(context)
+            results.append(read())
+
+    run_plan(toys.plan_of(nodes=1, fences=fences, all_clocks=all_clocks), toys.system_of(Reader))
+    return results[0]
+
+
+def in_threads(read, *, all_clocks=True):
+    class Reader:
+        def read(self):
+            return read()
+
+    plan = StressPlan(
+        factory="", model="", scheduler=2, all_clocks=all_clocks, operations=(ThreadOperation(0, "read"),)
+    )
+    with take_control(plan, Reader) as runner:
+        (call,) = runner.execute(MethodCaller(Reader, is_async=False), plan).calls
+    assert call.error is None
+    return call.result
+
+
+def in_service(read):
+    return service_runs.results(service_runs.run("every_clock.py", read.__name__))[0]
+
+
+def clocks():
+    return every_clock.WALL | every_clock.MONOTONIC
+
+
+def real_clocks():
+    entry = every_clock.Entry.__init__.__closure__
+    saved = every_clock.now, every_clock.by_default.__defaults__, [cell.cell_contents for cell in entry]
+    return dict(vars(time)), dict(vars(datetime)), dict(vars(date)), saved
+
+
+@pytest.mark.parametrize(
+    ("world", "epoch_ns"),
+    [(in_simulator, EPOCH_NS), (in_threads, WALL_START_NS), (in_service, EPOCH_NS)],
+)
+def test_every_clock_is_virtual_and_is_restored(world, epoch_ns, zone):
+    zone("UTC")
+    before, epoch_s = real_clocks(), epoch_ns // 10**9
+    readings = world(every_clock.read_all)
+    expected = dict.fromkeys(every_clock.WALL, epoch_s) | dict.fromkeys(every_clock.MONOTONIC, readings["monotonic"])
+    expected["date.today"] -= epoch_s % DAY_S
+    assert dict(readings) == pytest.approx(expected, abs=0.1)
+    assert readings["monotonic"] == world(every_clock.read_all)["monotonic"]
+    assert real_clocks() == before
+
+
+@pytest.mark.parametrize("name", clocks())
+def test_strict_guards_catch_every_clock(name):
+    with pytest.raises(NondeterministicRun, match=r"is called at .*; use context.clock instead"):
+        in_simulator(lambda: clocks()[name](), fences="strict")  # noqa: PLW0108  # looked up during the run
+
+
+def test_the_simulator_ignores_the_time_zone_of_the_machine(zone):
+    zone("XXX-14")
+    moment = datetime.fromtimestamp(EPOCH_NS / 1e9, UTC).replace(tzinfo=None)
+    assert in_simulator(lambda: (datetime.now(), date.today())) == (moment, moment.date())  # noqa: DTZ005, DTZ011
+
+
+@pytest.mark.parametrize("world", [in_simulator, in_threads])
+def test_a_plan_of_an_earlier_release_leaves_datetime_real(world):
+    before = datetime.now(UTC)
+    assert before <= world(lambda: datetime.now(UTC), all_clocks=False) <= datetime.now(UTC)
+
+
+def test_only_generated_plans_guard_all_clocks():
+    assert parse_plan(write_plan(generate_plan(toys.COUNTERS, workload="adding", seed=0))).all_clocks
+    assert b"all_clocks" not in write_plan(toys.plan_of())
+
+
+@pytest.mark.parametrize("world", [in_simulator, in_threads])
+def test_msgspec_encodes_a_virtual_date(world):
+    assert world(lambda: msgspec.json.decode(msgspec.json.encode(datetime.now(UTC)), type=datetime)).year in {
+        2020,
+        2033,
+    }
+
+
+@pytest.mark.parametrize("clock", ["wall", "cpu"])
+def test_a_time_limit_reads_the_real_clock(clock):
+    def limited():
+        with time_limit(60, clock=clock):
+            return True
+
+    assert in_simulator(limited, fences="strict")
+
+
+def expiring_cache(now, lifetime, *, is_correct):
+    class Cache:
+        def __init__(self):
+            self.entries = {}
+
+        def put(self, value: int):
+            self.entries["key"] = value, now() + lifetime
+
+        def get(self):
+            entry = self.entries.get("key")
+            if entry is not None and entry[1] < now():
+                if not is_correct:
+                    del self.entries["key"]  # another thread may have just removed it
+                return None
+            return entry and entry[0]
+
+    return Cache
+
+
+EXPIRY_CLOCKS = [
+    pytest.param(datetime.now, timedelta(seconds=5), id="datetime.now"),
+    pytest.param(lambda: datetime.now(UTC), timedelta(seconds=5), id="datetime.now(UTC)"),
+    pytest.param(date.today, timedelta(days=1), id="date.today"),
+    pytest.param(lambda: time.clock_gettime(time.CLOCK_MONOTONIC), 5, id="clock_gettime"),
+]
+
+
+@pytest.mark.parametrize(("now", "lifetime"), EXPIRY_CLOCKS)
+def test_an_expiry_race_is_found_with_any_clock(now, lifetime):
+    operations = [
+        ThreadOperation(0, "put", argument=[1], first=True),
+        ThreadOperation(0, "time.sleep", argument=1_000_000, first=True),
+        ThreadOperation(0, "get"),
+        ThreadOperation(1, "get"),
+    ]
+    with pytest.raises(AssertionError, match="KeyError"):
+        check_program(expiring_cache(now, lifetime, is_correct=False), operations=operations, all_clocks=True)
+    check_program(expiring_cache(now, lifetime, is_correct=True), operations=operations, runs=10, all_clocks=True)
