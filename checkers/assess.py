@@ -105,7 +105,7 @@ def _complete_convergence(assessment: Assessment, history: History, marked: Hist
         return
     if not all(asked):
         advice.add_convergence(assessment, assess_again)
-    advice.advise_on_final_reads(assessment, assess_again)
+    advice.advise_on_final_reads(assessment, marked, assess_again)
     advice.narrow_family(assessment)
 
 

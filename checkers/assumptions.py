@@ -79,4 +79,5 @@ def allow_for_omissions(verdict: Verdict, outside: Outside) -> Verdict:
         method=verdict.method,
         operations=verdict.operations,
         notes=verdict.notes,
+        advice=verdict.advice,
     )

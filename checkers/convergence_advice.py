@@ -13,7 +13,7 @@ from ..histories.errors import UpheldError
 from ..histories.history import History
 from .assessment import Assessment, Question
 from .consistency import LINEARIZABLE
-from .convergence.final_reads import HOW_TO_MARK, FinalReads
+from .convergence.final_reads import FinalReads
 from .verdict import Refuted, Undecided, Upheld, Verdict
 
 __all__ = ["VISIBILITY", "Assess", "add_convergence", "advise_on_convergence", "advise_on_final_reads", "narrow_family"]
@@ -57,15 +57,14 @@ def add_convergence(assessment: Assessment, assess: Assess) -> None:
         assessment.models.found[name] = replace(verdict, coverage=coverage)
 
 
-def advise_on_final_reads(assessment: Assessment, assess: Assess) -> None:
+def advise_on_final_reads(assessment: Assessment, history: History, assess: Assess) -> None:
     """If convergence is undecided for lack of final reads, say what the reads after the last write show."""
     found = assessment.models.found
     verdict = found.get(VISIBILITY)
-    if (
-        assessment.question.settle_ns is not None
-        or not isinstance(verdict, Undecided)
-        or HOW_TO_MARK not in verdict.reason
-    ):
+    if assessment.question.settle_ns is not None or not isinstance(verdict, Undecided):
+        return
+    final_reads = FinalReads(history)
+    if final_reads.has_marks or final_reads.has_phase:
         return
     settled = _visibility(replace(assessment.question, settle_ns=0), assess)
     if isinstance(settled, Upheld | Refuted):

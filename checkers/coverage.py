@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import Final
@@ -14,6 +13,7 @@ from ..histories.coverage import ACCEPT_ALL, Coverage, CoverageEntry, OutcomeCou
 from ..histories.event import Kind
 from ..histories.fields import account_for_fields
 from ..histories.history import History
+from .advice import Advice
 from .verdict import Anomaly, Checker, Refuted, Undecided, Upheld, Verdict, finding_fields
 
 NAMED_ENTRIES_MAX: Final = 5
@@ -55,7 +55,7 @@ def with_coverage(verdict: Verdict, coverage: Coverage, *, accept: Collection[st
     match verdict:
         case Upheld() if coverage.unchecked:
             opening = f"no violation was found, but unchecked input could hide one ({_names(coverage.unchecked)}):"
-            return Undecided(_describe(opening, coverage.unchecked), **finding_fields(verdict, coverage=coverage))
+            return _undecided(replace(verdict, coverage=coverage), opening, coverage.unchecked)
         case Refuted(anomaly) if entries := _ambiguous_in(anomaly, coverage.unchecked):
             opening = "\n".join(
                 (
@@ -64,7 +64,7 @@ def with_coverage(verdict: Verdict, coverage: Coverage, *, accept: Collection[st
                     "Not checked:",
                 )
             )
-            return Undecided(_describe(opening, entries), **finding_fields(verdict, coverage=coverage))
+            return _undecided(replace(verdict, coverage=coverage), opening, entries)
     return replace(verdict, coverage=coverage)
 
 
@@ -99,11 +99,10 @@ def _names(entries: Sequence[CoverageEntry]) -> str:
     return ", ".join(f"{entry.kind} {entry.name}" for entry in entries[:NAMED_ENTRIES_MAX]) + more
 
 
-def _describe(opening: str, entries: Sequence[CoverageEntry]) -> str:
+def _undecided(verdict: Verdict, opening: str, entries: Sequence[CoverageEntry]) -> Undecided:
     named, omitted = entries[:NAMED_ENTRIES_MAX], len(entries) - NAMED_ENTRIES_MAX
     lines = [opening, *(f"  {entry}" for entry in named)]
     lines += [f"  and {omitted} more; see --details"] if omitted > 0 else []
-    names = ACCEPT_ALL if omitted > 0 else ",".join(entry.name for entry in named)
-    return "\n".join(
-        (*lines, f"To decide without {'it' if len(entries) == 1 else 'them'}, pass --accept {shlex.quote(names)}")
-    )
+    advice = Advice("pass", "accept", (ACCEPT_ALL,) if omitted > 0 else tuple(entry.name for entry in named))
+    lines.append(f"To decide without {'it' if len(entries) == 1 else 'them'}, {advice.render()}")
+    return Undecided("\n".join(lines), **finding_fields(verdict, advice=(*verdict.advice, advice)))

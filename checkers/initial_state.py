@@ -19,6 +19,7 @@ from ..histories.header import key_name
 from ..histories.history import History
 from ..histories.values import Value, identity, to_json
 from ..specs.model import Model
+from .advice import Advice
 from .assumptions import EXPLAINED_BY_INITIAL_STATE, possible_initial_values, with_initial_value
 from .inference import InferenceResult
 from .reads_from.relation import READS, Outside
@@ -82,26 +83,27 @@ def account_for_start(verdict: Refuted, history: History, model: Model[Any] | No
     if not _depends_on_start(verdict, attempt):
         return verdict
     if model is None:  # a workload checker can only say that another start may explain the anomaly
-        return _with_note(verdict, _ASSUMES_EMPTY)
+        return _with_advice(verdict, _ASSUMES_EMPTY)
     for value in possible_initial_values(verdict, model, history)[:INITIAL_VALUES_MAX]:
         parts = _counterexample_first(verdict, history)
         if all(
             _allows(attempt(with_initial_value(part, value), "nothing"), is_whole=part is history) for part in parts
         ):
-            return _with_note(verdict, _reversal(f"with --initial {_shell_word(value)}", "upheld"))
+            return _with_advice(verdict, _reversal(f"with --initial {_shell_word(value)}", "upheld"))
     match attempt(history, "start", explains=True):
         case Refuted() as other if _takes_for_initial(other, verdict):
-            return _with_note(verdict, "the history is refuted for every initial value, including the value read")
+            note = "the history is refuted for every initial value, including the value read"
+            return replace(verdict, notes=(note, *verdict.notes))
         case Refuted() as other:
             first = verdict.anomaly.explanation[0].rstrip(".:")
             note = f"this violation holds for every initial value. Another depends on it, and --initial may explain it: {first}"
-            other = replace(other, notes=verdict.notes, coverage=verdict.coverage)
-            return other if _last_event(other) == _last_event(verdict) else _with_note(other, note)
+            other = replace(other, notes=verdict.notes, advice=verdict.advice, coverage=verdict.coverage)
+            return other if _last_event(other) == _last_event(verdict) else _with_advice(other, note)
         case Upheld():
-            return _with_note(
+            return _with_advice(
                 verdict, f"{_reversal('with --initial unknown', 'upheld')}; to give the values, pass --initial-by-key"
             )
-    return _with_note(verdict, _ASSUMES_EMPTY)
+    return _with_advice(verdict, _ASSUMES_EMPTY)
 
 
 def note_given_start(verdict: Verdict, history: History, recheck: Recheck) -> Verdict:
@@ -109,9 +111,10 @@ def note_given_start(verdict: Verdict, history: History, recheck: Recheck) -> Ve
     if isinstance(verdict, Undecided):
         return verdict
     other = _without_errors(recheck)(with_initial_value(history, MISSING), "nothing")
-    is_reversed = not isinstance(other, Undecided | type(verdict))
-    notes = (_reversal("without --initial", verdict_name(other)),) if is_reversed else ()
-    return replace(verdict, notes=(*verdict.notes, *notes))
+    if isinstance(other, Undecided | type(verdict)):
+        return verdict
+    note = _reversal("without --initial", verdict_name(other))
+    return replace(verdict, notes=(*verdict.notes, note), advice=(*verdict.advice, Advice(note, "initial")))
 
 
 def _depends_on_start(verdict: Refuted, recheck: Recheck) -> bool:
@@ -169,5 +172,5 @@ def _shell_word(value: Value) -> str:
     return shlex.quote(to_json(value))
 
 
-def _with_note(verdict: Refuted, note: str) -> Refuted:
-    return replace(verdict, notes=(note, *verdict.notes))
+def _with_advice(verdict: Refuted, note: str) -> Refuted:
+    return replace(verdict, notes=(note, *verdict.notes), advice=(*verdict.advice, Advice(note, "initial")))

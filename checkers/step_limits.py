@@ -11,7 +11,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from typing import Final
 
-from .verdict import Undecided, Verdict
+from .verdict import Undecided, Verdict, without_advice
 
 RECHECK_FACTOR: Final = 10
 """The factor by which the step limits grow for the second check."""
@@ -49,7 +49,8 @@ def check_with_recheck(check: Callable[[], Verdict]) -> Verdict:
             return first
         if not second.is_vacuous:
             advice = f"the step limits were raised {RECHECK_FACTOR}-fold; a claim sets them on its checker (steps_max)"
-            second = replace(second, reason=f"{second.reason.partition('; raise the limit with')[0]}; {advice}")
+            second = without_advice(second, "steps", "memory")
+            second = replace(second, reason=f"{second.reason}; {advice}")
     return replace(second, evidence={**second.evidence, RECHECKED: RECHECK_FACTOR})
 
 

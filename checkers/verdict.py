@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, fields, replace
-from typing import TYPE_CHECKING, Any, NoReturn, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, NoReturn, Protocol, TypeAlias, TypeVar
 
 from ..aliases import renamed_parameters
 from ..histories.coverage import Coverage
@@ -21,6 +21,7 @@ from ..histories.evidence import Evidence
 from ..histories.history import History
 from ..histories.trace import Note, Trace
 from ..histories.values import Value, thaw, to_json
+from .advice import Advice
 from .graphs import Edge, anomaly_graph, in_graph_order
 
 if TYPE_CHECKING:
@@ -40,6 +41,7 @@ class Finding:
         evidence: Counts and bounds that support the verdict. All values are JSON values.
         notes: Caveats for interpreting the verdict, such as assumptions and skipped lines.
         coverage: How each part of the input was treated.
+        advice: The options that the notes and the reason suggest.
     """
 
     checker: str = ""
@@ -50,6 +52,7 @@ class Finding:
     evidence: Mapping[str, Any] = field(default_factory=dict)
     notes: tuple[str, ...] = ()
     coverage: Coverage = field(default_factory=Coverage, compare=False)
+    advice: tuple[Advice, ...] = field(default=(), compare=False, repr=False)
 
     def __bool__(self) -> NoReturn:
         raise TypeError("a verdict is not a bool: match it against Upheld, Refuted and Undecided")
@@ -112,6 +115,7 @@ class Undecided(Finding):
 
 
 Verdict: TypeAlias = Upheld | Refuted | Undecided
+V = TypeVar("V", bound=Verdict)
 
 
 @dataclass(frozen=True, slots=True, init=False)
@@ -307,6 +311,25 @@ def conclude(anomaly: Anomaly | None = None, *, undecided_reason: str = "", vacu
 def finding_fields(verdict: Verdict, **changes: Any) -> dict[str, Any]:
     """Return the `Finding` fields of a verdict with `changes` applied, for building a verdict of another type."""
     return {each.name: getattr(verdict, each.name) for each in fields(Finding)} | changes
+
+
+def without_advice(verdict: V, *options: str) -> V:
+    """Return the verdict without the advice on these options that is a note, or that ends its reason."""
+    for advice in (each for each in verdict.advice if each.option in options):
+        if isinstance(verdict, Undecided):
+            verdict = replace(verdict, reason=verdict.reason.removesuffix(f"; {advice.render()}"))
+        verdict = replace(verdict, notes=tuple(note for note in verdict.notes if note != advice.render()))
+    return replace(verdict, advice=tuple(each for each in verdict.advice if each.option not in options))
+
+
+def with_keyword_advice(verdict: Verdict, suffix: str = "") -> Verdict:
+    """Return the verdict with the options in its reason spelled as keyword arguments, each followed by `suffix`."""
+    if not isinstance(verdict, Undecided):
+        return verdict
+    reason = verdict.reason
+    for advice in (each for each in verdict.advice if each.value):
+        reason = reason.replace(advice.render("cli"), advice.render("python") + suffix)
+    return replace(verdict, reason=reason)
 
 
 def undecided_on(history: History, reason: str, **about: Any) -> Undecided:

@@ -25,9 +25,6 @@ SPAN_STATUS: Final = "span.status"
 VALUE_AS_RESULT: Final = "value of a read without a result"
 """The name in the coverage of the decision to take a row's value as its result."""
 
-VALUE_COLUMN: Final = "read as the value"
-"""The reason in the coverage entry of a table's column of values."""
-
 UNLOGGED_VALUE: Final = "unlogged_value"
 """The extra field of a write or read whose value is not in the file. It is true, or `MAYBE` if there may be none."""
 MAYBE: Final = "maybe"

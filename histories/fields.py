@@ -82,6 +82,7 @@ _REMEDIES: Final = {
     "transaction": WHOLE_TRANSACTIONS,
     "unlogged": "if a column holds it, pass --columns value=NAME",
     "scope": "if it is, pass --columns key={name}+key",
+    "keyless scope": "if it is, pass --columns key={name}",
 }
 _REFUSALS: Final = frozenset({"aborted", "rejected", "conflict", "committed"})
 _COMPLETION: Final = ABSENT - 1
@@ -188,7 +189,7 @@ def _scope_entry(name: str, occurrences: Sequence[tuple[int, int, Value]], histo
     events = [index for index, key, _ in occurrences if key in shared]
     first = (events or occurrences[0])[0]
     entry = _entry(name, "scope" if shared else "single scope")
-    remedy = entry.remedy.removesuffix("+key") if shared == {ABSENT} else entry.remedy
+    remedy = _REMEDIES["keyless scope"].format(name=name) if shared == {ABSENT} else entry.remedy
     line = history.lines[first] if first < len(history.lines) else None
     return replace(entry, count=len(events or occurrences), line=line, remedy=remedy, ambiguous_events=tuple(events))
 
@@ -200,7 +201,8 @@ def _entry(name: str, effect: str) -> CoverageEntry:
     remedy = "" if effect in {"condition", "version"} and not is_about_versions else _REMEDIES.get(effect, "")
     if effect == "result" and plain_name(name.rpartition(".")[2]) in _REFUSALS:
         remedy = ""
-    return CoverageEntry(kind="field", name=name, treatment=treatment, reason=reason, remedy=remedy.format(name=name))
+    remedy, code = remedy.format(name=name), "unused" if effect == "other" else ""
+    return CoverageEntry(kind="field", name=name, treatment=treatment, reason=reason, remedy=remedy, code=code)
 
 
 @lru_cache(maxsize=4096)

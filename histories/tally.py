@@ -18,7 +18,7 @@ _SEVERITY: Final = ("checked", "ignored", "interpreted", "accepted", "unchecked"
 
 def ignored_field(name: str) -> CoverageEntry:
     """Return the entry for a field or column that cannot change a verdict."""
-    return CoverageEntry(kind="field", name=name, treatment="ignored", reason="not used by any check")
+    return CoverageEntry(kind="field", name=name, treatment="ignored", reason="not used by any check", code="unused")
 
 
 class _Count(msgspec.Struct):

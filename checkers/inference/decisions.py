@@ -37,6 +37,7 @@ class Decision(NamedTuple):
         is_ambiguous: Whether an unchecked part could change what the operations mean, so that they cannot refute.
         is_per_action: Whether `name` is a part of an operation, such as `result`. Each recorded action then gets its
             own entry, such as `put.result`.
+        code: As in `CoverageEntry`.
     """
 
     kind: str
@@ -46,6 +47,7 @@ class Decision(NamedTuple):
     remedy: str = ""
     is_ambiguous: bool = False
     is_per_action: bool = False
+    code: str = ""
 
 
 def interpreted(part: str, reason: str, remedy: str = "") -> Decision:
@@ -117,6 +119,7 @@ def _merge(recorded: History, name: str, group: Sequence[AppliedDecision]) -> Co
         line=int(recorded.lines[first]) if first < len(recorded.lines) else None,
         remedy="; ".join(dict.fromkeys(each.decision.remedy for each in group if each.decision.remedy)),
         ambiguous_events=frozenset(ambiguous) or (),
+        code=group[0].decision.code,
     )
 
 

@@ -268,7 +268,8 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
     is_comparable = workload.name and workload.name != WRITE_SET_NAME and not workload.problem
     if is_comparable and (mismatch := find_mismatch(view, model)):
         decision = unchecked("result", "it does not resemble the written values", SAME_FORM, is_ambiguous=True)
-        view.apply(decision, view.has_action(*READ_ACTIONS) & view.has_value(view.result))
+        reads = view.has_action(*READ_ACTIONS) & view.has_value(view.result)
+        view.apply(decision._replace(code="unlike-writes"), reads)
         return workload._replace(problem=mismatch)
     return workload
 

@@ -16,7 +16,7 @@ import numpy as np
 from ...histories.columnar.columns import ABSENT
 from ...histories.errors import MalformedHistory
 from ...histories.event import Missing
-from ...histories.field_names import VALUE_COLUMN, split_words
+from ...histories.field_names import split_words
 from ...histories.fields import extra_fields
 from ...histories.values import Map, Value, identity
 from ...specs.model import Model
@@ -106,7 +106,7 @@ def _take_reads_from_arguments(view: OperationView) -> None:
     Raises:
         MalformedHistory: The reads are all alike or empty, so they may be placeholders.
     """
-    column = next((entry.name for entry in view.recorded.coverage if entry.reason == VALUE_COLUMN), None)
+    column = next((entry.name for entry in view.recorded.coverage if entry.code == "value-column"), None)
     if column is None or (view.is_ok & view.has_type(view.raw_result, tuple)).any():
         return
     rows = view.is_ok & ~view.has_value(view.result)

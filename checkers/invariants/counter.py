@@ -37,6 +37,7 @@ class Counter(Invariant):
         "A read must count every addition that completed before it, and none that failed or began after it; others are optional."
     )
     requires: ClassVar[str] = "completed read"
+    _counted_reads: ClassVar[str] = "read"
 
     def scan(self, history: History) -> ScanResult:
         checked, inexact = 0, 0
@@ -64,7 +65,7 @@ class Counter(Invariant):
             for operations in self._by_counter(history)
             for bounds in self._read_bounds(operations, history)
         ]
-        return format_share(sum(is_wrong), len(is_wrong), "read", "is wrong", "are wrong")
+        return format_share(sum(is_wrong), len(is_wrong), self._counted_reads, "is wrong", "are wrong")
 
     def _by_counter(self, history: History) -> Iterable[Sequence[Operation]]:
         actions = {*self.adds, *self.subtracts, self.read}

@@ -26,6 +26,7 @@ class FinalSums(Counter):
     name: ClassVar[str] = "final-sums"
     rule: ClassVar[str] = "Each replica must eventually count every acknowledged addition once, and no failed addition."
     requires: ClassVar[str] = "completed final read"
+    _counted_reads: ClassVar[str] = "final read"
 
     def scan(self, history: History) -> ScanResult:
         reads = [each for each in history.operations if each.action == self.read]
@@ -54,4 +55,4 @@ class FinalSums(Counter):
         """Count the final reads that return an impossible sum."""
         quiescence = Quiescence(history)
         earlier = (each for each in history.operations if each.action == self.read and not quiescence.is_final(each))
-        return super().extent(history.without(earlier), anomaly).replace(" read", " final read", 1)
+        return super().extent(history.without(earlier), anomaly)

@@ -12,6 +12,7 @@ from ... import native
 from ...histories.errors import UsageError
 from ...histories.history import History
 from ...specs.consistency.lattice import Conclusion, Contradiction, Word, frontier, propagate, stronger, weaker
+from ..advice import RAISE_STEPS, Advice
 from ..coverage import count_operations
 from ..reads_from.relation import NotApplicable, Outside
 from ..step_limits import scaled_limit
@@ -149,6 +150,10 @@ class IsolationCheck:
         encoding = encode(self.history, is_start_unknown=self.outside != "nothing", uses_core=self._uses_core)
         return SourceSearch(encoding, uses_core=self._uses_core)
 
+    @cached_property
+    def _step_limit(self) -> int:
+        return scaled_limit(self.steps_max or default_step_limit(self._search.likely.table, uses_core=self._uses_core))
+
     def graph(self) -> nx.MultiDiGraph[int]:
         """Return the dependency graph, under the version order of a strongest level that is upheld so far.
 
@@ -173,17 +178,10 @@ class IsolationCheck:
         table = self._search.likely.table
         if level.has_real_time and not self.history.header.has_real_time:
             return Attempt(table, LevelResult(reason=_NO_REAL_TIME))
-        steps_max = scaled_limit(self.steps_max or default_step_limit(table, uses_core=self._uses_core))
-        attempt = self._search.solve(level, steps_max)
+        attempt = self._search.solve(level, self._step_limit)
         if attempt.result.core and (reason := self._outside_explanation(attempt, level)):
             return Attempt(table, LevelResult(reason=reason))
-        if attempt.result.witness or attempt.result.core or attempt.result.reason:
-            return attempt
-        advice = "" if self._uses_core else ", or install the Rust core, which decides much larger histories"
-        reason = (
-            f"the search for a version order stopped after {steps_max:,} steps; raise the limit with --steps{advice}"
-        )
-        return Attempt(table, attempt.result._replace(reason=reason))
+        return attempt
 
     def _outside_explanation(self, attempt: Attempt, level: Level) -> str:
         """Return how something outside the history may explain a refutation, or ""."""
@@ -225,8 +223,13 @@ class IsolationCheck:
             notes += (_NO_WRITE_CYCLES,) * (level.allows_dirty_reads and WRITE in table.kind)
             order = CommitOrder(result.witness.snapshots, result.witness.commits, level, attempt.chosen, self.outside)
             return Upheld(order, method="a verified order of commits", notes=notes, **about)
-        if not result.core:
+        if result.reason and not result.core:
             return Undecided(result.reason, notes=notes, **about)
+        if not result.core:
+            hint = "" if self._uses_core else ", or install the Rust core, which decides much larger histories"
+            advice = Advice(RAISE_STEPS.text + hint, "steps")
+            reason = f"the search for a version order stopped after {self._step_limit:,} steps; {advice.text}"
+            return Undecided(reason, notes=notes, advice=(advice,), **about)
         if not self.explains:
             return Refuted(Anomaly("no-version-order", "No version order satisfies this level."), notes=notes, **about)
         from .explain.anomaly import explain

@@ -15,6 +15,7 @@ from ...histories.values import to_json
 from ...specs.model import Model, get_with_initial, model_name
 from ...specs.objects import CasRegister, KeyValue, Register
 from ...specs.objects.registry import guess_model, model_named
+from ..advice import Advice
 from ..coverage import account_for_input
 from ..minimal import on_keys_of
 from ..reads_from.relation import Outside
@@ -85,11 +86,13 @@ class Linearizable:
         checked = without_unknown_reads(history)
         decide = partial(check_history, model=model, options=options, notes=(*history.remarks, *notes))
         verdict = confirm_session_order(checked, decide(checked), decide)
-        return replace(verdict, notes=(*verdict.notes, *self._null_read_notes(history, model, verdict, options)))
+        advice = self._null_read_advice(history, model, verdict, options)
+        notes = (*verdict.notes, *(each.text for each in advice))
+        return replace(verdict, notes=notes, advice=(*verdict.advice, *advice))
 
-    def _null_read_notes(
+    def _null_read_advice(
         self, history: History, model: Model[Any], verdict: Verdict, options: Options
-    ) -> tuple[str, ...]:
+    ) -> tuple[Advice, ...]:
         """Return a note if the opposite interpretation of null reads would change the verdict."""
         unknown = history.header.nil_read == "unknown"
         if not self.explains or (not is_vacuous(verdict) and isinstance(verdict, Undecided if unknown else Upheld)):
@@ -110,8 +113,9 @@ class Linearizable:
             return ()
         consequence = f"the verdict is {'undecided, because no other result reveals the state' if is_vacuous(other) else verdict_name(other)}"
         if unknown:
-            return (f'a null read is treated as "unknown"; if it means "absent", {consequence}',)
-        return (f'a null read is treated as "absent"; with `upheld check --nil-read unknown` {consequence}',)
+            return (Advice(f'a null read is treated as "unknown"; if it means "absent", {consequence}'),)
+        note = f'a null read is treated as "absent"; with `upheld check --nil-read unknown` {consequence}'
+        return (Advice(note, "nil-read"),)
 
     def _model_for(self, history: History) -> tuple[Model[Any], tuple[str, ...]]:
         header_model, initial = history.header.model, history.header.initial

@@ -16,6 +16,7 @@ from ...specs.initial_state import with_initial_state
 from ...specs.model import model_name
 from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.queue import Queue
+from ..advice import RAISE_STEPS
 from ..minimal import ddmin, run_proposals
 from ..verdict import Anomaly, Refuted, Upheld, Verdict, is_vacuous, undecided_on
 from .brute_force import search_classes
@@ -49,7 +50,8 @@ def check_set_linearizability(checker: Linearizable, history: History) -> Verdic
         if stuck is None:
             witness.append(tuple(tuple(operations[each] for each in members) for members in order))
         elif steps >= step_limit(subhistory, checker.steps_max):
-            return undecided_on(history, f"the steps ran out at {operations[stuck]}; raise the limit with --steps")
+            reason = f"the steps ran out at {operations[stuck]}; {RAISE_STEPS.text}"
+            return undecided_on(history, reason, advice=(RAISE_STEPS,))
         else:
             before = [each for each in operations if not operations[stuck].precedes(each)]
             shrunk = _fewest_elements(history.only(before), case.model, operations[stuck])

@@ -12,6 +12,7 @@ from ...histories.columnar.pairing import operations
 from ...histories.history import History
 from ...histories.values import identity, to_json
 from ...specs.model import Model, get_explain, model_name
+from ..advice import Advice
 from ..operation_table import format_call
 from ..reads_from.explain import format_assumptions, vacuity_reason
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
@@ -100,11 +101,13 @@ class VerdictBuilder:
         where = f" of {to_json(subhistory.name)}" if len(self.case.subhistories) > 1 else ""
         steps = self.results[at].steps
         limit = "steps" if steps >= step_limit(subhistory, steps_max) else "memory"
+        advice = Advice(f"raise the limit with --{limit}{hint}", limit)
         reason = (
             f"the {limit} ran out after {steps} configurations{where}; the history is verified "
-            f"up to event {operation.completion}, at which {operation} completes; raise the limit with --{limit}{hint}"
+            f"up to event {operation.completion}, at which {operation} completes; {advice.text}"
         )
-        return Undecided(reason, **self.common, evidence=self._evidence(verified_before=operation.completion))
+        evidence = self._evidence(verified_before=operation.completion)
+        return Undecided(reason, **self.common, evidence=evidence, advice=(advice,))
 
     def _evidence(self, **more: Any) -> dict[str, Any]:
         return {**self.counts, "steps": sum(each.steps for each in self.results), **more}

@@ -13,6 +13,7 @@ from functools import partial
 from typing import Final
 
 from ...histories.history import History
+from ..advice import RAISE_STEPS
 from ..causality import decision as causality
 from ..causality.read_anomalies import find_read_anomaly
 from ..causality.witness import InvalidWitness
@@ -115,7 +116,9 @@ def _verdict(relation: ReadsFrom, name: str, outside: Outside, steps_max: int) -
         if not per_key and (weaker_anomaly := _find_weaker_anomaly(relation, outside, steps_max)) is not None:
             return Refuted(weaker_anomaly, **metadata)
         if result is None:
-            return Undecided(f"no order was found in {steps_max:,} steps; raise the limit with --steps", **metadata)
+            return Undecided(
+                f"no order was found in {steps_max:,} steps; {RAISE_STEPS.text}", advice=(RAISE_STEPS,), **metadata
+            )
         anomaly = shrunk_anomaly(relation, involved_rows(result), find_anomaly)
     reason = explaining_assumption(relation, anomaly.history, outside, lambda other: find_anomaly(other) is None)
     return Refuted(anomaly, **metadata) if reason is None else Undecided(reason, **metadata)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
@@ -11,7 +10,7 @@ from typing import Final
 from ...histories.errors import UsageError, occasion_of, set_occasion
 from ...histories.evidence import Evidence
 from ...histories.trace import Note, Trace
-from ..verdict import AllOf, Refuted, RunChecker, Undecided, Verdict
+from ..verdict import AllOf, Refuted, RunChecker, Verdict, with_keyword_advice
 from .lines import Event, format_event
 from .mapping import TraceMapping, get_run_of, open_log
 from .note_events import HEADER, note_event, note_lines
@@ -63,13 +62,8 @@ class Refines:
 
 
 def _with_accept_advice(verdict: Verdict) -> Verdict:
-    """Rewrite the advice to pass --accept, because the commands that test claims do not have that option."""
-    if not isinstance(verdict, Undecided):
-        return verdict
-    reason = re.sub(
-        r"pass --accept '?(.*?)'?$", lambda names: f"pass accept={names[1].split(',')} to Refines", verdict.reason
-    )
-    return replace(verdict, reason=reason)
+    """Suggest the keyword of `Refines`, because the commands that test claims do not pass --accept to it."""
+    return with_keyword_advice(verdict, " to Refines")
 
 
 @contextmanager

@@ -14,6 +14,7 @@ from ...histories.event import Missing
 from ...histories.history import History
 from ...specs.consistency.lattice import Contradiction
 from ...specs.objects.versioned_kv import FIRST_REVISION, VersionedKeyValue
+from ..advice import Advice
 from ..linearizability.witness import Witness, find_witness_error
 from ..reads_from.relation import Outside
 from ..step_limits import scaled_limit
@@ -85,9 +86,11 @@ class RevisionChecker:
                     return _uphold(found, first, history, about)
         except StepLimitReached:
             reached = search.furthest.store.latest.revision if search.furthest else FIRST_REVISION
+            advice = Advice("Raise --steps", "steps")
             return Undecided(
                 f"the search reached revision {reached} and then its limit of {search.steps - 1:,} steps, because too "
-                "few results show which write created each revision. Raise --steps, or record a watch of all keys",
+                f"few results show which write created each revision. {advice.text}, or record a watch of all keys",
+                advice=(advice,),
                 **about,
             )
         violation = explain_dead_end(search, timeline)

@@ -13,6 +13,7 @@ from ...histories.coverage import Coverage, CoverageEntry
 from ...histories.history import History
 from ...specs.consistency.lattice import weaker
 from ...specs.model import Model
+from ..advice import Advice
 from ..causality import decision as causality
 from ..reads_from.explain import vacuity_reason, vacuous
 from ..reads_from.inference import reads_from
@@ -106,7 +107,8 @@ class VisibilitySearch:
         index = self.index if accesses is self.accesses else AccessIndex(accesses)
         if (core := result.core) is None and (core := find_local_core(index, axioms, steps_max // 3)) is None:
             reason = f"the search for the updates that each read saw reached its limit of {steps_max:,} steps"
-            return Undecided(f"{reason}; raise it with --steps, or write each value only once", **about)
+            advice = Advice("raise it with --steps", "steps")
+            return Undecided(f"{reason}; {advice.text}, or write each value only once", advice=(advice,), **about)
         counterexample = shrink(index, axioms, core, max(steps_max, SHRINK_STEPS_MIN))
         return Refuted(self._simplest(name, explain(self.history, index, axioms, counterexample)), **about)
 
@@ -151,7 +153,7 @@ class VisibilitySearch:
         reason = f"a result that was not written is treated as {meaning}"
         yield CoverageEntry(kind="model", name=self.accesses.data_type, treatment="interpreted", reason=reason)
         for entry in self.set_aside.unchecked:
-            if entry.name.endswith(".result") and entry.reason.startswith("it does not resemble"):
+            if entry.code == "unlike-writes":
                 yield msgspec.structs.replace(entry, treatment="checked", reason=reason, remedy="", ambiguous_events=())
 
     def _upheld(self, name: str, accesses: Accesses, result: SearchResult, steps_max: int) -> Verdict:

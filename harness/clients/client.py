@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import inspect
-import re
-import shlex
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
@@ -15,7 +13,7 @@ from typing import Any
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
-from ...checkers.verdict import Refuted, Undecided, Verdict
+from ...checkers.verdict import Refuted, Verdict, with_keyword_advice
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import MISSING, Missing
@@ -194,12 +192,7 @@ def _run_entries(run: ClientRun, workload: Workload, clients: int, timeout_s: fl
 
 def with_keyword_hints(verdict: Verdict, model: Model[Any] | str, initial: Value | Missing) -> Verdict:
     """Name the keywords of `exercise` that the user may need, in place of options of the command line."""
-    if isinstance(verdict, Undecided):
-        reason = re.sub(
-            r"--accept (.+)$", lambda match: f"accept={shlex.split(match[1])[0].split(',')}", verdict.reason
-        )
-        return replace(verdict, reason=reason.replace("--network namespaces", 'network="namespaces"'))
     is_sized = isinstance(model, str) and getattr(MODELS.get(model), "is_sized", False)
     if isinstance(verdict, Refuted) and is_sized and isinstance(initial, Missing):
         return replace(verdict, notes=(*verdict.notes, f"no size was given for the {model}; pass it as initial="))
-    return verdict
+    return with_keyword_advice(verdict)

@@ -16,7 +16,7 @@ from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.maelstrom import find_protocol_violation, with_availability
 from ...checkers.step_limits import check_with_recheck
-from ...checkers.verdict import Refuted, Undecided, Verdict, describe
+from ...checkers.verdict import Refuted, Undecided, Verdict, describe, without_advice
 from ...histories.event import PHASES, Kind
 from ...histories.files import write_history
 from ...histories.history import History, HistoryBuilder
@@ -119,7 +119,7 @@ def _check_transactions(history: History, settings: MaelstromSettings, plan: Pla
     if verdict.checker == "availability":
         return verdict
     if isinstance(verdict, Refuted) and verdict.anomaly.kind == "thin-air-read":
-        notes = [note for note in verdict.notes if "--initial" not in note]  # the workload defines the initial value
+        notes = without_advice(verdict, "initial").notes  # the workload defines the initial value
         verdict = dataclasses.replace(verdict, notes=(*notes, "a key that was never written must be read as null"))
     if starts_at_zero:
         note = "the node reads an unwritten key as 0 instead of null; Maelstrom accepts that, so 0 is the initial value"

@@ -6,13 +6,14 @@ import shlex
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
-from typing import Any
+from typing import Any, Final
 
+from ...checkers.advice import Advice
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
 from ...checkers.runs.timeline import Timeline
-from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, without_advice
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
@@ -54,6 +55,8 @@ from .generation import fault_names
 from .notes import client_notes, disagreement_notes, fault_notes, indeterminacy_notes, lost_writes_note, server_notes
 from .plans import settings_of
 from .run import LiveRun
+
+USE_NAMESPACES: Final = Advice("pass", "network", "namespaces")
 
 
 def check_run(
@@ -99,7 +102,10 @@ def check_run(
         "injected": [{**asdict(each), "fault": format_fault(each.fault)} for each in run.faults],
     }
     # The client function says what a missing value is, so there is no other reading of a null result.
-    notes = [note for note in verdict.notes if "--nil-read" not in note]
+    verdict = without_advice(verdict, "nil-read")
+    if any(each.kind == "fault" or each.name == "bypass" for each in verdict.coverage.unchecked):
+        verdict = replace(verdict, advice=(*verdict.advice, USE_NAMESPACES))
+    notes = list(verdict.notes)
     final_ns = Timeline(Evidence(history)).begin_ns("final") or 0
     if isinstance(verdict, Refuted):
         explanation = explain_with_faults(verdict.anomaly, run.faults, is_whole=verdict.checker == "isolation")
@@ -112,7 +118,7 @@ def check_run(
     if is_read and (lost := flow.lost_writes(final_ns)):
         notes.insert(0, lost_writes_note(lost, flow.acknowledged_writes, is_allowed=isinstance(verdict, Upheld)))
         evidence["lost_writes"] = len(lost)
-    if isinstance(verdict, Undecided) and "--steps" in verdict.reason:
+    if isinstance(verdict, Undecided) and any(each.option == "steps" for each in verdict.advice):
         options = ["--consistency", question.consistency] if question.consistency else []
         command = shlex.join(["upheld", "check", display_path(run.path), *options])
         notes.insert(0, f"to search this history for longer: {command} --steps N")

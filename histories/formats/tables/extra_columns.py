@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from ...coverage import CoverageEntry
 from ...event import MISSING, NOTHING
-from ...field_names import MESSAGES, VALUE_COLUMN, field_role, may_hold_data
+from ...field_names import MESSAGES, field_role, may_hold_data
 from ...outcomes.actions import OBSERVERS, classify_action, needs_value, shows_only_presence, stores_value
 from ...tally import ignored_field
 from ...values import Map, Value
@@ -24,7 +24,7 @@ _DESCRIPTIONS: Final = {
     "type": "read as the event type",
     "action": "read as the action",
     "key": "read as the key",
-    "value": VALUE_COLUMN,
+    "value": "read as the value",
     "result": "read as the result",
     "session": "read as the session",
     "node": "read as the node",
@@ -77,7 +77,9 @@ def account_for_columns(table: ColumnTable, draft: PartialHistory) -> None:
     for role, place in headings.indices.items():
         if description := _DESCRIPTIONS.get("key" if role in headings.key_parts else role):
             name = headings.names[place].strip()
-            draft.tally.add(CoverageEntry(kind="field", name=name, treatment="checked", reason=description), count=0)
+            code = "value-column" if role == "value" and role not in headings.key_parts else ""
+            entry = CoverageEntry(kind="field", name=name, treatment="checked", reason=description, code=code)
+            draft.tally.add(entry, count=0)
     for _, name in headings.signals.values():
         entry = CoverageEntry(kind="field", name=name, treatment="interpreted", reason="reports the outcome")
         draft.tally.add(entry, count=0)
