@@ -10,11 +10,9 @@ that later notes no longer determine happens-before.
 from __future__ import annotations
 
 import dataclasses
-import re
 from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import takewhile
-from typing import Final
 
 from msgspec.structs import replace
 
@@ -22,18 +20,17 @@ from ...histories.errors import MalformedHistory
 from ...histories.evidence import Evidence
 from ...histories.trace import Note, Trace
 from ...histories.values import Value, to_json
-from ..causality.explain_messages import format_message
-from ..verdict import Anomaly, Refuted, TraceChecker, Undecided, Upheld, Verdict
-
-REPEATED_TEXT: Final = re.compile(r'(\S+) \("\1"\)')
-"""A message followed by its text, where the text is also its id."""
+from ..causality.clocks import ClockCondition
+from ..causality.delivery import CausallyDelivered
+from ..causality.explain_messages import Wording, format_message
+from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 
 
 @dataclasses.dataclass(frozen=True)
 class OnBroadcastNotes:
     """An adapter that applies a trace checker to the normalized notes of a run."""
 
-    checker: TraceChecker
+    checker: CausallyDelivered | ClockCondition
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return the checker's verdict, which is vacuous if no node delivered a message of another node.
@@ -46,7 +43,10 @@ class OnBroadcastNotes:
         if len(before_crash) == len(evidence.trace):
             _require_posts(before_crash)
         pairs = list(_normalized(notes, evidence.trace.nodes))
-        verdict = self.checker.check(Trace((note for note, _ in pairs), nodes=evidence.trace.nodes))
+        is_cut_short = len(before_crash) < len(evidence.trace)
+        wording = Wording("delivers", "a node crashes" if is_cut_short else "the run ends", repeats_id=False)
+        checker = dataclasses.replace(self.checker, wording=wording)
+        verdict = checker.check(Trace((note for note, _ in pairs), nodes=evidence.trace.nodes))
         if isinstance(verdict, Upheld) and not verdict.evidence["deliveries"]:
             reason = "nothing to check: no node noted the delivery of another node's message before the first crash"
             return Undecided(reason, is_vacuous=True, checker=verdict.checker)
@@ -54,27 +54,22 @@ class OnBroadcastNotes:
             return verdict
         recorded = {id(note): original for note, original in pairs}
         facts = tuple(recorded[id(note)] for note in verdict.anomaly.facts)
-        is_cut_short = len(before_crash) < len(evidence.trace)
-        anomaly = _reworded(verdict.anomaly, facts, evidence.trace.nodes, is_cut_short=is_cut_short)
-        return dataclasses.replace(verdict, anomaly=anomaly)
+        return dataclasses.replace(verdict, anomaly=_with_headline(verdict.anomaly, facts, evidence.trace.nodes))
 
 
-def _reworded(anomaly: Anomaly, recorded: tuple[Note, ...], nodes: Sequence[str], *, is_cut_short: bool) -> Anomaly:
+def _with_headline(anomaly: Anomaly, recorded: tuple[Note, ...], nodes: Sequence[str]) -> Anomaly:
     """Return the anomaly with a headline, in terms of deliveries and of the notes as they were recorded.
 
     Args:
         anomaly: An anomaly in the normalized notes.
         recorded: The originals of its notes.
         nodes: The nodes of the cluster.
-        is_cut_short: Whether the checker saw only the notes before a crash.
     """
     first, second = (format_message(note.facts[0]) for note in anomaly.facts[:2])
     headline = f"The clocks of {first} and {second} contradict their causal order:"
-    lines = [REPEATED_TEXT.sub(r"\1", line).replace(" shows ", " delivers ") for line in anomaly.explanation]
+    lines = list(anomaly.explanation)
     if anomaly.facts[-1].kind == "shown":
         headline = f"{anomaly.facts[-1].node} delivers {second} before its cause {first}:"
-        if is_cut_short:
-            lines[-1] = lines[-1].replace("the run ends", "a node crashes")
     elif _counts(anomaly.facts[0], nodes) != _counts(recorded[0], nodes):
         clocks = " and ".join(to_json(note.fact("clock")) for note in recorded)
         lines.append(f"The recorded clocks are {clocks}; each is compared with its own message added")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
@@ -13,12 +14,13 @@ from ...histories.trace import Trace
 from ...histories.values import to_json
 from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .explain_messages import explain_path, format_note, format_time, graph_of
+from .explain_messages import CHAT, Wording, explain_path, format_note, format_time, graph_of
 
 COUNTING = "message-counting vector clocks, O(n k)"
 PAIRWISE = "all pairs, O(n² k)"
 
 
+@dataclass(frozen=True)
 class ClockCondition:
     """Checks that the vector clocks on messages characterize happens-before exactly.
 
@@ -26,6 +28,8 @@ class ClockCondition:
     less than the clock of b, that is, no component is greater and at least one is less. The checker computes
     happens-before from the trace (see `happens_before`). The clocks may count any kind of event.
     """
+
+    wording: Wording = CHAT
 
     def check(self, trace: Trace, /) -> Verdict:
         """Return the verdict; the first message whose clock contradicts happens-before refutes.
@@ -44,9 +48,8 @@ class ClockCondition:
         metadata: dict[str, Any] = {"checker": "clock-condition", "method": method, "operations": count}
         if not clocks_count_messages and (pair := _find_contradiction(order, clocks)):
             first, last = pair
-            return Refuted(
-                _explain_lost(order, *pair) if first.precedes(last) else _explain_invented(order, *pair), **metadata
-            )
+            explain = _explain_lost if first.precedes(last) else _explain_invented
+            return Refuted(explain(order, first, last, self.wording), **metadata)
         evidence = {
             "messages": count,
             "deliveries": order.deliveries,
@@ -117,19 +120,19 @@ def _format_clock(post: Posted) -> str:
     return "{" + ", ".join(f"{node}: {count}" for node, count in sorted(clock_of(post).items())) + "}"
 
 
-def _explain_lost(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
+def _explain_lost(order: HappensBefore, first: Posted, last: Posted, wording: Wording) -> Anomaly:
     """Explain that `first` happens before `last` although its clock is not less."""
     path = order.path(first, last)
     contradiction = f"the clock {_format_clock(first)} is not less than {_format_clock(last)}"
     return Anomaly(
         kind="causality-lost",
-        explanation=(*explain_path(path), f"But {contradiction}"),
+        explanation=(*explain_path(path, wording), f"But {contradiction}"),
         facts=(first.note, last.note),
         graph=graph_of(path, (last.note, first.note, contradiction)),
     )
 
 
-def _explain_invented(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
+def _explain_invented(order: HappensBefore, first: Posted, last: Posted, wording: Wording) -> Anomaly:
     """Explain that the clocks order `first` before `last` although happens-before does not."""
     sender, seen_count = order.nodes[first.node], last.past[first.node]
     extent = (
@@ -141,7 +144,7 @@ def _explain_invented(order: HappensBefore, first: Posted, last: Posted) -> Anom
     return Anomaly(
         kind="causality-invented",
         explanation=(
-            *(f"{format_note(post.note)} {format_time(post.note)}" for post in in_trace_order),
+            *(f"{format_note(post.note, wording)} {format_time(post.note)}" for post in in_trace_order),
             f"The clock {_format_clock(first)} is less than {_format_clock(last)}, which implies that {first} happened before {last}",
             f"But {extent} had reached {last.note.node} by then",
         ),

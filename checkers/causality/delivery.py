@@ -10,7 +10,7 @@ from ...histories.trace import Note, Trace
 from ...histories.values import identity
 from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .explain_messages import explain_path, format_note, format_time, graph_of
+from .explain_messages import CHAT, Wording, explain_path, format_note, format_time, graph_of
 
 METHOD = "vector clocks computed from the trace, O(n k)"
 
@@ -59,12 +59,15 @@ class ShownMessages:
             self.record(post, order, is_shown=True)
 
 
+@dataclass(frozen=True)
 class CausallyDelivered:
     """Checks that every node shows each message after all of its causal predecessors.
 
     The checker computes happens-before from the trace (see `happens_before`). Messages that a node had shown, posted or
     delivered before a crash count as shown, because durability is a separate property.
     """
+
+    wording: Wording = CHAT
 
     def check(self, trace: Trace, /) -> Verdict:
         """Return the verdict; the first `shown` note that precedes one of its causes refutes."""
@@ -84,9 +87,8 @@ class CausallyDelivered:
                     return Undecided(f"not applicable: {format_note(note)}, which was never posted", **metadata)
                 missing_cause = messages.find_missing_cause(post, order) if note.kind == "shown" else None
                 if missing_cause is not None:
-                    return Refuted(
-                        _explain_early_show(trace[index:], order, post, missing_cause), operations=count, **metadata
-                    )
+                    anomaly = _explain_early_show(trace[index:], order, post, missing_cause, self.wording)
+                    return Refuted(anomaly, operations=count, **metadata)
                 messages.record(post, order, is_shown=note.kind == "shown")
                 shown += note.kind == "shown"
         evidence = {
@@ -98,19 +100,23 @@ class CausallyDelivered:
         return Upheld({str(post): post.past for post in order.posts}, operations=count, evidence=evidence, **metadata)
 
 
-def _explain_early_show(notes: Sequence[Note], order: HappensBefore, post: Posted, missing_cause: Posted) -> Anomaly:
+def _explain_early_show(
+    notes: Sequence[Note], order: HappensBefore, post: Posted, missing_cause: Posted, wording: Wording
+) -> Anomaly:
     """Explain that `notes[0]` shows `post` before its cause `missing_cause`; `notes` is the rest of the trace."""
     shown, path = notes[0], order.path(missing_cause, post)
     shown_at_node = (note for note in notes[1:] if note.node == shown.node and note.kind == "shown")
     later = next((note for note in shown_at_node if order.post_of(note) is missing_cause), None)
     edges = [(post.note, shown, "its message")]
     edges += [(shown, later, f"earlier at {shown.node}")] if later else []
-    ending = (
-        f"shows {missing_cause} only {format_time(later)}" if later else f"the run ends before it shows {missing_cause}"
-    )
+    action = f"{wording.shows} {missing_cause}"
+    ending = f"{action} only {format_time(later)}" if later else f"{wording.ending} before it {action}"
     return Anomaly(
         kind="shown-before-its-cause",
-        explanation=(*explain_path(path), f"But {format_note(shown)} {format_time(shown)}, and {ending}"),
+        explanation=(
+            *explain_path(path, wording),
+            f"But {format_note(shown, wording)} {format_time(shown)}, and {ending}",
+        ),
         facts=(missing_cause.note, post.note, shown),
         graph=graph_of(path, *edges),
     )

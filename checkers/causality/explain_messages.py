@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from ...histories.trace import Note
 from ...histories.values import Value, to_json
@@ -13,6 +13,23 @@ from ..runs.notes import milliseconds
 
 if TYPE_CHECKING:
     import networkx as nx
+
+
+class Wording(NamedTuple):
+    """The words of an explanation that depend on the system.
+
+    Attributes:
+        shows: The verb for a `shown` note.
+        ending: The clause for the end of the trace.
+        repeats_id: Whether the text of a message is quoted even if it is the message's id.
+    """
+
+    shows: str = "shows"
+    ending: str = "the run ends"
+    repeats_id: bool = True
+
+
+CHAT: Final = Wording()
 
 
 def format_message(message: Value) -> str:
@@ -24,17 +41,19 @@ def format_time(note: Note) -> str:
     return f"at {milliseconds(note.time)}"
 
 
-def format_note(note: Note) -> str:
+def format_note(note: Note, wording: Wording = CHAT) -> str:
     """Return a note as a clause, without its time."""
     match note.kind:
         case "posted":
             reply_to = note.fact("reply_to")
             reply = "" if reply_to is None else f", in reply to {format_message(reply_to)}"
-            return f"{note.node} posts {_message(note)} ({to_json(note.fact('text'))}){reply}"
+            is_quoted = wording.repeats_id or note.fact("text") != _message(note)
+            text = f" ({to_json(note.fact('text'))})" if is_quoted else ""
+            return f"{note.node} posts {_message(note)}{text}{reply}"
         case "delivered":
             return f"{note.node} delivers {_message(note)}"
         case "shown":
-            return f"{note.node} shows {_message(note)}"
+            return f"{note.node} {wording.shows} {_message(note)}"
         case "crash":
             return f"{note.node} crashes"
         case "start" | "restart":
@@ -46,9 +65,9 @@ def _message(note: Note) -> str:
     return format_message(note.fact("message"))
 
 
-def explain_path(path: Sequence[Note]) -> list[str]:
+def explain_path(path: Sequence[Note], wording: Wording) -> list[str]:
     """Return one sentence for each step of a happens-before path, followed by the conclusion."""
-    lines = [f"{format_note(note)} {format_time(note)}" for note in path]
+    lines = [f"{format_note(note, wording)} {format_time(note)}" for note in path]
     return [
         *lines,
         f"So {format_message(path[0].fact('message'))} happened before {format_message(path[-1].fact('message'))}",
