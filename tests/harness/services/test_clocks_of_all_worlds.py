@@ -12,13 +12,14 @@ from programs import every_clock
 from upheld import generate_plan, run_plan
 from upheld.harness.plan import parse_plan, write_plan
 from upheld.harness.simulator.clock import EPOCH_NS
+from upheld.harness.stopping import RunControl
 from upheld.harness.threads.control.clock import DAY_S, WALL_START_NS
 from upheld.harness.threads.methods import MethodCaller
 from upheld.harness.threads.plan import StressPlan, ThreadOperation
 from upheld.harness.threads.preparation import take_control
 from upheld.histories.errors import NondeterministicRun
 from upheld.testing.regression import check_program
-from upheld.usercode.time_limits import time_limit
+from upheld.usercode import time_limits
 
 toys = import_module("toys")
 
@@ -122,13 +123,18 @@ def test_msgspec_encodes_a_virtual_date(world):
     }
 
 
-@pytest.mark.parametrize("clock", ["wall", "cpu"])
-def test_a_time_limit_reads_the_real_clock(clock):
-    def limited():
-        with time_limit(60, clock=clock):
-            return True
+@pytest.mark.parametrize("world", [in_simulator, in_threads])
+def test_time_limits_read_the_real_clock(world):
+    control = RunControl(time_limit_s=3_600)
 
-    assert in_simulator(limited, fences="strict")
+    def read():
+        return control.remaining_s, time_limits.monotonic(), time_limits.process_time()
+
+    before = read()
+    during, after = world(read), read()
+    assert all(
+        min(first, last) <= each <= max(first, last) for first, each, last in zip(before, during, after, strict=True)
+    )
 
 
 def expiring_cache(now, lifetime, *, is_correct):
