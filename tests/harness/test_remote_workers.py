@@ -17,6 +17,8 @@ import pytest
 import upheld
 from upheld.harness.campaigns.executors import MEMORY_MAX, Job
 from upheld.harness.campaigns.executors.remote import Host, Session, loads, pack
+from upheld.harness.campaigns.store import Store
+from upheld.harness.plan import read_plan
 from upheld.histories.errors import UsageError
 from upheld.usercode.loading import import_code
 
@@ -128,7 +130,9 @@ def test_a_cluster_without_the_files_finds_a_new_bug(
         (folder / "settings.py").write_text(f"ERROR = {error}\n")
         status, output = run(*command, "tested.py", "--runs", "20", "--executor", "dask", "--scheduler", address)
         assert status == error, output
-    assert "upheld replay runs/" in output
+    named = output.partition("upheld replay ")[2].split()[0]
+    plan = Store(folder / "runs").find(named.removeprefix("runs/").removesuffix("/plan.json")) / "plan.json"
+    assert read_plan(plan).module.startswith("../../../tested.py")
     status, output = run("show", "latest")
     assert status == 0, output
     status, output = run("replay", "latest")
