@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Annotated, Any, Final
 from ..histories.errors import UsageError
 from .output import Output
 from .parameters import Argument, Option
+from .resolving import resolve_run
 from .shared_options import SharedOptions, Use, takes_shared_options
 from .status import Status
 
@@ -72,7 +73,7 @@ def stress(
         list[str] | None, Option(metavar="A,B", help="Methods that must have no effect if cancelled.")
     ] = None,
     replay: Annotated[
-        Path | None, Option(metavar="FILE", help="Replay a failure from its stress.json; runs its code.")
+        Path | None, Option(metavar="RUN", help="Replay a saved failure, such as latest; runs its code.")
     ] = None,
     shared: SharedOptions,
 ) -> Status:
@@ -95,7 +96,8 @@ def stress(
         output.print_note("--jobs has no effect with --preemptions, where each schedule follows from earlier ones")
     with output.progress(f"stressing {factory or replay}"):
         if replay is not None:
-            path = find_plan(replay).path if replay.is_dir() else replay
+            path = Path(resolve_run(str(replay), shared.store))
+            path = find_plan(path).path if path.is_dir() else path
             with output.control.stoppable():
                 result = ThreadsWorld.replay(path, ReplayOptions(store=shared.store, warn=output.print_error))
             if output.control.stopped_by:

@@ -67,3 +67,8 @@ def test_a_lack_of_memory_does_not_refute():
     verdict = stress(Hungry).verdict
     assert isinstance(verdict, Undecided)
     assert "ran out of memory" in verdict.reason
+
+
+def test_the_latest_failure_can_be_replayed_by_name(upheld, tmp_path):
+    stress(Serial, store=tmp_path / "runs")
+    assert upheld("stress", "--replay", "latest").status == 1
