@@ -35,7 +35,7 @@ class CoverageEntry(msgspec.Struct, frozen=True, kw_only=True):
         remedy: How to override the decision or to have the part checked, such as `pass --outcomes 418=ok`.
         ambiguous_events: The indices of the events whose meaning an unchecked part could change, as an expiry time
             changes that of a write. A counterexample that contains one of them does not refute.
-        code: An internal label by which other code recognizes the decision, or "". It is not part of the JSON.
+        code: An internal label by which other code recognizes the decision. `to_json` omits it.
     """
 
     kind: str
@@ -46,7 +46,7 @@ class CoverageEntry(msgspec.Struct, frozen=True, kw_only=True):
     line: int | None = None
     remedy: str = ""
     ambiguous_events: Collection[int] = ()
-    code: str = ""
+    code: str | msgspec.UnsetType = msgspec.UNSET
 
     def __str__(self) -> str:
         """Format as `outcome 418 (2 times, first on line 7): treated as indeterminate; pass --outcomes 418=ok`."""

@@ -17,6 +17,7 @@ from functools import lru_cache
 from typing import Any, Final
 
 import numpy as np
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from .columnar.columns import ABSENT, CODES
@@ -201,7 +202,7 @@ def _entry(name: str, effect: str) -> CoverageEntry:
     remedy = "" if effect in {"condition", "version"} and not is_about_versions else _REMEDIES.get(effect, "")
     if effect == "result" and plain_name(name.rpartition(".")[2]) in _REFUSALS:
         remedy = ""
-    remedy, code = remedy.format(name=name), "unused" if effect == "other" else ""
+    remedy, code = remedy.format(name=name), "unused" if effect == "other" else UNSET
     return CoverageEntry(kind="field", name=name, treatment=treatment, reason=reason, remedy=remedy, code=code)
 
 

@@ -7,6 +7,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 import numpy as np
 import numpy.typing as npt
+from msgspec import UNSET, UnsetType
 
 from ...histories.columnar.columns import ABSENT, CODES, distinct_codes
 from ...histories.coverage import CoverageEntry, Treatment
@@ -47,7 +48,7 @@ class Decision(NamedTuple):
     remedy: str = ""
     is_ambiguous: bool = False
     is_per_action: bool = False
-    code: str = ""
+    code: str | UnsetType = UNSET
 
 
 def interpreted(part: str, reason: str, remedy: str = "") -> Decision:

@@ -1,5 +1,6 @@
 """A verdict carries the options that it suggests as data."""
 
+import msgspec
 import pytest
 
 from upheld import CoverageEntry, Linearizable, Register, Undecided, Upheld, parse
@@ -29,6 +30,7 @@ def test_only_the_advice_in_a_reason_becomes_a_keyword():
     assert verdict.reason.endswith('mentions --accept x\nTo decide without it, pass accept=["it\'s"]')
     assert "advice" not in describe(verdict)
     assert "code" not in entry.to_json()
+    assert "code" not in msgspec.to_builtins(CoverageEntry(kind="run", name="runs", treatment="checked"))
 
 
 @pytest.mark.parametrize(

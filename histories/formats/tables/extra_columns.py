@@ -7,6 +7,8 @@ from collections.abc import Collection, Iterator, Mapping
 from functools import lru_cache
 from typing import Any, Final
 
+from msgspec import UNSET
+
 from ...coverage import CoverageEntry
 from ...event import MISSING, NOTHING
 from ...field_names import MESSAGES, field_role, may_hold_data
@@ -77,7 +79,7 @@ def account_for_columns(table: ColumnTable, draft: PartialHistory) -> None:
     for role, place in headings.indices.items():
         if description := _DESCRIPTIONS.get("key" if role in headings.key_parts else role):
             name = headings.names[place].strip()
-            code = "value-column" if role == "value" and role not in headings.key_parts else ""
+            code = "value-column" if role == "value" and role not in headings.key_parts else UNSET
             entry = CoverageEntry(kind="field", name=name, treatment="checked", reason=description, code=code)
             draft.tally.add(entry, count=0)
     for _, name in headings.signals.values():
