@@ -15,6 +15,7 @@ import pytest
 
 import upheld
 from upheld.checkers.assess import assess
+from upheld.cli.signals import interrupt_on_signals
 from upheld.usercode import time_limits
 from upheld.usercode.blame import locate
 from upheld.usercode.loading import load_object, split_source
@@ -146,6 +147,31 @@ def test_each_of_two_nested_limits_ends_its_own_block(call):
         return ended
 
     assert call(run) == [0.001]
+
+
+class SlowToFinalize:
+    def __del__(self):
+        spin()
+
+
+@pytest.mark.parametrize("alarms", [time_limits._ALARMS, {}], ids=["interval timer", "watchdog"])
+def test_a_limit_that_expires_in_a_finalizer_is_not_lost(monkeypatch, alarms):
+    monkeypatch.setattr(time_limits, "_ALARMS", alarms)
+    with pytest.raises(TimeUp) as raised, time_limit(0.01, repeat_s=0):  # noqa: PT012
+        SlowToFinalize()
+        spin()
+    assert not isinstance(raised.value.__context__, AssertionError)
+
+
+def test_an_interrupt_in_a_finalizer_is_not_lost():
+    class Interrupted:
+        def __del__(self):
+            signal.raise_signal(signal.SIGTERM)
+
+    with pytest.raises(KeyboardInterrupt), interrupt_on_signals() as stopped:  # noqa: PT012
+        Interrupted()
+        spin()
+    assert stopped.by == signal.SIGTERM
 
 
 def test_a_limit_leaves_nothing_behind(call):

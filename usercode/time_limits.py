@@ -65,6 +65,10 @@ class _Timer:
     def fire(self, now: float) -> None:
         self.due, self.has_fired = now + (self.repeat_s or inf), True
 
+    def delay_s(self, now: float) -> float:
+        """Return the time until the timer must be looked at. One that has fired may become due again at any time."""
+        return min(max(self.due - now, RETRY_S), 100 * RETRY_S if self.has_fired else DELAY_MAX_S)
+
 
 class _Expired(Stop):
     """Raised inside the block of a time limit."""
@@ -89,8 +93,18 @@ class _Limit(AbstractContextManager[None]):
         is_main = threading.current_thread() is threading.main_thread()
         self._timer = _Timer(_NOW[clock]() + seconds, repeat_s, _interrupt)
         self._source = _ALARMS[clock] if is_main and _ALARMS else _Watchdog(_NOW[clock], is_main=is_main)
+        self._outer_hook = sys.unraisablehook if is_main else None
+
+    def _retry_if_lost(self, unraisable: sys.UnraisableHookArgs) -> None:
+        """Interrupt the block again if the interruption hit a finalizer, where Python discards exceptions."""
+        if unraisable.exc_type is _Expired and self._timer.has_fired:
+            self._timer.due = -inf
+        elif self._outer_hook:
+            self._outer_hook(unraisable)
 
     def __enter__(self) -> None:
+        if self._outer_hook:
+            sys.unraisablehook = self._retry_if_lost
         _ACTIVE.timers.append(self._timer)
         self._source.add(self._timer)
 
@@ -99,6 +113,8 @@ class _Limit(AbstractContextManager[None]):
     ) -> None:
         self._source.remove(self._timer)
         _ACTIVE.timers.remove(self._timer)
+        if self._outer_hook:
+            sys.unraisablehook = self._outer_hook
         if not self._timer.has_fired or isinstance(error, KeyboardInterrupt):
             return
         if not (isinstance(error, _Expired) and any(outer.has_fired for outer in _ACTIVE.timers)):
@@ -137,8 +153,7 @@ class _Alarm:
         signal.setitimer(self._which, remaining_s, foreign.repeat_s)
 
     def _schedule(self) -> None:
-        due = min((timer.due for timer in self._timers), default=inf)
-        signal.setitimer(self._which, min(max(due - self._now(), RETRY_S), DELAY_MAX_S))
+        signal.setitimer(self._which, min((each.delay_s(self._now()) for each in self._timers), default=0))
 
     def _handle(self, number: int, frame: FrameType | None) -> None:
         now = self._now()
@@ -191,7 +206,7 @@ class _Watchdog:
     def _watch(self, timer: _Timer) -> None:
         import ctypes  # noqa: PLC0415  # slow to import, and rarely needed
 
-        while not self._is_removed.wait(min(max(timer.due - self._now(), RETRY_S), DELAY_MAX_S)):
+        while not self._is_removed.wait(timer.delay_s(self._now())):
             frame = sys._current_frames().get(self._target)  # noqa: SLF001  # there is no public equivalent
             if self._now() < timer.due or _is_changing_limits(frame):
                 continue
