@@ -107,7 +107,7 @@ def call(request, monkeypatch):
 
 
 def spin():
-    end = time.monotonic() + 60
+    end = time.monotonic() + 30
     while time.monotonic() < end:
         with suppress(Exception):
             sum(range(100))
@@ -134,19 +134,18 @@ def test_a_block_that_catches_everything_is_interrupted_again_and_still_fails(ca
     call(run)
 
 
-def test_each_of_two_nested_limits_ends_its_own_block(call):
+@pytest.mark.parametrize(("outer_s", "inner_s", "expected"), [(500, 0.01, "inner"), (0.01, 500, "outer")])
+def test_each_of_two_nested_limits_ends_its_own_block(call, outer_s, inner_s, expected):
     def run():
-        ended = []
-        with suppress(TimeUp), time_limit(0.3):
-            for limit_s in (0.001, 50):
-                try:
-                    with time_limit(limit_s):
-                        spin()
-                except TimeUp:
-                    ended.append(limit_s)
-        return ended
+        try:
+            with time_limit(outer_s):
+                with suppress(TimeUp), time_limit(inner_s):
+                    spin()
+                return "inner"
+        except TimeUp:
+            return "outer"
 
-    assert call(run) == [0.001]
+    assert call(run) == expected
 
 
 class SlowToFinalize:

@@ -28,6 +28,9 @@ Clock: TypeAlias = Literal["wall", "cpu"]
 RETRY_S: Final = 0.001
 """The delay of an interruption that arrives while a limit is being set or removed."""
 
+POLL_S: Final = 0.1
+"""The delay of an interruption that was lost."""
+
 DELAY_MAX_S: Final = 86_400.0
 """The longest single wait. The system's timers overflow on very large values."""
 
@@ -67,7 +70,7 @@ class _Timer:
 
     def delay_s(self, now: float) -> float:
         """Return the time until the timer must be looked at. One that has fired may become due again at any time."""
-        return min(max(self.due - now, RETRY_S), 100 * RETRY_S if self.has_fired else DELAY_MAX_S)
+        return min(max(self.due - now, RETRY_S), POLL_S if self.has_fired else DELAY_MAX_S)
 
 
 class _Expired(Stop):
@@ -153,7 +156,9 @@ class _Alarm:
         signal.setitimer(self._which, remaining_s, foreign.repeat_s)
 
     def _schedule(self) -> None:
-        signal.setitimer(self._which, min((each.delay_s(self._now()) for each in self._timers), default=0))
+        # The signal repeats until it is handled, because Python may not notice one that another thread receives.
+        delay_s = min((each.delay_s(self._now()) for each in self._timers), default=0)
+        signal.setitimer(self._which, delay_s, POLL_S)
 
     def _handle(self, number: int, frame: FrameType | None) -> None:
         now = self._now()
