@@ -90,7 +90,11 @@ def _writable_store(store: Path, system: str, control: RunControl) -> Path:
     """Return the store, or a new temporary one if it cannot be written. A run needs a folder while it is recorded."""
     with control.saving(store):
         for folder in (store, store / system):  # they are not created yet, because the input may be invalid
-            TemporaryFile(dir=next(filter(lexists, (folder, *folder.parents)))).close()
+            existing = next(filter(lexists, (folder, *folder.parents)))
+            try:
+                TemporaryFile(dir=existing).close()
+            except OSError as error:
+                raise OSError(error.errno, error.strerror, str(existing)) from error
         return store
     temporary = Path(mkdtemp(prefix="upheld-"))
     temporary.chmod(0o711)  # servers may run as another user

@@ -174,7 +174,7 @@ class _Test:
             limit_s = self._control.time_limit_s if self._control.stopped_by else self._options.timeout_s
             limit = (
                 f"the time limit of {limit_s:g} s was reached while {self._progress};"
-                " raise --timeout, or use smaller bounds or fewer behaviors"
+                " raise --max-time, or use smaller bounds or fewer behaviors"
             )
         except TooManyStates:
             what = "the unreported variables allow" if self._graph.size else "the specification has"
