@@ -14,7 +14,7 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from ...harness.campaigns.source import INSTALLED, code_digest
+from ...harness.campaigns.source import code_digest, load_user_code
 from ...harness.campaigns.store import Store, write_atomically
 from ...harness.exhaustive.schedule import ScheduledPlan
 from ...harness.exhaustive.search import INTERRUPTED, SearchOptions, search
@@ -89,7 +89,8 @@ def search_digest(system: str, registry: Registry) -> str:
     origin = registry.origin_of(system)
     if origin not in BUILT_IN or system not in SCOPES:
         # Two files may define systems of the same name, and one may import the other.
-        return f"{code_digest(())} {file_digest(Path(origin)) if origin.endswith('.py') else origin}"
+        module = file_digest(Path(origin)) if origin.endswith(".py") else origin
+        return " ".join((code_digest(()), module, *map("=".join, load_user_code([origin]).versions.items())))
     return fingerprint(_probe, system)
 
 
@@ -110,17 +111,10 @@ def _probe(system: System, registry: Registry) -> Iterator[object]:
 
 
 def _user_files(origin: str) -> dict[str, str]:
-    """Return the digests of all imported files except those of Python, upheld and other installed packages."""
+    """Return the digests of the user's files that a system depends on."""
     if origin in BUILT_IN:
         return {}
-    library, files = sysconfig.get_paths()["stdlib"], []
-    for name, module in list(sys.modules.items()):
-        package, file = name.partition(".")[0], getattr(module, "__dict__", {}).get("__file__")
-        if file and package not in {"__main__", "__mp_main__", __name__.partition(".")[0]}:
-            is_installed = file.startswith(library) or INSTALLED in Path(file).parts
-            files += [file] if package == origin.partition(".")[0] or not is_installed else []
-    files += [origin] if origin.endswith(".py") else []
-    return {file: file_digest(Path(file)) for file in sorted(files)}
+    return {file: file_digest(Path(file)) for file in sorted(load_user_code([origin]).sources)}
 
 
 def save_search(result: StoredSearch, store: Store) -> None:

@@ -15,8 +15,6 @@ from ..modules import split_origin
 RUNTIME_PACKAGES: Final = ("impl", "histories", "usercode", "specs", "checkers", "harness", "claims")
 """The packages of upheld that take part in running and checking."""
 
-INSTALLED: Final = "site-packages"
-"""The folder name of installed packages. They are not part of a system, even if they are inside its folder."""
 
 
 def code_digest(origins: Iterable[str]) -> str:

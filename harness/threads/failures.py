@@ -40,7 +40,7 @@ LONGER_SCHEDULE_NOTE: Final = (
 
 BACKGROUND_NOTE: Final = "the calls do not overlap: they race with the object's own threads, tasks or timers"
 NOT_REPRODUCED_ADVICE: Final = (
-    "Common causes are datetime.now(), real I/O and the order of a set. Remove the cause, or check against a --model"
+    "Common causes are real I/O and the order of a set. Remove the cause, or check against a --model"
 )
 NOT_REPRODUCED_NOTE: Final = (
     "its schedule does not reproduce it: the object's behavior depends on more than the thread schedule"

@@ -194,6 +194,6 @@ def nondeterminism(caller: Caller, operations: list[ThreadOperation], one: str, 
     return (
         "the object is not deterministic when run alone, so it cannot be compared with itself:\n"
         f"  {'after ' + ', '.join(before) if before else 'on a new object'}, {last} {one} in one run and {other} in another\n"
-        "Common causes are random numbers, UUIDs, datetime.now(), addresses, and state that outlives the object. Pass "
+        "Common causes are random numbers, UUIDs, addresses, and state that outlives the object. Pass "
         f"--ignore-result {operations[-1].action} or --exclude {operations[-1].action}, or check against a --model"
     )
