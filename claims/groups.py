@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 from ..checkers.verdict import Verdict
 from ..harness.campaigns.checking import require_verdict
@@ -17,11 +16,9 @@ from ..harness.simulator.checks import check_definition
 from ..harness.system import System
 from ..usercode.blame import blaming
 from .claim import Claim, Examination, Trials
+from .fingerprints import CORPUS
 from .registry import Registry, load
 from .stored_kills import vagueness
-
-CORPUS: Final = Path(__file__).parents[1] / "histories" / "corpus"
-"""The regression corpus: shrunk failing plans by system, which are rerun before any seed."""
 
 
 def run_groups(claims: Iterable[Claim], registry: Registry, options: Options) -> list[RunGroup]:

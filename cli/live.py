@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from rich.console import RenderableType
 
     from ..harness.servers.world import ClusterConfig, ServersResult
-    from ..harness.stopping import RunControl
+    from ..usercode.stopping import RunControl
 
 SESSIONS: Final = ("process", "client")
 

@@ -16,9 +16,9 @@ from typing import TYPE_CHECKING, Annotated, Any, Concatenate, Final
 
 import click
 
-from ..harness.stopping import RunControl
 from ..histories.errors import no_such
 from ..histories.io.standard_output import standard_output
+from ..usercode.stopping import RunControl
 from .parameters import Option, to_click_parameter
 from .passwords import hide_passwords
 from .progress import ProgressLine

@@ -10,7 +10,7 @@ from pathlib import Path
 from tempfile import TemporaryFile, mkdtemp
 from typing import TYPE_CHECKING, Any, TypeAlias
 
-from ..harness.stopping import RunControl
+from ..usercode.stopping import RunControl
 from .output import Output
 from .shared_options import SharedOptions
 from .status import Status

@@ -22,8 +22,8 @@ from threading import Event, Thread
 from typing import Any, Final
 
 from ..harness.campaigns.executors import Job, Local
-from ..harness.stopping import RunControl
 from ..histories.errors import UsageError
+from ..usercode.stopping import RunControl
 from .output import print_error
 from .signals import interrupt_on_signals
 

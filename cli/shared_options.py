@@ -9,6 +9,7 @@ from typing import Any, Final, TypeVar
 
 import click
 
+from ..histories.text import as_names
 from .options import STORE, name_completer
 from .parameters import Option
 
@@ -98,9 +99,8 @@ def _refusing(name: str, reason: str) -> click.Parameter:
 
 def _pop_values(values: dict[str, Any]) -> SharedOptions:
     """Remove the shared options, except the time limit, from the values that click parsed, and return them."""
-    accepted = [name.strip() for names in values.pop("accept") or () for name in names.split(",")]
     return SharedOptions(
-        accept=tuple(filter(None, accepted)),
+        accept=as_names(values.pop("accept") or ()),
         keep_going=bool(values.pop("keep_going")),
         **{name: values.pop(name) for name in ("runs", "jobs", "faults", "store")},
     )

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from ..harness.sql.plan import SqlPlan
     from ..harness.sql.url import DatabaseUrl
     from ..harness.sql.world import SqlResult
-    from ..harness.stopping import RunControl
+    from ..usercode.stopping import RunControl
 
 
 @takes_shared_options(

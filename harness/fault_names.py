@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import Final
 
+from ..histories.text import as_names
+
 SYNONYMS: Final = {"crash": "kill", "kill": "crash"}
 """The simulator calls this fault a crash, and Jepsen and Maelstrom call it a kill."""
 
 
 def split_faults(faults: str | Iterable[str], known: Collection[str]) -> tuple[str, ...]:
     """Return the distinct names in a list or a comma-separated text, each spelled as in `known` if it has a synonym there."""
-    names = [name.strip() for name in (faults.split(",") if isinstance(faults, str) else faults) if name.strip()]
-    return tuple(dict.fromkeys(SYNONYMS[name] if SYNONYMS.get(name) in known else name for name in names))
+    return tuple(dict.fromkeys(SYNONYMS[name] if SYNONYMS.get(name) in known else name for name in as_names(faults)))

@@ -9,8 +9,8 @@ from typing import Final, TypeVar
 
 from ..checkers.verdict import Refuted, Undecided, Verdict, finding_fields
 from ..histories.coverage import CoverageEntry
+from ..usercode.stopping import RunControl
 from ..usercode.time_limits import TimeUp, time_limit
-from .stopping import RunControl
 
 T = TypeVar("T")
 

@@ -26,9 +26,9 @@ from ..histories.history import History
 from ..histories.text import escape
 from ..histories.trace import Trace
 from ..usercode.loading import load_object
+from ..usercode.stopping import RunControl
 from .modules import import_plugin, origin_of_file
 from .plan import Plan, read_plan
-from .stopping import RunControl
 
 __all__ = ["PlanRunner", "ReplayOptions", "SavedPlan", "SavedRun", "World", "find_plan", "load_world", "register_world"]
 

@@ -1,4 +1,12 @@
-"""Formats counts and untrusted text for messages."""
+"""Formats counts and untrusted text for messages, and splits lists of names."""
+
+from collections.abc import Iterable
+
+
+def as_names(names: str | Iterable[str]) -> tuple[str, ...]:
+    """Return the names in a text that separates them with commas, or in several such texts."""
+    text = names if isinstance(names, str) else ",".join(names)
+    return tuple(filter(None, map(str.strip, text.split(","))))
 
 
 def counted(number: int, singular: str, plural: str = "") -> str:

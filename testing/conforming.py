@@ -12,9 +12,10 @@ from ..claims.conformance.loading import suite_origin
 from ..claims.suite_runs import SuiteResult, run_suite
 from ..harness.plan import Fences
 from ..histories.errors import UsageError
+from ..histories.text import as_names
 from ..reports.conformance import render_suite
 from ..usercode.naming import source_of
-from .keywords import CampaignFixture, as_names
+from .keywords import CampaignFixture
 
 __all__ = ["Conform"]
 

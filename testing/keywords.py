@@ -15,10 +15,11 @@ from rich.console import Console, Group, RenderableType
 from ..harness.campaigns.executors import create_executor
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.store import Store
-from ..harness.stopping import RunControl
 from ..histories.coverage import ACCEPT_ALL
 from ..histories.durations import parse_duration
 from ..histories.errors import UpheldError, UsageError
+from ..histories.text import as_names
+from ..usercode.stopping import RunControl
 
 __tracebackhide__ = True  # pytest shows the test's frame and hides those of this module
 
@@ -121,7 +122,7 @@ class CampaignFixture:
                 if name in refused or name not in Keywords.__annotations__:
                     raise UsageError(
                         f"the keyword {name} has no meaning here: {refused.get(name, 'check its spelling')}"
-                    )  # one message format
+                    )
             overrides = {"runs": self._runs} if self._runs else {}
             seed = self._seed if given.get("seed") is None else given["seed"]
             keywords = Keywords(**{"store": self._store, **given, "seed": seed, **overrides}).check(expected)
@@ -153,11 +154,6 @@ def check_counts(**counts: object) -> None:
     for name, count in counts.items():
         if count is not None and (type(count) is not int or count < 1):
             raise UsageError(f"{name} must be a positive integer, got {count!r}")
-
-
-def as_names(given: str | Collection[str]) -> tuple[str, ...]:
-    """Return the names in a list, or in a text that separates them with commas."""
-    return tuple(filter(None, map(str.strip, given.split(",")))) if isinstance(given, str) else tuple(given)
 
 
 def render_text(parts: Iterable[RenderableType]) -> str:

@@ -13,13 +13,13 @@ import hypothesis
 from rich.console import Console
 
 from ..checkers.verdict import Upheld, describe
-from ..harness.threads.campaign import as_names
 from ..harness.threads.coverage import Coverage
 from ..harness.threads.machines import is_machine
 from ..harness.threads.machines.programs import MachinePrograms
 from ..harness.threads.plan import StressPlan
 from ..harness.threads.preparation import prepare_machine
 from ..histories.errors import UpheldError, UsageError
+from ..histories.text import as_names
 from ..reports.verdicts import render_verdict
 from ..usercode.naming import source_of
 from .machine_search import Search

@@ -11,8 +11,9 @@ from ..checkers.verdict import Refuted, verdict_name
 from ..harness.model_based.check import check_implementation
 from ..harness.model_based.world import SpecTestResult
 from ..histories.errors import UsageError
+from ..histories.text import as_names
 from ..reports.model_based import render_spec_test
-from .keywords import VERDICTS, CampaignFixture, as_names, conclude, take_keywords
+from .keywords import VERDICTS, CampaignFixture, conclude, take_keywords
 
 __all__ = ["SpecTest"]
 

@@ -20,12 +20,12 @@ from ...harness.exhaustive.replay import run_schedule
 from ...harness.exhaustive.schedule import Move, ScheduledPlan, read_scheduled
 from ...harness.plan import Expectation
 from ...harness.simulator.run import Run
-from ...harness.stopping import RunControl
 from ...harness.system import System
 from ...harness.world import ReplayOptions, World
 from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.evidence import Evidence
 from ...usercode.ownership import display_path
+from ...usercode.stopping import RunControl
 from ..claim import Claim
 from ..outcomes import result_of_replay
 from ..results import ClaimResult

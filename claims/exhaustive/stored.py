@@ -5,8 +5,6 @@ The results for the built-in scopes ship with the package. A user's results are 
 
 from __future__ import annotations
 
-import sys
-import sysconfig
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final

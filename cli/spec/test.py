@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Annotated, Final
 
 import click
 
+from ...histories.text import as_names
 from ..output import Output, command
 from ..parameters import Argument, Option
 from ..shared_options import SharedOptions, Use, takes_shared_options
@@ -91,17 +92,13 @@ def spec_test(
             seed=output.seed,
             states=states,
             step_timeout_s=step_timeout,
-            ignore=_split(ignore),
+            ignore=as_names(ignore or ()),
             accept=shared.accept,
             store=shared.store,
             control=output.control,
             on_progress=lambda progress: setattr(line, "text", f"{subject}: {progress}"),
         )
     return print_spec_test(output, result, details=details)
-
-
-def _split(lists: list[str] | None) -> list[str]:
-    return [name.strip() for names in lists or () for name in names.split(",") if name.strip()]
 
 
 def print_spec_test(

@@ -120,7 +120,7 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
                     "or the code iterates over a set of objects"
                 )
             else:
-                reason += ", and so do fresh processes (check for datetime.now(), id() or object hashes)"
+                reason += ", and so do fresh processes (check for id() or object hashes)"
             raise NondeterministicRun(
                 _subject(plan, system_reference), f"{reason}. {describe_difference(first, repeat)}"
             )

@@ -11,10 +11,10 @@ import msgspec
 
 from ...histories.coverage import ACCEPT_ALL
 from ...histories.errors import no_such
+from ...usercode.stopping import RunControl
 from ..fault_names import split_faults
 from ..faults import FAULTS
 from ..plan import Fences
-from ..stopping import RunControl
 from .executors import Executor, Inline
 from .store import Store
 

@@ -15,9 +15,9 @@ import msgspec
 
 from ...histories.errors import UpheldError, UsageError
 from ...usercode.ownership import display_path
+from ...usercode.stopping import RunControl
 from ...usercode.time_limits import Stop, TimeUp
 from ..modules import names_service, split_origin
-from ..stopping import RunControl
 from . import hash_seeds
 from .campaign import Campaign, HandlerFailed
 from .determinism import check_digests

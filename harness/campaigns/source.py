@@ -16,7 +16,6 @@ RUNTIME_PACKAGES: Final = ("impl", "histories", "usercode", "specs", "checkers",
 """The packages of upheld that take part in running and checking."""
 
 
-
 def code_digest(origins: Iterable[str]) -> str:
     """Return a hexadecimal digest of upheld, of the user's code that these origins depend on, and of package versions."""
     code = load_user_code(origins)

@@ -20,10 +20,10 @@ from typing import Final, TypeAlias
 
 from ...checkers.verdict import RunChecker
 from ...histories.errors import UsageError
+from ...usercode.stopping import RunControl
 from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
 from ..plan import Plan
-from ..stopping import RunControl
 from ..system import System
 from .covering import ANY_ACTOR, Covering, ExactSet, Resources
 from .observer import RestartSearch

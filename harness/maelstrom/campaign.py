@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...histories.errors import NondeterministicRun, UsageError
+from ...usercode.stopping import RunControl
 from ..campaigns.executors import available_cores
 from ..campaigns.lookahead import Lookahead
 from ..campaigns.store import Store, clear_running
@@ -26,7 +27,6 @@ from ..programs.go.build import forget_builds
 from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..shrinking.failure import Failure, Preconditions, allowed_sizes, anomaly_time_ns, recovery_ns
 from ..shrinking.shrink import CHEAP_STRATEGIES, shrink
-from ..stopping import RunControl
 from ..transactions import FRONTIER, with_levels
 from .plans import Setup, read_settings
 from .runs import ProgramRun

@@ -15,8 +15,8 @@ from ...histories.errors import UpheldError, UsageError
 from ...usercode.blame import as_usage_error, is_stop, locate
 from ...usercode.loading import load_object
 from ...usercode.naming import source_of
+from ...usercode.stopping import RunControl
 from ..stopped_runs import stopped_verdict
-from ..stopping import RunControl
 from .drivers.driver import STEP_TIMEOUT_S, Driver
 from .drivers.implementation import Implementation
 from .drivers.loading import load_driver

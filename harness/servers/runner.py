@@ -23,13 +23,13 @@ from ...impl.node import SECOND
 from ...specs.model import Call, Model, model_name
 from ...specs.objects import MODELS
 from ...specs.workloads import Workload, workload_for
+from ...usercode.stopping import RunControl
 from ..campaigns.store import write_verdicts
 from ..clients.client import first_read_entry, read_initial, with_initial_value
 from ..clients.client_verdicts import FINAL_READS
 from ..modules import resolve_model
 from ..plan import Plan, write_plan
 from ..stopped_runs import UNFINISHED, check_after_stop, stopped_verdict
-from ..stopping import RunControl
 from ..world import PlanRunner
 from .clients import Answer, takes_server
 from .faults import ACTIONS, FaultTargets, requested_name

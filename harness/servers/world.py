@@ -21,10 +21,10 @@ from ...specs.objects.registry import MODELS
 from ...usercode.loading import load_exception_class, load_object
 from ...usercode.locations import locate_source, relative_word
 from ...usercode.ownership import display_path
+from ...usercode.stopping import RunControl
 from ..campaigns.store import Store
 from ..clients.update_results import set_aside_optional_results
 from ..plan import read_plan
-from ..stopping import RunControl
 from ..world import ReplayOptions, Requirements, SavedRun, World
 from .cluster import REFUSED
 from .plans import SYSTEM, settings_of

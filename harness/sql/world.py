@@ -21,9 +21,9 @@ from ...histories.errors import UsageError
 from ...histories.files import read_history
 from ...histories.history import History
 from ...usercode.ownership import display_path
+from ...usercode.stopping import RunControl
 from ..campaigns.store import Store, encode_json
 from ..stopped_runs import UNFINISHED, check_after_stop, stopped_verdict
-from ..stopping import RunControl
 from ..transactions import unobserved_writes
 from ..world import ReplayOptions, Requirements, SavedRun, StoredRun, World
 from .activity import Activity, activity_entries, measure_activity

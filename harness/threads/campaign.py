@@ -13,12 +13,13 @@ from typing import Any, Final
 from ...checkers.verdict import Refuted, Undecided, finding_fields
 from ...histories.durations import parse_duration
 from ...histories.errors import UsageError
+from ...histories.text import as_names
 from ...impl.node import Rng
 from ...specs.model import Model, model_name
 from ...usercode.naming import source_of
+from ...usercode.stopping import RunControl
 from ..campaigns.lookahead import Lookahead
 from ..modules import resolve_model
-from ..stopping import RunControl
 from .caller import SLEEP, Program
 from .cancellation import effect_note
 from .control.patching import REPLACEMENTS_BY_ID
@@ -261,12 +262,6 @@ def undecided_result(reason: str, *, is_vacuous: bool = False) -> StressResult:
 
 def _with_note(result: StressResult, note: str) -> StressResult:
     return replace(result, verdict=replace(result.verdict, notes=(*result.verdict.notes, note)))
-
-
-def as_names(names: Collection[str]) -> tuple[str, ...]:
-    """Return the names in a collection, or in a string that separates them with commas."""
-    text = names if isinstance(names, str) else ",".join(names)
-    return tuple(filter(None, map(str.strip, text.split(","))))
 
 
 def _reject(options: Mapping[str, object], reason: str) -> None:

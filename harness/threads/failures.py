@@ -8,8 +8,9 @@ from itertools import chain, islice, pairwise
 from typing import Final
 
 from ...checkers.verdict import Refuted, Undecided
+from ...usercode.stopping import RunControl
 from ...usercode.time_limits import TimeUp, time_limit
-from ..stopping import RunControl
+from ..stopped_runs import GRACE_S
 from .cancellation import failure_note
 from .control.choices import script_of
 from .plan import StressPlan
@@ -28,9 +29,6 @@ REPLAYS: Final = 3
 
 DETERMINISM_REPETITIONS: Final = 20
 """The number of times that the calls of a failure must give the same results when run alone."""
-
-GRACE_S: Final = 5.0
-"""The time for reproducing a failure after the test was stopped."""
 
 FREE_THREADED_NOTE: Final = "CPython does not switch threads there while it has the GIL; free-threaded builds do, and the language guarantees neither"
 LONGER_SCHEDULE_NOTE: Final = (

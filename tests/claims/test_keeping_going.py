@@ -19,9 +19,9 @@ from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.store import Store
 from upheld.harness.plan import Phases, Plan, PlannedOperation
 from upheld.harness.simulator.run import run_plan
-from upheld.harness.stopping import RunControl
 from upheld.harness.system import System, Variant
 from upheld.histories.errors import UsageError
+from upheld.usercode.stopping import RunControl
 
 pytestmark = pytest.mark.usefixtures("one_process", "no_detours")
 

@@ -16,8 +16,8 @@ from upheld.harness.campaigns import failures
 from upheld.harness.campaigns.executors import Inline, Job, SeedResult
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.store import Store
-from upheld.harness.stopping import RunControl
 from upheld.histories.errors import UsageError
+from upheld.usercode.stopping import RunControl
 from upheld.usercode.time_limits import TimeUp
 
 pytestmark = pytest.mark.usefixtures("one_process", "no_detours")

@@ -14,9 +14,9 @@ from upheld.claims.verification import replay, run_system, verify
 from upheld.harness.campaigns.executors import Executor, Local
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.store import Store
-from upheld.harness.stopping import RunControl
 from upheld.histories.errors import UsageError
 from upheld.histories.files import read_history
+from upheld.usercode.stopping import RunControl
 
 pytestmark = pytest.mark.usefixtures("one_process", "no_detours")
 

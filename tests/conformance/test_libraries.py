@@ -142,12 +142,11 @@ def test_notes_that_were_not_looked_for_leave_claims_undecided(upheld):
 
 
 @pytest.mark.slow
-def test_the_local_executor_stops_a_job_at_its_deadline():
-    executor = Local(1)
-    executor.submit(Job("slow", time.sleep, [100, 100], until=time.time() + 0.2))
-    executor.submit(Job("wanted", abs, [-1]))
+def test_the_local_executor_can_be_abandoned_in_the_middle_of_a_seed():
+    executor, answers = Local(1), iter([False, False, True])
+    executor.submit(Job("slow", time.sleep, [1000, 1000]))
     try:
-        assert [(each.key, each.result) for each in executor.completed()] == [("wanted", 1)]
+        assert list(executor.completed(lambda: next(answers))) == []
     finally:
         executor.cancel()
 

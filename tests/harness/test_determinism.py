@@ -25,7 +25,7 @@ PLAN = plan_of(operations=[PlannedOperation(0, 0, "add", argument=1)])
 
 REPEATED = "consecutive runs in one process differ"
 OUTLIVED = f"{REPEATED}, but fresh processes agree: module or class state outlives a run"
-EVERYWHERE = f"{REPEATED}, and so do fresh processes (check for datetime.now(), id() or object hashes)"
+EVERYWHERE = f"{REPEATED}, and so do fresh processes (check for id() or object hashes)"
 FRESH = "the run differs in a fresh process with another hash seed and user"
 
 

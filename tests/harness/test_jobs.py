@@ -11,9 +11,9 @@ import pytest
 
 from upheld import Upheld, stress
 from upheld.harness.campaigns import lookahead
-from upheld.harness.stopping import RunControl
 from upheld.harness.threads import delegation
 from upheld.harness.threads.testbed import Testbed as ThreadTestbed
+from upheld.usercode.stopping import RunControl
 
 pytestmark = pytest.mark.slow
 

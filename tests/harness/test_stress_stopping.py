@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from upheld import Refuted, Undecided, stress
-from upheld.harness.stopping import RunControl
 from upheld.harness.threads import replay
 from upheld.harness.threads.search import shrink
+from upheld.usercode.stopping import RunControl
 
 
 class Serial:

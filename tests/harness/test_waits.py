@@ -19,7 +19,7 @@ import pytest
 from upheld.harness.campaigns.executors import Job, Local, NoWorkers, SeedResult, create_executor
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.runner import Runner
-from upheld.harness.stopping import RunControl
+from upheld.usercode.stopping import RunControl
 
 SCHEDULER = """
 import distributed, sys

@@ -35,10 +35,6 @@ class Backlog:
         """Drop the job with this key, or all jobs if `key` is None."""
         self._jobs = deque(job for job in self._jobs if key is not None and job.key != key)
 
-    def discard_expired(self) -> None:
-        """Drop the jobs whose results are no longer wanted."""
-        self._jobs = deque(job for job in self._jobs if not job.is_expired)
-
     def record_duration(self, key: str, took_s: float) -> None:
         """Update a job's estimated time per seed."""
         previous_s = self._seed_s.get(key, took_s)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, Protocol
@@ -23,20 +22,12 @@ class Job:
         work: The function, which takes a seed. It must be picklable to run in another process.
         seeds: The seeds, in the order in which to start them.
         timeout_factor: The multiple of the normal run timeout after which a seed is considered hung.
-        until: The Unix time after which the results are no longer wanted, or None. An executor may then drop the
-            remaining seeds without a result, including those that are running.
     """
 
     key: str
     work: Callable[[int], Any]
     seeds: Sequence[int]
     timeout_factor: int = 1
-    until: float | None = None
-
-    @property
-    def is_expired(self) -> bool:
-        """Whether the time `until` has passed."""
-        return self.until is not None and time.time() >= self.until
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,6 @@ import signal
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
-from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
@@ -102,13 +101,12 @@ class Dask:
 
     def _dispatch(self) -> bool:
         """Give each worker a block, and return whether any block is in flight."""
-        self._backlog.discard_expired()
         if self._client is None and len(self._backlog):
             self._client = self._connect()
         workers = max(1, self._count_workers()) if len(self._backlog) else 0
         while len(self._in_flight) < workers and (block := self._backlog.next_block(workers)):
             job, self._session = pack(block, self._session)
-            task = partial(run_block, job, self._session, time.time())  # Dask would take a dataclass argument apart
+            task = partial(run_block, job, self._session)  # Dask would take a dataclass argument apart
             self._in_flight[self._client.submit(task, pure=False)] = block
         return bool(self._in_flight)
 
@@ -216,10 +214,10 @@ def dask_setup(_: Any) -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)
 
 
-def run_block(job: Job, session: Session, sent_at: float) -> list[SeedResult]:
-    """Run a block that the client sent at `sent_at` by its own clock."""
-    worker, until = distributed.get_worker(), job.until and job.until - sent_at + time.time()
-    return HOST.run(replace(job, until=until), session, worker.address, worker.local_directory)
+def run_block(job: Job, session: Session) -> list[SeedResult]:
+    """Run a block on this Dask worker."""
+    worker = distributed.get_worker()
+    return HOST.run(job, session, worker.address, worker.local_directory)
 
 
 async def end_session(session_id: str) -> None:

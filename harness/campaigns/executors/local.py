@@ -60,17 +60,14 @@ class Local:
         """Queue a job, at the front if `first` is true."""
         self._backlog.add(job, first=first)
 
-    def completed(self) -> Iterator[SeedResult]:
-        """Yield the result of each seed as it finishes."""
-        while self._dispatch():
+    def completed(self, is_abandoned: Callable[[], bool] = lambda: False) -> Iterator[SeedResult]:
+        """Yield the result of each seed as it finishes, until `is_abandoned`, which is called every second."""
+        while not is_abandoned() and self._dispatch():
             wait([worker.connection for worker in self._workers if worker.seeds], timeout=1.0)
             for worker in [worker for worker in self._workers if worker.seeds]:
                 yield from self._collect(worker)
                 limit_s = worker.block.timeout_factor * self._hang_s if worker.has_started else START_TIMEOUT_S
-                if worker.seeds and worker.block.is_expired:
-                    worker.kill()
-                    self._remove(worker)
-                elif worker.waited_s() > limit_s:
+                if worker.waited_s() > limit_s:
                     worker.kill()
                     yield from self._replace(worker, f"hung for more than {limit_s:g} s", is_certain=True)
                 elif worker.seeds and (reason := worker.exit_reason()):
@@ -88,7 +85,6 @@ class Local:
 
     def _dispatch(self) -> bool:
         """Give each idle worker a block, and return whether any worker is busy."""
-        self._backlog.discard_expired()
         idle = sum(not worker.seeds for worker in self._workers)
         while len(self._workers) < self._jobs and len(self._backlog) > idle:
             self._workers.append(self._start_worker())

@@ -107,8 +107,8 @@ class Host:
                 setup = _Child(session, name, str(Path(self._folder.name).resolve())).start
                 limits: dict[str, Any] = {"hang_s": session.hang_s, "memory_max": session.memory_max}
                 self._session, self._local = session, Local(1, hash_seed=session.hash_seed, setup=setup, **limits)
-            self._local.submit(_SessionJob(**vars(job), session_id=session.id))
-            return list(self._local.completed())
+            self._local.submit(job)
+            return list(self._local.completed(lambda: session.id in _ENDED))
 
     def end(self, session_id: str) -> None:
         """Stop the child of a session, even in the middle of a seed, and remove its mirror."""
@@ -126,15 +126,6 @@ class Host:
 
 HOST: Final = Host()
 _ENDED: Final[set[str]] = set()
-
-
-@dataclass(frozen=True)
-class _SessionJob(Job):
-    session_id: str = ""
-
-    @property
-    def is_expired(self) -> bool:
-        return self.session_id in _ENDED or super().is_expired
 
 
 @dataclass

@@ -14,9 +14,9 @@ from dataclasses import dataclass
 from typing import Final
 
 from ....histories.text import counted
+from ....usercode.stopping import RunControl
 from ....usercode.time_limits import TimeUp, time_limit
 from ...stopped_runs import GRACE_S
-from ...stopping import RunControl
 from .graph import Step
 from .player import Played, Player
 from .shrink import Shrinker, Shrunk

@@ -17,7 +17,7 @@ from ....checkers.verdict import Verdict, conclude
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError
 from ....histories.text import counted
-from ...stopping import RunControl
+from ....usercode.stopping import RunControl
 from ..drivers.implementation import Implementation
 from ..sources.source import Source
 from ..values.parts import parse_parts

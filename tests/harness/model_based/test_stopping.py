@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from upheld import Refuted, Undecided, UsageError
-from upheld.harness.stopping import RunControl
 from upheld.model_based import check_implementation
 from upheld.specs.protocols import Immutable, action
+from upheld.usercode.stopping import RunControl
 
 
 class State(Immutable):

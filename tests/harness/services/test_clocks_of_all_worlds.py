@@ -12,7 +12,6 @@ from programs import every_clock
 from upheld import generate_plan, run_plan
 from upheld.harness.plan import parse_plan, write_plan
 from upheld.harness.simulator.clock import EPOCH_NS
-from upheld.harness.stopping import RunControl
 from upheld.harness.threads.control.clock import DAY_S, WALL_START_NS
 from upheld.harness.threads.methods import MethodCaller
 from upheld.harness.threads.plan import StressPlan, ThreadOperation
@@ -20,6 +19,7 @@ from upheld.harness.threads.preparation import take_control
 from upheld.histories.errors import NondeterministicRun
 from upheld.testing.regression import check_program
 from upheld.usercode import time_limits
+from upheld.usercode.stopping import RunControl
 
 toys = import_module("toys")
 

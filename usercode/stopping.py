@@ -24,8 +24,8 @@ from types import TracebackType
 from typing import Final, Literal, Self
 
 from ..histories.errors import UsageError
-from ..usercode.ownership import display_path
-from ..usercode.time_limits import TimeUp, time_limit
+from .ownership import display_path
+from .time_limits import TimeUp, time_limit
 
 STOP_REASONS: Final = {"time-limit": "the time limit was reached", "interrupt": "interrupted by the user"}
 
