@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 
 from ..histories.event import Kind, Operation
@@ -64,10 +65,10 @@ def _category(operation: Operation) -> str:
     return "txn that writes" if any(isinstance(step, tuple) and step[0] != "r" for step in steps) else operation.action
 
 
-def with_availability(verdict: Verdict, history: History, share: float) -> Verdict:
+def with_availability(verdict: Verdict, history: History, share: float, accept: Collection[str] = ()) -> Verdict:
     """Return `verdict`, or a refutation if less than `share` of the completed operations were ok.
 
-    An upheld verdict becomes undecided if some action never succeeded.
+    An upheld verdict becomes undecided if some action never succeeded, unless `accept` has its name or `all`.
     """
     if isinstance(verdict, Refuted):
         return verdict
@@ -83,7 +84,8 @@ def with_availability(verdict: Verdict, history: History, share: float) -> Verdi
             Anomaly("unavailable", explanation, (unsuccessful[0],)), checker="availability", operations=len(completed)
         )
     succeeded_categories = {_category(each) for each in completed if each.outcome is Kind.OK}
-    never_succeeded = next((each for each in unsuccessful if _category(each) not in succeeded_categories), None)
+    unchecked = (each for each in unsuccessful if _category(each) not in succeeded_categories)
+    never_succeeded = next((each for each in unchecked if {each.action, "all"}.isdisjoint(accept)), None)
     if never_succeeded is not None and (isinstance(verdict, Upheld) or verdict.is_vacuous):
         return undecided_on(
             history,

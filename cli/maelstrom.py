@@ -90,7 +90,7 @@ class MaelstromOptions:
     ] = 30
     events_max: Annotated[int, Option(min=1, metavar="N", help="Stop a run after N events.")] = 5_000_000
 
-    def setup(self, arguments: list[str], faults: str) -> Setup:
+    def setup(self, arguments: list[str], shared: SharedOptions) -> Setup:
         """Return the test setup for these options.
 
         Raises:
@@ -122,14 +122,14 @@ class MaelstromOptions:
             clients=self._clients(nodes),
             limit_ns=nanoseconds("--time-limit", self.time_limit),
             rate=_finite("--rate", self.rate),
-            nemeses=split_faults(faults.replace(",", " ").split(), NEMESES),
+            nemeses=split_faults((shared.faults or "").replace(",", " ").split(), NEMESES),
             interval_ns=nanoseconds("--nemesis-interval", self.nemesis_interval),
             latency_ns=nanoseconds("--latency", self.latency) // 1000,
             latency_shape=self.latency_dist,
             recovery_ns=nanoseconds("--recovery", self.recovery),
             timeout_ns=nanoseconds("--client-timeout", self.client_timeout or 0),
             keys=KeyLimits(count=self.key_count, writes_max=self.max_writes_per_key, steps_max=self.max_txn_length),
-            settings=MaelstromSettings(self.topology, self._share(), consistency),
+            settings=MaelstromSettings(self.topology, self._share(), consistency, accept=shared.accept),
         )
 
     def _command(self) -> list[str]:
@@ -212,9 +212,7 @@ def maelstrom(
     from ..reports.program_logs import error_lines, message_lines
 
     node_arguments, seed = arguments or [], output.seed or 0
-    setup = options.setup(node_arguments[1:] if node_arguments[:1] == ["test"] else node_arguments, shared.faults or "")
-    for name in shared.accept:
-        one_of("--accept", name, ("undecided", "all"))
+    setup = options.setup(node_arguments[1:] if node_arguments[:1] == ["test"] else node_arguments, shared)
     modes: dict[str, Timing] = {time_mode_name(mode): mode for mode in get_args(Timing)}
     is_forced = one_of("--time", time_mode_name(time), ("auto", *modes)) != "auto"
     with output.progress(f"running {options.bin}") as line:
@@ -234,7 +232,7 @@ def maelstrom(
             control=output.control,
             jobs=shared.jobs,
             keep_going=shared.keep_going,
-            accepts_undecided=bool(shared.accept),
+            accepts_undecided=not {"undecided", "all"}.isdisjoint(shared.accept),
         )
     if result is None:
         return _print_stopped(output, setup)

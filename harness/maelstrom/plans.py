@@ -45,6 +45,7 @@ class MaelstromSettings(msgspec.Struct, frozen=True, omit_defaults=True):
     availability: float = 0.0
     consistency: str | None = None
     model: str | None = None
+    accept: tuple[str, ...] = ()
 
 
 def read_settings(plan: Plan) -> MaelstromSettings:

@@ -106,7 +106,7 @@ def run_program(
     if verdict is None:
         recorded = run.evidence.history
         checked = check_with_recheck(lambda: workload.check(recorded, settings.consistency))
-        verdict = with_availability(checked, recorded, settings.availability)
+        verdict = with_availability(checked, recorded, settings.availability, settings.accept)
     return ProgramRun(run, with_gaps(verdict, run), host.logs, host.starts)
 
 
@@ -114,8 +114,11 @@ def _check_transactions(history: History, settings: MaelstromSettings, plan: Pla
     starts_at_zero = settings.model == "rw-register" and plan.program and plan.program.revision and _reads_zero(history)
     if starts_at_zero:
         history = history.replace(header=replace(history.header, initial=0))
-    assessment = assess(history, asking_for_levels(Question(model=settings.model, consistency=settings.consistency)))
-    verdict = with_availability(assessment.verdict, history, settings.availability)
+    assessment = assess(
+        history,
+        asking_for_levels(Question(model=settings.model, consistency=settings.consistency, accept=settings.accept)),
+    )
+    verdict = with_availability(assessment.verdict, history, settings.availability, settings.accept)
     if verdict.checker == "availability":
         return verdict
     if isinstance(verdict, Refuted) and verdict.anomaly.kind == "thin-air-read":

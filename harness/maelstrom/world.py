@@ -127,6 +127,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
             history=history,
             model=settings.model,
             consistency=settings.consistency,
+            accept=settings.accept,
             checkers={} if settings.model else {plan.workload: lambda each: check(each, settings.consistency)},
             is_exact=False,  # the run also checked the protocol, and may have been cut off
         )

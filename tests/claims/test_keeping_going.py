@@ -245,9 +245,9 @@ def test_a_campaign_that_ended_early_upholds_what_had_all_the_runs_that_it_needs
     registry: Registry, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def after(seeds: int, runs: int) -> dict[str, str]:
-        monkeypatch.setattr("upheld.harness.stopping.monotonic", count().__next__)
+        monkeypatch.setattr("upheld.usercode.stopping.monotonic", count().__next__)
         control = RunControl(time_limit_s=seeds, started_s=0)
-        monkeypatch.setattr("upheld.harness.stopping.time_limit", lambda *_, **__: nullcontext())
+        monkeypatch.setattr("upheld.usercode.stopping.time_limit", lambda *_, **__: nullcontext())
         found = keep_going(registry, "counter", runs=runs, control=control, shrinks=False)
         assert {group.cut_short for group in found.groups} == {"the time limit was reached"}
         return {row.id: row.verdict for row in found.claims if row.kind == "always"}

@@ -27,3 +27,16 @@ def test_undecided_runs_can_be_accepted(maelstrom, script, tmp_path):
         marker.unlink(missing_ok=True)
         result = maelstrom("echo", command, f"--node-count 1 --time-limit 1 --runs 2 {option}")
         assert (result["verdict"], result["undecided_runs"]) == (verdict, 1)
+
+
+def test_an_action_that_never_succeeds_can_be_accepted(maelstrom, script):
+    command = script(
+        "reply.update({'read': {'value': globals().get('v')}, 'cas': {'type': 'error', 'code': 10}}"
+        ".get(body['type'], {})); v = body.get('value', globals().get('v'))"
+    )
+    results = [
+        maelstrom("lin-kv", command, f"--node-count 1 --key-count 1 --time-limit 1 {each}")
+        for each in ("", "--accept cas")
+    ]
+    assert [each["verdict"] for each in results] == ["undecided", "upheld"]
+    assert results[0]["reason"].startswith("no cas ever succeeded")
