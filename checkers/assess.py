@@ -214,7 +214,7 @@ class _Assessor:
         except TimeUp:
             self._mark_undecided(f"the time limit of {self.question.timeout_s:g} s ran out; raise it with --timeout")
         except KeyboardInterrupt:
-            if self.assessment.own is None and not self._has_requested_verdicts():
+            if not self.question.keeps_partial or (self.assessment.own is None and not self._has_requested_verdicts()):
                 raise
             self._mark_undecided("interrupted before the checker finished")
             self.assessment.interrupted = True

@@ -49,6 +49,7 @@ class Question:
             last write count as final.
         prefers_isolation: Whether transactions go to the isolation checker if `consistency` is None and `model` is not
             `multi-register`. Otherwise they go to the linearizability search, which has another kind of witness.
+        keeps_partial: Whether Ctrl-C returns the verdicts so far, if there are any, instead of raising.
     """
 
     model: Model[Any] | str | None = None
@@ -66,6 +67,7 @@ class Question:
     accept: Collection[str] = ()
     settle_ns: int | None = None
     prefers_isolation: bool = True
+    keeps_partial: bool = False
 
     def __post_init__(self) -> None:
         _ = self.ids

@@ -82,6 +82,7 @@ def check(
     if any(re.match(r"(?i)(jdbc:)?(postgres(ql)?|mysql|mariadb|sqlite)(\+\w+)?://", name) for name in histories):
         raise UsageError("`upheld check` reads recorded histories; to test a database, run `upheld sql URL`")
     question = Question(
+        keeps_partial=True,
         model=parse_model_option(model),
         consistency=consistency,
         condition=condition,

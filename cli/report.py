@@ -54,6 +54,7 @@ def report(
     from ..usercode.ownership import display_path
 
     question = Question(
+        keeps_partial=True,
         model=parse_model_option(model),
         assumed_initial=reading.assumes_initial,
         outside=reading.outside,

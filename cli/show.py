@@ -75,6 +75,7 @@ def show(
 
     since_ns, until_ns = parse_time_range(time, "--time")
     question = Question(
+        keeps_partial=True,
         model=parse_model_option(model),
         assumed_initial=reading.assumes_initial,
         outside="anything" if excerpt else reading.outside,

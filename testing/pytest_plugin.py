@@ -59,8 +59,9 @@ FOLDER: Final = pytest.StashKey[Path]()
 """Stash key of the directory in which the test's runs are saved."""
 
 MARKER: Final = (
-    "upheld(system, claims, variant, mutant, expect, runs, jobs, fences, undecided): check claims in the simulator "
-    "before running the test body; see upheld.testing.campaign.MarkerArguments"
+    "upheld(system, claims, variant, mutant, expect, runs, jobs, fences, undecided, seed, faults, time_limit, max_time, "
+    "keep_going, accept, store): check claims in the simulator before running the test body; "
+    "see upheld.testing.campaign.MarkerArguments"
 )
 
 OPTIONS: Final = {

@@ -156,8 +156,6 @@ def _check(
     assessment = assess(
         history, consistency=plan.consistency or database.documented, frontier=frontier, accept=plan.accept
     )
-    if assessment.interrupted:
-        raise KeyboardInterrupt
     verdicts = [add_entries(verdict, entries, accept=plan.accept) for verdict in assessment.verdicts]
     levels = assessment.to_json()["frontier"] if frontier else None
     if levels and verdicts[0].coverage.unchecked:

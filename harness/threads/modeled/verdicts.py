@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from ....checkers.assess import assess
 from ....checkers.linearizability import Linearizable
 from ....checkers.step_limits import check_with_recheck
-from ....checkers.verdict import Refuted, Undecided, Verdict, is_vacuous
+from ....checkers.verdict import Refuted, Undecided, is_vacuous
 from ....histories.event import Event, Kind, Missing
 from ....histories.history import Header, History
 from ....histories.values import Value, same
@@ -110,14 +110,11 @@ def _check_history(events: Sequence[Event], model: Model[Any], levels: str | Non
     if is_explained_by_completions(events, model):
         return None
     history = history_of(events, model)
-
-    def check_levels() -> Verdict:
-        assessment = assess(history, model=model, consistency=levels)
-        if assessment.interrupted:
-            raise KeyboardInterrupt
-        return assessment.verdict
-
-    verdict = check_with_recheck(check_levels if levels else lambda: Linearizable(model).check(history))
+    verdict = check_with_recheck(
+        lambda: (
+            assess(history, model=model, consistency=levels).verdict if levels else Linearizable(model).check(history)
+        )
+    )
     return verdict if isinstance(verdict, Refuted | Undecided) and not is_vacuous(verdict) else None
 
 
