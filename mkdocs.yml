@@ -83,6 +83,7 @@ nav:
       - generate.md
       - faults.md
       - campaigns.md
+      - options.md
       - saved-runs.md
       - extending.md
   - Conformance suites:
