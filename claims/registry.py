@@ -16,7 +16,7 @@ from typing import Final
 
 from ..harness.modules import import_plugin, names_module, names_service, names_suite, origin_of_file, split_origin
 from ..harness.system import AS_STATED, System
-from ..histories.errors import UsageError, no_such
+from ..histories.errors import NoClaims, UsageError, no_such
 from ..usercode.ownership import display_path
 from .cap.classes import cap_claims
 from .claim import Claim, Derived, Trials
@@ -180,7 +180,7 @@ class Registry:
         chosen: dict[str, Claim] = {}
         for name in names:
             if not (claims := self._resolve(name)):
-                raise UsageError(f"{display_path(name)} has no claims; define CLAIMS, or {suite_hint(name)}")
+                raise NoClaims(f"{display_path(name)} has no claims; define CLAIMS, or {suite_hint(name)}")
             chosen |= {claim.id: claim for claim in claims}
         return tuple((chosen or self.claims).values())
 
@@ -263,7 +263,7 @@ def load(origin: str) -> Module:
     module = import_plugin(origin)
     system, claims = getattr(module, "SYSTEM", None), getattr(module, "CLAIMS", ())
     if system is None and not claims:
-        raise UsageError(
+        raise NoClaims(
             f"{display_path(origin)}: exports neither SYSTEM nor CLAIMS; define them or a Service, or {suite_hint(origin)}"
         )
     if system is not None and not isinstance(system, System):

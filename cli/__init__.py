@@ -19,7 +19,7 @@ from typing import Final, cast
 try:
     import click
 
-    from ..histories.errors import UpheldError
+    from ..histories.errors import NoClaims, UpheldError
     from ..histories.io.standard_output import standard_output
     from .epilogs import epilog
     from .memory import is_out_of_memory, preload_numpy
@@ -119,7 +119,7 @@ def _run() -> int:
                 pass  # flush click's output, or report that it cannot be written
     except UpheldError as error:
         print_error(str(error))
-        _suggest_suite(str(error))
+        _suggest_suite(error)
         return Status.USAGE_ERROR
     except KeyboardInterrupt:
         return Status.INTERRUPTED
@@ -150,12 +150,12 @@ def _report_exception(error: BaseException) -> int:
     return Status.USAGE_ERROR
 
 
-def _suggest_suite(message: str) -> None:
+def _suggest_suite(error: Exception) -> None:
     """After a usage error, point to `upheld conform` if the command line combines a built-in system with a file."""
     command_name, *words = sys.argv[1:] or [""]
     files = [word.rpartition("=")[2] for word in words[1:] if word.partition(":")[0].endswith(".py")]
     is_own_system = bool(words) and words[0].partition(":")[0].endswith(".py")
-    if command_name in {"run", "verify"} and files and not is_own_system and "upheld conform" not in message:
+    if command_name in {"run", "verify"} and files and not is_own_system and not isinstance(error, NoClaims):
         hint = f"to test your own implementation, run `upheld conform SUITE {files[0]}`; see `upheld list suites`"
         print_error(hint, prefix="note")
 
@@ -185,7 +185,7 @@ def _invoke() -> int:
         usage = io.StringIO()
         _suggest_consistency(error).show(usage)
         click.echo(hide_passwords(usage.getvalue().removesuffix("\n"), sys.argv[1:]), err=True)
-        _suggest_suite(error.format_message())
+        _suggest_suite(error)
         return Status.USAGE_ERROR
     except click.Abort as error:  # click raises this for KeyboardInterrupt and EOFError
         raise (error.__cause__ or KeyboardInterrupt) from None

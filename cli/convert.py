@@ -41,16 +41,16 @@ def convert(
     and Elle), csv (one row per event, without extra fields) and short (human-readable). The suffix of FILE selects the
     format; add .gz or .zst to compress it.
     """
-    from ..histories.files import OMITTED_FIELDS, convert_history
+    from ..histories.files import convert_history
 
     if output.json and target == "-":
         raise UsageError("--json and - both write to standard output; give an output file")
     output_format = to or format_of(target)
     source = resolve_run(source, store, file="history.jsonl")
-    result = convert_history(source, target, format=output_format, options=reading.options())
-    for remark in result.remarks:
-        if ("--outcomes" in remark or remark.startswith(OMITTED_FIELDS)) and not output.json:  # the file cannot say so
-            output.print_error(remark)
+    warnings: list[str] = []
+    result = convert_history(source, target, format=output_format, options=reading.options(), warn=warnings.append)
+    for warning in () if output.json else warnings:  # the file cannot say so
+        output.print_error(warning)
     output.emit_json(
         {
             "path": source,

@@ -201,6 +201,7 @@ def _render(result: dict[str, Any], subject: str) -> RenderableType:
     from rich.console import Group
     from rich.text import Text
 
+    from ..reports.summaries import run_argument
     from ..reports.text import command_line
     from ..reports.verdicts import render_verdict
 
@@ -209,5 +210,5 @@ def _render(result: dict[str, Any], subject: str) -> RenderableType:
         Text("run the same plan again:"),
         command_line(result["replay"]),
         Text("view the operations and faults:"),
-        command_line(result["replay"].replace("replay", "report", 1)),
+        command_line(f"upheld report {run_argument(result['folder'])}"),
     )

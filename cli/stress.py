@@ -189,8 +189,8 @@ def print_stress_result(output: Output, subject: str, result: StressResult) -> S
 
 def _render(subject: str, result: StressResult) -> RenderableType:
     from ..reports.stress import render_stress_result
-    from ..reports.summaries import short_replay
+    from ..reports.summaries import run_argument
 
     is_new = result.replay or result.calls  # a replay saves nothing
-    run = short_replay(result.folder).removeprefix("upheld replay ") if result.folder and is_new else ""
+    run = run_argument(result.folder) if result.folder and is_new else ""
     return render_stress_result(subject, result, run)

@@ -35,7 +35,7 @@ class CoverageEntry(msgspec.Struct, frozen=True, kw_only=True):
         remedy: How to override the decision or to have the part checked, such as `pass --outcomes 418=ok`.
         ambiguous_events: The indices of the events whose meaning an unchecked part could change, as an expiry time
             changes that of a write. A counterexample that contains one of them does not refute.
-        code: An internal label by which other code recognizes the decision. `to_json` omits it.
+        code: A label by which other code recognizes the decision. `to_json` omits it if it is unset.
     """
 
     kind: str
@@ -57,9 +57,8 @@ class CoverageEntry(msgspec.Struct, frozen=True, kw_only=True):
 
     def to_json(self) -> dict[str, Any]:
         """Return the entry as a JSON object."""
-        return {
-            name: getattr(self, name) for name in self.__struct_fields__ if name not in {"ambiguous_events", "code"}
-        }
+        fields = msgspec.structs.asdict(self).items()
+        return {name: value for name, value in fields if name != "ambiguous_events" and value is not msgspec.UNSET}
 
 
 class OutcomeCounts(msgspec.Struct, frozen=True):

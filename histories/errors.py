@@ -2,6 +2,7 @@
 
     UpheldError
         UsageError            invalid arguments or options
+            NoClaims          a file defines nothing to test
         MalformedHistory      the input is not a valid history
             LimitExceeded     the input is too large
         NondeterministicRun   a simulated system used a real clock or its own randomness
@@ -28,6 +29,10 @@ class UpheldError(Exception):
 
 class UsageError(UpheldError):
     """An argument or option is invalid. The message says how to fix it."""
+
+
+class NoClaims(UsageError):
+    """A file or module defines no claims. The message suggests a conformance suite."""
 
 
 def set_occasion(error: BaseException, occasion: str) -> None:
@@ -68,6 +73,7 @@ class MalformedHistory(UpheldError):
         line: The 1-based line number, or None.
         event: The 1-based event number if a line may hold several events, or None.
         field: The invalid field, or None.
+        code: A label by which other code recognizes the problem, or "".
     """
 
     def __init__(
@@ -79,9 +85,10 @@ class MalformedHistory(UpheldError):
         event: int | None = None,
         field: str | None = None,
         hint: str = "",
+        code: str = "",
     ) -> None:
         self.problem, self.path, self.line, self.event = problem, path, line, event
-        self.field, self.hint = field, hint
+        self.field, self.hint, self.code = field, hint, code
         where = [path] if path else []
         where += [f"line {line}"] if line is not None else []
         where += [f"event {event}"] if event is not None else []
@@ -99,6 +106,7 @@ class MalformedHistory(UpheldError):
             event=self.event if self.event is not None else event,
             field=self.field,
             hint=self.hint,
+            code=self.code,
         )
 
 

@@ -191,7 +191,7 @@ class _Tokenizer:
             value, self._at = _JSON.raw_decode(self._line, self._at)
             return freeze(value, depth_max=self._depth_max)
         except RecursionError as error:
-            raise MalformedHistory("a value is nested too deeply", hint=DEPTH_HINT) from error
+            raise MalformedHistory("a value is nested too deeply", hint=DEPTH_HINT, code="depth") from error
         except ValueError as error:
             raise MalformedHistory(f"not JSON: {error}") from error
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 import msgspec
 
@@ -22,9 +22,6 @@ from .io.sources import DEFAULT_LIMITS, Limits, open_source
 from .loading.options import DEFAULT_OPTIONS, ReadingOptions
 from .trace import Trace
 from .values import Value
-
-OMITTED_FIELDS: Final = "the CSV file omits fields that could change a verdict"
-"""The beginning of the remark on a conversion that loses such fields."""
 
 
 def read_history(
@@ -108,6 +105,7 @@ def convert_history(
     *,
     format: str = "jsonl",  # noqa: A002  # see read_history
     options: ReadingOptions = DEFAULT_OPTIONS,
+    warn: Callable[[str], object] = lambda _: None,
 ) -> Conversion:
     """Read a history and write it in another format.
 
@@ -118,22 +116,27 @@ def convert_history(
         target: The output file; see `write_history`.
         format: The name of the output format.
         options: How to read the input.
+        warn: Called with each remark on an outcome that was not understood, or on fields that the output omits.
 
     Raises:
         UsageError: A file cannot be read or written, or the format is unknown.
         MalformedHistory: The input is not a valid history. Nothing is written in that case.
     """
     writer = find_format(format, WRITERS)
-    with options.pages(path) as history:
+    with options.pages(path, warn) as history:
         write_pieces(writer.write(history), target)
-        return Conversion(len(history), (*history.remarks, *(_omitted_from_csv(history) if format == "csv" else ())))
+        if format == "csv" and (names := _omitted_from_csv(history)):
+            remark = f"the CSV file omits fields that could change a verdict: {names}; write JSON Lines to keep them"
+            warn(remark)
+            return Conversion(len(history), (*history.remarks, remark))
+        return Conversion(len(history), history.remarks)
 
 
-def _omitted_from_csv(history: Paged) -> list[str]:
-    """Return a remark on the extra fields that could change a verdict, since a CSV file has no columns for them."""
+def _omitted_from_csv(history: Paged) -> str:
+    """Return the names of the extra fields that could change a verdict, since a CSV file has no columns for them."""
     extras = (extra for page in history.pages() for extra in page.columns.extras.values())
     names = {name for extra in extras for name, value in extra_fields(extra) if could_change_verdict(name, value)}
-    return [f"{OMITTED_FIELDS}: {', '.join(sorted(names))}; write JSON Lines to keep them"] if names else []
+    return ", ".join(sorted(names))
 
 
 def write_history(history: History, path: Path | str, *, format: str = "jsonl") -> None:  # noqa: A002  # see read_history

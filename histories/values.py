@@ -109,7 +109,7 @@ def is_text(value: str) -> bool:
 def check_depth(depth_max: int) -> None:
     """Raise `MalformedHistory` if the remaining depth `depth_max` allows no further nesting."""
     if depth_max <= 0:
-        raise MalformedHistory("a value is nested too deeply", hint=DEPTH_HINT)
+        raise MalformedHistory("a value is nested too deeply", hint=DEPTH_HINT, code="depth")
 
 
 def thaw(value: Any) -> Any:

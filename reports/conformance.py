@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 
 from rich.console import Group, RenderableType
 from rich.text import Text
@@ -16,7 +17,7 @@ from ..histories.text import counted
 from ..usercode.ownership import display_path
 from .findings import group_by_reason
 from .run_coverage import first_screen_lines
-from .summaries import failure_kinds, format_names, render_failure, replay_command
+from .summaries import failure_kinds, format_names, render_failure, replay_command, run_argument
 from .text import SIGNS, STYLES, Headed, Indented, StyledLine, indented, plain, tally, verdict_word
 
 
@@ -45,7 +46,7 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
     if faults := sorted({kind for row in result.claims for kind, count in row.faults.items() if count}):
         parts.append(Text(f"faults injected: {', '.join(faults)}", style="dim"))
     if has_hints:
-        show = f"`{replay_command(first).replace('replay', 'show', 1)}` draws the run; " if first and first.plan else ""
+        show = f"`upheld show {run_argument(Path(first.plan).parent)}` draws the run; " if first and first.plan else ""
         parts.append(Text(plain(f"next: {show}--details shows the evidence for each claim"), style="dim"))
     return Group(*parts)
 

@@ -10,7 +10,6 @@ import msgspec
 
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from ..histories.field_names import may_hold_data
-from ..histories.tally import ignored_field
 from ..histories.text import counted
 from .text import Prose, indented, truncate
 
@@ -34,6 +33,9 @@ PROMINENT_ENTRIES_MAX: Final = 5
 
 IGNORED_WIDTH_MAX: Final = 60
 """The width of the list of ignored entries. They are named so that a user can notice one that matters."""
+
+_OLD_CODES: Final = {"not tried": "untried", "not used by any check": "unused"}
+"""The codes of entries that were saved without one, by the reason that those releases wrote."""
 
 
 def _coverage(verdict: Mapping[str, Any]) -> Coverage:
@@ -59,11 +61,13 @@ def summarize_coverage(verdict: Mapping[str, Any], hint: str = "") -> list[str]:
     coverage = _coverage(verdict)
     prominent = [each for each in coverage if each.treatment in _PROMINENT and str(each) not in verdict["reason"]]
     lines = [f"{_HEADINGS[entry.treatment]}: {entry}" for entry in prominent[:PROMINENT_ENTRIES_MAX]]
-    untried = [each for each in coverage if (each.kind, each.reason) == ("fault", "not tried")]
+    untried = [each for each in coverage if _code(each) == "untried"]
     lines += [f"faults not tried: {', '.join(each.name for each in untried)}"] if untried else []
     counts = Counter(entry.treatment for entry in coverage if entry not in untried)
     ignored = [each for each in coverage if each.treatment == "ignored" and each not in untried]
-    named = [each for each in ignored if _is_unused_data(each)] or ([] if hint else ignored)
+    named = [each for each in ignored if _code(each) == "unused" and may_hold_data(each.name)] or (
+        [] if hint else ignored
+    )
     listed = truncate(", ".join(each.name for each in named), IGNORED_WIDTH_MAX)
     names = {"ignored": f" ({listed})"} if named else {}
     parts = [_COUNTED[each](counts[each]) + names.get(each, "") for each in _COUNTED if counts[each]]
@@ -73,8 +77,8 @@ def summarize_coverage(verdict: Mapping[str, Any], hint: str = "") -> list[str]:
     return [*lines, f"coverage: {'; '.join(filter(None, (totals, others)))}"] if totals or others else lines
 
 
-def _is_unused_data(entry: CoverageEntry) -> bool:
-    return entry.reason == ignored_field(entry.name).reason and may_hold_data(entry.name)
+def _code(entry: CoverageEntry) -> str:
+    return _OLD_CODES.get(entry.reason, "") if entry.code is msgspec.UNSET else entry.code
 
 
 def list_coverage(verdict: Mapping[str, Any]) -> list[tuple[str, list[str]]]:

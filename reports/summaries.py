@@ -127,10 +127,15 @@ def _format_divergence(replayed: ReplayResult) -> str:
     return "" if at is None else f": the history differs from event {at} on"
 
 
-def short_replay(run: Path) -> str:
-    """Return the shortest command that replays a run. A run in the default store is named without its path."""
+def run_argument(run: Path) -> str:
+    """Return the shortest name of a run, quoted for a shell. A run in the default store is named without its path."""
     in_store = run.absolute().parents[1] == Path.cwd() / "runs"
-    return shlex.join(["upheld", "replay", f"{run.parent.name}/{run.name}" if in_store else display_path(run)])
+    return shlex.quote(f"{run.parent.name}/{run.name}" if in_store else display_path(run))
+
+
+def short_replay(run: Path) -> str:
+    """Return the shortest command that replays a run."""
+    return f"upheld replay {run_argument(run)}"
 
 
 def replay_command(result: ClaimResult | FailureResult) -> str:

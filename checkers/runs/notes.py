@@ -17,8 +17,10 @@ FACT_ORDER_HINT: Final = "Record the facts in the order given by `histories.trac
 
 
 def malformed_note(note: Note, fact: str, problem: str, hint: str = FACT_ORDER_HINT) -> MalformedHistory:
-    """Return the error for a note with an invalid fact."""
-    return MalformedHistory(f"in the note '{note}' the {fact} {problem}", field=fact, hint=hint)
+    """Return the error for a note with an invalid fact. Its `fact_problem` describes the problem without the note."""
+    error = MalformedHistory(f"in the note '{note}' the {fact} {problem}", field=fact, hint=hint)
+    vars(error)["fact_problem"] = f"the {fact} {problem}"
+    return error
 
 
 def number(note: Note, name: str) -> int:

@@ -15,7 +15,7 @@ from ...harness.campaigns.checking import count_at_risk
 from ...harness.campaigns.handler_errors import expects_errors
 from ...harness.campaigns.store import Store
 from ...harness.exhaustive.lockstep import LockStep
-from ...harness.exhaustive.observer import CHECKER_RAISED
+from ...harness.exhaustive.observer import describe_checker_error
 from ...harness.exhaustive.replay import evidence_of, run_schedule
 from ...harness.exhaustive.schedule import Move
 from ...harness.exhaustive.search import ScheduleSearch, SearchOptions, search
@@ -189,7 +189,11 @@ def _sampled_verdict(claim: Claim, problem: SearchProblem, explored: ScheduleSea
     for evidence in _sample_schedules(problem, explored):
         if not count_at_risk(claim.id, claim.antecedent, evidence):
             continue
-        match verdict := check_schedule(claim, evidence):
+        try:
+            verdict = trials_of(claim).checker(evidence)
+        except Exception as error:  # noqa: BLE001  # the checker may require a timed run
+            return Undecided(describe_checker_error(error, claim.id))
+        match verdict:
             case Upheld():
                 witnesses += 1
             case Refuted():
@@ -197,7 +201,7 @@ def _sampled_verdict(claim: Claim, problem: SearchProblem, explored: ScheduleSea
             case Undecided(reason, is_vacuous=True):
                 vacuous_reason = vacuous_reason or reason
             case Undecided(reason):
-                if reason.startswith(CHECKER_RAISED) or any(each.treatment == "unchecked" for each in verdict.coverage):
+                if verdict.coverage.unchecked:
                     return Undecided(reason)
                 undecided = undecided or Undecided(reason)
         if witnesses >= (REFINEMENT_WITNESSES if is_refinement else 1):

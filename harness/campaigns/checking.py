@@ -187,5 +187,5 @@ def _describe_note(note: Note, error: BaseException) -> str:
     expected = f"expected note({', '.join((to_json(note.kind), *names))})"
     if _is_miscounted(note):
         return f"{opening}; {expected}, with {len(names)} {'positional ' * bool(note.fields)}fact{'' if len(names) == 1 else 's'}"
-    problem = getattr(error, "problem", "").rpartition("' ")[2] or format_exception(error)
+    problem = vars(error).get("fact_problem") or getattr(error, "problem", "") or format_exception(error)
     return f"{opening}; {expected}, but {problem}"

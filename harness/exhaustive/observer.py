@@ -12,7 +12,6 @@ from ..campaigns.checking import raise_checker_error
 from ..simulator.kernel import locate_error
 from .actor import Observation
 
-CHECKER_RAISED: Final = "its checker raised"
 UNTIMED_ADVICE: Final = "if it needs times or a complete run, which a schedule lacks, use `upheld run`"
 
 
@@ -42,7 +41,7 @@ def describe_checker_error(error: Exception, claim: str) -> str:
     """
     if occasion_of(error):
         raise_checker_error(error, f"the checker of {claim}")
-    return f"{CHECKER_RAISED} {type(error).__name__}: {error} ({locate_error(error)}); {UNTIMED_ADVICE}"
+    return f"its checker raised {type(error).__name__}: {error} ({locate_error(error)}); {UNTIMED_ADVICE}"
 
 
 class RestartSearch(Exception):

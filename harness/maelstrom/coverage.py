@@ -18,7 +18,8 @@ def with_gaps(verdict: Verdict, run: Run) -> Verdict:
     if isinstance(verdict, Refuted):
         return verdict
     entries = (
-        CoverageEntry(kind="fault", name=name, treatment="ignored", reason="not tried") for name in _untried(run)
+        CoverageEntry(kind="fault", name=name, treatment="ignored", reason="not tried", code="untried")
+        for name in _untried(run)
     )
     verdict = replace(verdict, coverage=verdict.coverage.with_entries(entries))
     return _with_unpolled_sends(verdict, run) if run.plan.workload == "kafka" else verdict

@@ -11,6 +11,7 @@ from contextlib import suppress
 from itertools import chain, zip_longest
 from typing import Final
 
+from ...checkers.advice import Advice
 from ...histories.errors import UsageError
 from ...impl.node import SECOND
 from ..plan import Fault
@@ -27,11 +28,13 @@ PORTS: Final = range(20_000, 32_000)
 LAG_MAX_S: Final = 0.25
 """The delay of the proxy above which the verdict mentions it."""
 
+USE_NAMESPACES: Final = Advice("pass", "network", "namespaces")
+
 
 class ProxiedNetwork(ServerNetwork):
     """Loopback ports, and a proxy port for each port that a node gives to its peers."""
 
-    bypass_remedy = "pass --network namespaces, or make nodes advertise {address} or {proxy}, not {port}"
+    bypass_remedy = USE_NAMESPACES.render() + ", or make nodes advertise {address} or {proxy}, not {port}"
 
     def __init__(self, nodes: Mapping[str, LiveNode]) -> None:
         super().__init__(nodes)

@@ -6,9 +6,8 @@ import shlex
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
-from typing import Any, Final
+from typing import Any
 
-from ...checkers.advice import Advice
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
@@ -54,9 +53,8 @@ from .faults import reported_name, requested_name
 from .generation import fault_names
 from .notes import client_notes, disagreement_notes, fault_notes, indeterminacy_notes, lost_writes_note, server_notes
 from .plans import settings_of
+from .proxied import USE_NAMESPACES
 from .run import LiveRun
-
-USE_NAMESPACES: Final = Advice("pass", "network", "namespaces")
 
 
 def check_run(

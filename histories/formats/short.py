@@ -12,7 +12,6 @@ from ..event import NOTHING
 from ..event_notation import format_token, parse_event, render_extra
 from ..header import EMPTY_HEADER
 from ..io.sources import Source
-from ..values import DEPTH_HINT
 from .codec import PartialHistory
 from .json.jsonl import add_header, decode_object, encode_header
 from .line_based.fields import decode
@@ -31,7 +30,7 @@ def recognize(head: bytes) -> bool:
             if parse_event(line.decode(errors="replace")) is not None:
                 return True
         except MalformedHistory as problem:  # reading applies the actual depth limit
-            return problem.hint == DEPTH_HINT and line[:1].isalnum()
+            return problem.code == "depth" and line[:1].isalnum()
     return False
 
 

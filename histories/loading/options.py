@@ -61,13 +61,13 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
         return self._read_source(self._configure(PartialHistory(self.limits)), source, History.of_draft)
 
     @contextmanager
-    def pages(self, path: Path | str | Any) -> Iterator[Paged]:
+    def pages(self, path: Path | str | Any, warn: Callable[[str], object] = lambda _: None) -> Iterator[Paged]:
         """Open a history for streaming to a writer. It may be larger than memory."""
         from .spilling import SpillingHistory  # noqa: PLC0415  # only for conversion
 
         with PageFile() as file:
             yield self._read_into(
-                self._configure(SpillingHistory(file, self.limits)), path, SpillingHistory.finish_paged
+                self._configure(SpillingHistory(file, self.limits, warn)), path, SpillingHistory.finish_paged
             )
 
     def _configure(self, draft: D) -> D:

@@ -32,11 +32,11 @@ PAGE_EVENTS: Final = 1 << 14
 
 
 class SpillingHistory(PartialHistory):
-    """A `PartialHistory` that spills its events to a temporary file, page by page."""
+    """A `PartialHistory` that spills its events to a temporary file, page by page. See `convert_history` for `warn`."""
 
-    def __init__(self, file: PageFile, limits: Limits, **options: Any) -> None:
+    def __init__(self, file: PageFile, limits: Limits, warn: Callable[[str], object], **options: Any) -> None:
         super().__init__(limits, **options)
-        self._file = file
+        self._file, self._warn = file, warn
         self._clients: set[Process] = set()
         self._has_transactions = False
         self._begin_file()
@@ -49,15 +49,21 @@ class SpillingHistory(PartialHistory):
     def __len__(self) -> int:
         return self._spilled + super().__len__()
 
+    def skip_or_raise(self, problem: MalformedHistory) -> None:
+        super().skip_or_raise(problem)
+        if problem.code == "outcome":
+            self._warn(self.notes[-1])
+
     def finish_paged(self, header: Header, path: str | None = None) -> History | StreamedHistory:
         """Return the finished history: a `StreamedHistory` if any page was spilled, and otherwise a `History`.
 
         Raises:
             MalformedHistory: The events cannot be paired.
         """
-        self.notes += [  # the written file cannot say that these were not understood
-            str(entry) for entry in self.tally.entries() if entry.treatment == "unchecked"
-        ]
+        for entry in (each for each in self.tally.entries() if each.treatment == "unchecked"):
+            self.notes.append(str(entry))  # the written file cannot say that it was not understood
+            if entry.kind == "outcome":
+                self._warn(str(entry))
         if len(self._file):
             self._spill()
             if (
@@ -149,7 +155,7 @@ class SpillingHistory(PartialHistory):
 
     def _spill_to_new_file(self, batches: Iterable[Batch]) -> Callable[[], Iterator[Page]]:
         """Spill `batches` to a new file and return a function that iterates over its pages."""
-        draft = SpillingHistory(self._file.new_sibling(), self.limits)
+        draft = SpillingHistory(self._file.new_sibling(), self.limits, self._warn)
         draft._spill_batches(batches)  # same class
         return draft._pages
 

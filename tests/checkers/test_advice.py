@@ -29,7 +29,7 @@ def test_only_the_advice_in_a_reason_becomes_a_keyword():
     verdict = with_keyword_advice(add_entries(Upheld(), [entry]))
     assert verdict.reason.endswith('mentions --accept x\nTo decide without it, pass accept=["it\'s"]')
     assert "advice" not in describe(verdict)
-    assert "code" not in entry.to_json()
+    assert entry.to_json()["code"] == "c"
     assert "code" not in msgspec.to_builtins(CoverageEntry(kind="run", name="runs", treatment="checked"))
 
 

@@ -18,7 +18,6 @@ from ....specs.model import Call, Model, acknowledgements, is_by_process, is_pur
 from ....specs.objects import MODELS, MultiRegister
 from ....specs.objects.mutex import Mutex
 from ....specs.objects.semaphore import Semaphore
-from ..control.stuck import Stuck
 from ..oracle import refutation, uncontrolled_hang
 from ..recording import StressRun
 
@@ -42,13 +41,13 @@ def check_events(
         return violation
     if (undecided := uncontrolled_hang(run)) is not None:
         return undecided
-    reason = _why_blocking_is_wrong(run.stuck, completed, waiting, model, blocks_when_alone).replace("thread", run.noun)
+    reason = _why_blocking_is_wrong(run, completed, waiting, model, blocks_when_alone)
     lines = [each.description for each in run.stuck]
     return refutation("hang", reason, lines, history_of(events, model)) if reason else None
 
 
 def _why_blocking_is_wrong(
-    stuck: Sequence[Stuck],
+    run: StressRun,
     completed: Sequence[Event],
     waiting: Sequence[Event],
     model: Model[Any],
@@ -61,23 +60,23 @@ def _why_blocking_is_wrong(
     """
     if isinstance(model, Mutex | Semaphore) and all(event.action == "acquire" for event in waiting):
         is_held = all(_could_return(completed, event, False, model) for event in waiting)
-        return "" if is_held else "threads wait for a lock that is free:"
-    if any(each.is_locked_out for each in stuck):
-        return "deadlock, no thread can continue:"
+        return "" if is_held else f"{run.noun}s wait for a lock that is free:"
+    if any(each.is_locked_out for each in run.stuck):
+        return f"deadlock, no {run.noun} can continue:"
     if isinstance(model, MultiRegister):
-        return "no thread can continue:"
+        return f"no {run.noun} can continue:"
     take = next((action for action in sorted(model.actions) if _is_removal(model, action)), None)
     if take is None or not waiting:
-        return "no thread can continue:"
+        return f"no {run.noun} can continue:"
     is_empty = _could_return(completed, replace(waiting[0], action=take), None, model)
     takers = [event for event in waiting if _is_removal(model, event.action)]
     if len(takers) == len(waiting):
-        return "" if is_empty else "threads wait for an element although one is available:"
+        return "" if is_empty else f"{run.noun}s wait for an element although one is available:"
     if takers:
-        return "no thread can continue:"
+        return f"no {run.noun} can continue:"
     may_hold_elements = not is_empty or any(event.kind is Kind.INFO for event in completed)
     is_full = may_hold_elements and blocks_when_alone(_remaining_additions(completed, take), waiting)
-    return "" if is_full else "no thread can continue, although the object has capacity for another element:"
+    return "" if is_full else f"no {run.noun} can continue, although the object has capacity for another element:"
 
 
 def _remaining_additions(completed: Sequence[Event], take: str) -> list[Event]:

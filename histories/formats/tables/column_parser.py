@@ -117,7 +117,9 @@ class ColumnParser:
         name = None if place is None else headings.names[place].strip()
         self.invalid_rows.add(row)
         self._draft.skip_or_raise(
-            MalformedHistory(problem.problem, line=self._rows.lines[row], field=name, hint=problem.hint)
+            MalformedHistory(
+                problem.problem, line=self._rows.lines[row], field=name, hint=problem.hint, code=problem.code
+            )
         )
 
 

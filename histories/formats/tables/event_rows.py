@@ -105,7 +105,6 @@ def _kind(draft: PartialHistory, cell: Any) -> Kind | str:
     if kind is Kind.INVOKE or (kind is not None and word.lower() in _EXPLICIT):
         return kind
     if kind is None and meaning_of(word) is None and key_of(word) not in draft.outcomes:
-        raise MalformedHistory(
-            f"unknown type {to_json(cell)[:60]}", hint="Use one of invoke, ok, fail, info, or pass --outcomes WORD=ok"
-        )
+        hint = "Use one of invoke, ok, fail, info, or pass --outcomes WORD=ok"
+        raise MalformedHistory(f"unknown type {to_json(cell)[:60]}", hint=hint, code="outcome")
     return word
