@@ -69,12 +69,14 @@ def test_the_order_of_any_graph(drawn: tuple[int, list[tuple[int, int]]]) -> Non
 
 
 @given(pasts())
+@pytest.mark.slow
 def test_the_clocks_of_rows_in_chains(past: Past) -> None:
     lanes = past.chain, past.place
     assert past.precedence.clocks(*lanes).tolist() == past.precedence.clocks_fallback(*lanes).tolist()
 
 
 @given(pasts())
+@pytest.mark.slow
 def test_what_reads_passed_over(past: Past) -> None:
     lanes = past.chain, past.place
     asked = past.reads, past.writes, *lanes, past.precedence.clocks(*lanes)

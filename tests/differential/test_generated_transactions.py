@@ -36,6 +36,7 @@ def make(tmp_path: Path, model: str) -> Make:
 
 
 @pytest.mark.parametrize("seeds", [4, pytest.param(200, marks=pytest.mark.long)])
+@pytest.mark.slow
 def test_brute_force_upholds_the_level(make: Make, seeds: int) -> None:
     for level in LEVELS:
         for seed in range(seeds):
@@ -43,6 +44,7 @@ def test_brute_force_upholds_the_level(make: Make, seeds: int) -> None:
             assert find_upheld(transactions_of(history), [level]), (level, seed)
 
 
+@pytest.mark.slow
 def test_checker_upholds_the_level(make: Make) -> None:
     for level in LEVELS:
         (verdict,) = assess(make(consistency=level, operations=150), consistency=level).verdicts
@@ -61,6 +63,7 @@ def test_long_history_satisfies_no_stronger_level(make: Make, level: str) -> Non
     assert {each.consistency: type(each) for each in verdicts} == expected
 
 
+@pytest.mark.slow
 def test_planted_anomaly_is_reported_under_its_name(make: Make, model: str) -> None:
     for seed, anomaly in enumerate(TRANSACTION_ANOMALIES[model]):
         history = make(anomaly=anomaly, operations=40, seed=seed)

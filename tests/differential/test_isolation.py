@@ -17,6 +17,7 @@ def test_every_level_has_a_definition() -> None:
     assert set(LEVELS) == set(family("isolation"))
 
 
+@pytest.mark.slow
 def test_checkers_agree_with_brute_force_on_tiny_histories() -> None:
     for index, transactions in islice(enumerate(enumerate_tiny()), 0, None, 211):
         problem = compare(transactions, index, Counter())

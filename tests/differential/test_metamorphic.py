@@ -196,6 +196,7 @@ def test_a_corrupted_field_is_refuted_or_valid_or_named_in_the_coverage(name, tm
 
 @pytest.mark.parametrize("part", ["request", "response"])
 @pytest.mark.parametrize("name", sorted(MODELS.keys() - {"log"}))
+@pytest.mark.sampled
 def test_an_unknown_field_of_a_request_or_response_is_never_upheld(name, part, tmp_path):
     operations = operations_of(name, 0)
     operations[3][part] = {"Mode": "b"}

@@ -107,6 +107,7 @@ def test_call_that_hangs_ends_the_run_undecided() -> None:
 
 
 @pytest.mark.parametrize("name", MODELS)
+@pytest.mark.sampled
 def test_correct_store_with_lost_responses_is_not_refuted(name: str) -> None:
     initial = 3 if MODELS[name].is_sized else MODELS[name].call_mix.initial
     store, calls = Store(model_named(name, initial=initial)), count()

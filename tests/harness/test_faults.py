@@ -117,6 +117,7 @@ def test_at_the_heal_everything_ends(kind: str) -> None:
 
 
 @pytest.mark.parametrize("kind", FAULTS)
+@pytest.mark.sampled
 def test_no_fault_begins_after_the_heal(kind: str) -> None:
     assert nemesis(outcome(replace(EXAMPLES[kind], at_ns=600 * MS))) == []
 

@@ -451,6 +451,7 @@ def test_a_virtual_uuid_is_one() -> None:
     assert {uuid.UUID(str(each)).version for each in noted(doing("uuid.uuid4()"), VIRTUAL, "n1")} == {4}
 
 
+@pytest.mark.slow
 def test_a_virtual_run_is_the_same_in_a_fresh_process() -> None:
     with pytest.raises(NondeterministicRun, match=r"time.time is called at .*strays.py:"):
         check_determinism(PLAN, "strays:OUTSIDE")

@@ -111,6 +111,7 @@ def test_a_daemon_ends_with_a_block_that_raises():
     assert not is_there(daemon)
 
 
+@pytest.mark.slow
 def test_placeholders_are_filled_in_and_other_braces_left_alone():
     with cluster(KV, nodes=2) as servers:
         n1, n2 = servers.servers

@@ -46,6 +46,7 @@ def test_async_functions_share_one_loop_and_a_late_call_is_cancelled():
     assert (type(verdict), steps, len(loops), len(cancelled)) == (Upheld, [["n1"], "ready"], 1, 1)
 
 
+@pytest.mark.slow
 def test_setup_that_raises_is_a_usage_error():
     with pytest.raises(UsageError, match="`setup` raised ZeroDivisionError"), cluster(PROBE, setup=lambda _: 1 / 0):
         pass

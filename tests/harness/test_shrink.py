@@ -189,6 +189,7 @@ def outcome(search: Generator[Plan, bool, tuple[int, ...]], fails: Callable[[Pla
 
 @settings(max_examples=10, deadline=None)
 @given(st.sets(st.integers(0, 23), min_size=1, max_size=5), st.integers(1, 4))
+@pytest.mark.slow
 def test_of_a_shrunk_plan_nothing_can_be_left_out(choice: set[int], least: int) -> None:
     """Any `least` of the chosen operations will do, or a crash of n3 in the place of one: there are many minima."""
 

@@ -134,6 +134,7 @@ def test_subclass_hook_has_no_switch_points():
 
 
 @pytest.mark.parametrize("name", ["allocate_lock", "RLock"])
+@pytest.mark.slow
 def test_low_level_lock_is_controlled(name):
     class Tickets:
         def __init__(self):

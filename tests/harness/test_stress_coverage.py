@@ -197,6 +197,7 @@ class Maker:
         return kind()
 
 
+@pytest.mark.slow
 def test_integers_for_floats_and_classes_for_types():
     assert not stress(Maker, runs=10).verdict.coverage.operations["make"].fail
 

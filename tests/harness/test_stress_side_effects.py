@@ -156,6 +156,7 @@ def test_import_writes_bytecode(tmp_path, monkeypatch):
         "client.sendmsg([b'a'])",
     ],
 )
+@pytest.mark.sampled
 def test_network(code):
     with socket.socket(type=socket.SOCK_DGRAM) as server, socket.socket(type=socket.SOCK_DGRAM) as client:
         server.bind(("127.0.0.1", 0))
@@ -179,6 +180,7 @@ def test_network(code):
         *(f"multiprocessing.get_context({each!r}).Process().start()" for each in ("fork", "spawn", "forkserver")),
     ],
 )
+@pytest.mark.sampled
 def test_processes(code):
     with (
         subprocess.Popen(["cat"], stdin=subprocess.PIPE) as child,

@@ -43,6 +43,7 @@ def within(**budget: Any) -> System:
 
 @settings(max_examples=60, deadline=None)
 @given(seeds)
+@pytest.mark.slow
 def test_a_seed_gives_one_plan_which_makes_sense_and_survives_a_file(seed: int) -> None:
     plan = plan_of(seed)
     check_plan(plan, COUNTERS)
@@ -56,6 +57,7 @@ def test_a_seed_gives_one_plan_which_makes_sense_and_survives_a_file(seed: int) 
 
 @settings(max_examples=100, deadline=None)
 @given(seeds, kinds, downs, st.booleans())
+@pytest.mark.slow
 def test_faults_stay_within_the_budget(seed: int, faults: set[str], crashed_max: Any, torn: Any) -> None:
     plan = plan_of(seed, within(faults=frozenset(faults), crashed_max=crashed_max, torn=torn))
     allowed = faults - {"torn"} - ({"crash"} if crashed_max == "none" else set())
@@ -75,6 +77,7 @@ def test_never_more_than_a_minority_is_down_where_the_budget_says_so(seed: int) 
         assert len(down) <= (run.plan.nodes - 1) // 2
 
 
+@pytest.mark.slow
 def test_beyond_the_budget_everything_may_happen() -> None:
     nothing = within(crashed_max="none")
     assert not any(plan_of(seed, nothing).faults for seed in range(20))
@@ -94,6 +97,7 @@ def test_without_an_operator_nobody_joins_or_leaves() -> None:
 
 @settings(max_examples=100, deadline=None)
 @given(seeds, st.sampled_from(["minority", "all"]))
+@pytest.mark.slow
 def test_whoever_goes_for_ever_is_one_of_a_minority_and_nobody_reads_from_it_in_the_end(
     seed: int, crashed_max: Any
 ) -> None:
@@ -126,6 +130,7 @@ def test_those_that_leave_at_once_or_one_by_one_are_a_minority_together(nodes: i
     assert at_once == set(range(1, (nodes - 1) // 2 + 1))
 
 
+@pytest.mark.slow
 def test_a_kind_of_more_weight_is_in_more_storms(monkeypatch: pytest.MonkeyPatch) -> None:
     def storms_with(kind: str) -> int:
         return sum(kind in {fault.fault for fault in plan_of(seed).faults} for seed in range(100))
@@ -179,6 +184,7 @@ def test_nodes_are_forsaken_only_where_the_budget_says_so() -> None:
     assert not any(plan_of(seed, may, profile="calm").forsaken for seed in range(10))
 
 
+@pytest.mark.slow
 def test_seeds_together_reach_every_kind_of_fault_shape_and_size() -> None:
     plans = [plan_of(seed, CLUB) for seed in range(200)]
     faults = [fault for plan in plans for fault in plan.faults]

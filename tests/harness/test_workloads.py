@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
+import pytest
+
 from upheld import (
     AddsAndReads,
     Budget,
@@ -104,11 +106,13 @@ def verdicts(nodes: type[Tally]) -> set[str]:
     return {verdict_name(judge(Evidence(run_plan(plan, tested).evidence.history))) for plan in plans}
 
 
+@pytest.mark.slow
 def test_a_counter_that_is_right_has_counted_everything_in_the_end() -> None:
     found = verdicts(Tally)
     assert "upheld" in found
     assert "refuted" not in found
 
 
+@pytest.mark.slow
 def test_one_that_forgets_what_it_knew_has_not() -> None:
     assert "refuted" in verdicts(Doubting)

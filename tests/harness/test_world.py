@@ -412,6 +412,7 @@ def test_a_fifo_link_keeps_the_order_of_sending() -> None:
 # --- runs
 
 
+@pytest.mark.slow
 def test_a_full_trace_does_not_change_the_digest() -> None:
     for seed in range(5):
         plan = generate_plan(COUNTERS, workload="adding", seed=seed)

@@ -111,6 +111,7 @@ def test_an_array_may_be_spread_over_lines_in_any_way(tmp_path: Path) -> None:
         assert history.lines[1] == (1 if indent is None else 49)
 
 
+@pytest.mark.slow
 def test_an_array_that_does_not_end_is_refused_before_it_takes_long(tmp_path: Path) -> None:
     begun = '[{"process":0,"type":"invoke","f":"write","value":[' + "{},\n" * 200_000
     with pytest.raises(MalformedHistory, match="line 1, event 1: not JSON"):

@@ -57,6 +57,7 @@ def zipped(**files: str | bytes) -> bytes:
 @pytest.mark.parametrize("pack", [gzip.compress, lzma.compress, bz2.compress, lambda told: zipped(a=told)])
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r"])
+@pytest.mark.sampled
 def test_what_it_is_packed_in_and_how_it_is_encoded_changes_nothing(
     tmp_path: Path, pack: Callable[[bytes], bytes], encoding: str, end: str
 ) -> None:
@@ -120,6 +121,7 @@ def test_the_colours_of_a_terminal_are_no_part_of_a_log(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.slow
 def test_the_first_odd_character_may_come_late(tmp_path: Path) -> None:
     plain = "0 invoke write 7\n0 ok write\n" * 50_000
     path = file(tmp_path, plain.encode() + '0 invoke write "Köln"\n'.encode("cp1252"))

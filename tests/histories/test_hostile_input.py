@@ -88,6 +88,7 @@ UNRECOGNIZED: dict[str, tuple[bytes, bytes]] = {
 
 
 @pytest.mark.parametrize("name", UNRECOGNIZED)
+@pytest.mark.sampled
 def test_an_unrecognized_file_is_refused_quickly(name: str) -> None:
     start, part = UNRECOGNIZED[name]
     stream, started = io.BytesIO(start + part * (SIZE // len(part))), time.process_time()

@@ -197,6 +197,7 @@ def test_a_key_that_was_never_written_reads_as_the_empty_string(tmp_path: Path) 
 # --- what we have
 
 
+@pytest.mark.slow
 def test_every_recorded_history_reads(data: Path) -> None:
     paths = [path for folder in ("etcd", "kv") for path in find_histories(data / folder)]
     assert Counter(path.parts[-3] for path in paths) == {"etcd": 32, "kv": 4}

@@ -5,6 +5,8 @@ from __future__ import annotations
 from itertools import combinations
 from random import Random
 
+import pytest
+
 from upheld.histories.event import Operation
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
@@ -57,6 +59,7 @@ def test_two_that_go_on_at_once_cannot_both_be_kept_and_the_history_says_so() ->
     assert both.as_timed().keeps_own_order
 
 
+@pytest.mark.slow
 def test_nothing_of_others_is_before_anything_that_may_have_been_at_once() -> None:
     random = Random("times")
     for _ in range(300):

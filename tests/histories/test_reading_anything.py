@@ -148,6 +148,7 @@ def test_any_bytes_are_a_trace_or_are_refused(tmp_path_factory: pytest.TempPathF
 
 
 @given(st.text(max_size=40) | nearly().map(lambda content: content.decode("latin-1")))
+@pytest.mark.slow
 def test_any_text_is_notation_or_is_refused(text: str) -> None:
     history = read_or_refused(lambda: parse(text))
     assert history.startswith("line ") if isinstance(history, str) else isinstance(history, History)

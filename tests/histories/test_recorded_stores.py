@@ -86,6 +86,7 @@ TABLES = [
 
 
 @pytest.mark.parametrize(("expected", "table"), TABLES)
+@pytest.mark.sampled
 def test_verdict_of_a_table(tmp_path: Path, expected: str, table: str) -> None:
     assert verdict_name(check(read(tmp_path, table))) == expected
 

@@ -406,6 +406,7 @@ with record(sys.argv[1], join=True) as recorder:
 """
 
 
+@pytest.mark.slow
 def test_processes_join_a_recording(path: Path) -> None:
     with record(path) as recorder:
         others = [subprocess.Popen([sys.executable, "-c", OTHER, str(path), str(process)]) for process in (1, 2)]
@@ -438,6 +439,7 @@ with record(sys.argv[1], fsync="never") as recorder:
 
 
 @pytest.mark.parametrize("after_lines", [1, 40, 400])
+@pytest.mark.sampled
 def test_a_recording_that_is_killed_reads(path: Path, after_lines: int) -> None:
     process = subprocess.Popen([sys.executable, "-c", ENDLESS, str(path)])
     deadline = time.monotonic() + 60
@@ -453,6 +455,7 @@ def test_a_recording_that_is_killed_reads(path: Path, after_lines: int) -> None:
     assert len(history.notes) <= 1
 
 
+@pytest.mark.slow
 def test_a_forked_child_goes_on_with_the_recording(path: Path) -> None:
     if "fork" not in multiprocessing.get_all_start_methods():
         pytest.skip("this system cannot fork")

@@ -163,6 +163,7 @@ notes = st.tuples(st.integers(), TEXT, st.sampled_from(["term", "start"]), facts
 
 
 @given(st.lists(notes, max_size=5), st.lists(TEXT, max_size=3))
+@pytest.mark.slow
 def test_a_trace_reads_as_it_was_written(
     tmp_path_factory: pytest.TempPathFactory, told: list[Note], nodes: list[str]
 ) -> None:

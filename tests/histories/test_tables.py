@@ -399,6 +399,7 @@ def test_a_client_that_does_several_things_at_once_is_several_clients(tmp_path: 
     assert "client A ran overlapping operations: each such client is split into several" in history.notes
 
 
+@pytest.mark.slow
 def test_operations_keep_their_order_whatever_the_order_of_rows() -> None:
     """Whatever the times are, the history has the operations of the table, and those that touch in time overlap."""
     rng = random.Random(7)

@@ -77,6 +77,7 @@ def test_what_was_planted_is_found_where_it_was_planted(made: Make, model: str, 
 
 
 @pytest.mark.parametrize("model", MODELS)
+@pytest.mark.sampled
 def test_histories_are_as_large_as_ordered_and_every_call_is_possible(made: Make, model: str) -> None:
     history = made(GenerationOptions(model=model, operations=2000, processes=7, keys=3, pending=0.1, failing=0.2))
     outcomes = Counter(operation.outcome for operation in history.operations)

@@ -116,6 +116,7 @@ def test_the_witness_is_what_final_reads_return() -> None:
     st.lists(st.tuples(st.integers(1, 2), st.sampled_from(("ok", "info", "fail"))), max_size=3),
     st.lists(st.sampled_from(("null", "1", "2", "3")), min_size=2, max_size=2),
 )
+@pytest.mark.slow
 def test_verdicts_are_those_of_some_order_of_the_writes_that_took_effect(
     writes: list[tuple[int, str]], shown: list[str]
 ) -> None:

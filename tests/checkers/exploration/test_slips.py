@@ -142,6 +142,7 @@ SEARCHES: dict[str, Callable[[Rules], ExplorationResult]] = {
 
 @pytest.mark.parametrize("search", SEARCHES)
 @pytest.mark.parametrize("slip", SLIPS)
+@pytest.mark.sampled
 def test_a_slip_names_the_rule_and_shows_the_run(slip: str, search: str) -> None:
     build, problem = SLIPS[slip]
     with pytest.raises(UsageError, match=problem) as raised:
@@ -216,6 +217,7 @@ class Grid:
         pytest.param(lambda state: state if random.random() < 2 else None, "draws random numbers", id="random"),
     ],
 )
+@pytest.mark.sampled
 def test_a_slip_outside_the_sample(odd: Any, problem: str, jobs: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys.modules[explore.__module__], "SHARE_MIN", 18)
     with pytest.raises(UsageError, match=problem) as raised:

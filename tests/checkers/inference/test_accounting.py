@@ -118,6 +118,7 @@ BANK = '; 1 read -> {"a":0,"b":5}; 1 read -> {"a":0,"b":5}'
         ('0 txn [{"f":"w","k":"x","v":1,"if":3}] -> null; 1 txn [["r","x",null]] -> [["r","x",1]]', None, "request.if"),
     ],
 )
+@pytest.mark.sampled
 def test_discarded_information_makes_the_verdict_undecided(text, model, name):
     verdict = assess(history(text), model=model).verdict
     assert isinstance(verdict, Undecided)

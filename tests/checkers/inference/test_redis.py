@@ -56,6 +56,7 @@ CYCLE = f"{PUT} 0 delete x: -> x: 1; 0 delete x: -> x: 0;"
         ('0 enqueue a -> ; 1 peek -> b; 1 drain -> ["a"]', None, Undecided),
     ],
 )
+@pytest.mark.sampled
 def test_verdict(text, model, expected):
     verdict = check_linearizability(history(text), model)
     assert isinstance(verdict, expected), str(verdict)

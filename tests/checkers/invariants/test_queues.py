@@ -181,6 +181,7 @@ def in_order(history: History) -> bool:
 
 
 @given(small.histories(REQUESTS, answers, size=14))
+@pytest.mark.slow
 def test_a_queue_is_its_definition(history: History) -> None:
     took = any(each.result is not None for each in small.ok(history, "dequeue"))
     expected = {"upheld" if took else "undecided"}

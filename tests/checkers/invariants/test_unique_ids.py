@@ -82,6 +82,7 @@ REQUESTS = st.just(("generate", None, None))
 
 
 @given(small.histories(REQUESTS, lambda _: st.integers(1, 6)))
+@pytest.mark.slow
 def test_each_order_is_its_definition(history: History) -> None:
     given_out = small.ok(history, "generate")
     pairs = list(combinations(given_out, 2))

@@ -54,6 +54,7 @@ def answers(request: Any) -> st.SearchStrategy[Any]:
 
 
 @given(small.histories(REQUESTS, answers, size=16))
+@pytest.mark.slow
 def test_the_order_of_writes_is_its_definition(history: History) -> None:
     writes, acknowledged = small.possible(history, "write"), small.ok(history, "write")
     reads = small.ok(history, "read")

@@ -59,6 +59,7 @@ def plain(found: ReadsFrom) -> dict[str, object]:
 
 
 @given(histories(), st.sampled_from(("nothing", "start", "anything")))
+@pytest.mark.slow
 def test_what_the_fast_way_finds_the_general_one_finds_too(history: History, outside: Outside) -> None:
     found = infer_from_columns(history, outside)
     if found is not None:

@@ -159,6 +159,7 @@ def test_status_and_random_devices_follow_the_seed():
 @pytest.mark.parametrize(
     "step", ["truncate", *(pytest.param(each, marks=pytest.mark.long) for each in ("mkdir", "database"))]
 )
+@pytest.mark.slow
 def test_a_change_outside_the_folder_is_refused(step, tmp_path):
     with pytest.raises(UsageError, match=r"file_behaviors.py:\d+: .* would share this change"):
         run([["symlink", str(tmp_path), "link"], [step, "link/a"]])

@@ -80,6 +80,7 @@ def test_an_abrupt_exit_is_a_crash(action, cause):
     assert cause in error.message
 
 
+@pytest.mark.slow
 def test_c_code_opens_no_connection():
     with socket.create_server(("127.0.0.1", 0)) as listener:
         assert refusal("c_tcp", listener.getsockname()[1]).startswith("the system call socket() from C code cannot")

@@ -63,6 +63,7 @@ def test_a_run_repeats_in_another_process_with_the_hash_seed_of_its_plan():
     assert results(run("strings", python=Interpreter(1))) != results(first)[:1]
 
 
+@pytest.mark.slow
 def test_a_result_must_be_json():
     with pytest.raises(UsageError, match="not_json returned b'3'"):
         run("not_json")

@@ -71,5 +71,6 @@ def test_answers_that_are_repeated_breed_no_messages(actions: tuple[str, ...]) -
 
 
 @pytest.mark.parametrize("actions", [("get",), ("get", "put")], ids="-and-".join)
+@pytest.mark.slow
 def test_they_would_if_every_answer_were_taken_for_news(actions: tuple[str, ...]) -> None:
     assert busiest(repeated(TakesEveryAnswerForNews, actions)) > 3 * AT_MOST
