@@ -97,13 +97,10 @@ class CampaignOptions:
 
 
 def conclude(output: Output, verdicts: Iterable[str], result: Mapping[str, Any]) -> Status:
-    """Conclude with the most severe verdict. The time limit is no stop if every claim had the runs that it needs."""
+    """Conclude with the most severe verdict. A claim is upheld at the time limit if it had the runs that it needs."""
     from ..checkers.verdict import most_severe_name
 
-    verdict = most_severe_name(["upheld", *verdicts])
-    if verdict == "upheld" and output.control.stopped_by == "time-limit":
-        output.control.stopped_by = None
-    return output.conclude(verdict, result)
+    return output.conclude(most_severe_name(["upheld", *verdicts]), result, may_pass_at_limit=True)
 
 
 def progress_reporter(line: ProgressLine) -> Report:

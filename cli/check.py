@@ -203,7 +203,9 @@ class _Session:
         if len(paths) != 1:
             raise UsageError("--follow takes one file; run a separate command for each file")
         options = self.reading.options(self.question.actions)
-        path = self.subject = resolve_run(paths[0], self.store, file="history.jsonl")
+        path = self.subject = resolve_run(paths[0], self.store)
+        if Path(path).is_dir():
+            raise UsageError(f"--follow takes a history file; to check the run or folder {paths[0]}, omit --follow")
         with self.output.progress(f"following {path}") as line, report_model_errors(self.question.model):
             verdict, self.interrupted = follow_file(path, options, self.question, line)
         report = {**_to_json([describe(verdict)]), "jepsen": None}

@@ -27,7 +27,9 @@ if TYPE_CHECKING:
     runs="every schedule within --bounds is tried; --states limits their number",
     max_time=Use(aliases=("--timeout",)),
     jobs="the search is one breadth-first pass over states in one process",
-    faults=Use("Decides on crash and duplication; loss and delay are always explored. Default: set by the scope."),
+    faults=Use(
+        "Enables or disables crashes and duplication; loss and delay are always explored. Default: set by the scope."
+    ),
     keep_going=Use("The search is repeated for the claims that are not refuted."),
     accept="a search sets no runs or faults aside",
 )

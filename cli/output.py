@@ -123,9 +123,10 @@ class Output:
         if not self.quiet:
             print_error(message, prefix="note")
 
-    def conclude(self, verdict: str, result: Mapping[str, Any]) -> Status:
+    def conclude(self, verdict: str, result: Mapping[str, Any], *, may_pass_at_limit: bool = False) -> Status:
         """Print the JSON of a command that tests something, with its overall verdict, and return the exit status."""
-        if verdict == "upheld" and (self.control.stopped_by or self.control.store_error):
+        is_stopped = self.control.stopped_by == "interrupt" if may_pass_at_limit else self.control.stopped_by
+        if verdict == "upheld" and (is_stopped or self.control.store_error):
             verdict = "undecided"
         self.emit_json({**result, "verdict": verdict, "stopped_by": self.control.stopped_by})
         return status_of(verdict)

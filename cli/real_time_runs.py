@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
-from os.path import lexists
 from pathlib import Path
-from tempfile import TemporaryFile, mkdtemp
+from tempfile import mkdtemp
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from ..usercode.stopping import RunControl
@@ -88,13 +87,10 @@ def run_seeds(output: Output, shared: SharedOptions, system: str, run: RunOnce, 
 
 def _writable_store(store: Path, system: str, control: RunControl) -> Path:
     """Return the store, or a new temporary one if it cannot be written. A run needs a folder while it is recorded."""
+    from ..harness.campaigns.store import Store
+
     with control.saving(store):
-        for folder in (store, store / system):  # they are not created yet, because the input may be invalid
-            existing = next(filter(lexists, (folder, *folder.parents)))
-            try:
-                TemporaryFile(dir=existing).close()
-            except OSError as error:
-                raise OSError(error.errno, error.strerror, str(existing)) from error
+        Store(store).require_writable([system])
         return store
     temporary = Path(mkdtemp(prefix="upheld-"))
     temporary.chmod(0o711)  # servers may run as another user

@@ -15,6 +15,7 @@ from typing import Any
 from ..checkers.assess import assess
 from ..checkers.assessment import Assessment, Question
 from ..checkers.verdict import Undecided, describe, most_severe_name
+from ..harness.stopped_runs import UNFINISHED
 from ..harness.world import Requirements, SavedRun
 from ..histories.coverage import ACCEPT_ALL
 from ..histories.errors import UsageError
@@ -88,10 +89,13 @@ def _is_conclusive(
     if outcome != "upheld":
         return outcome == "undecided" or required.is_exact
     entries = [entry for each in saved for entry in each.get("coverage", {}).get("entries", ())]
+    is_finished = bool(saved) and (UNFINISHED.kind, UNFINISHED.name) not in {
+        (each["kind"], each["name"]) for each in entries
+    }
     has_gap = any(
         each["treatment"] == "unchecked" and {each["name"], ACCEPT_ALL}.isdisjoint(accept) for each in entries
     )
-    return required.is_exact and not has_gap and not any(each.get("is_vacuous") for each in saved)
+    return required.is_exact and is_finished and not has_gap and not any(each.get("is_vacuous") for each in saved)
 
 
 def _saved_verdicts(run: SavedRun, saved: Sequence[Mapping[str, Any]]) -> list[dict[str, Any]]:

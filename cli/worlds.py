@@ -14,7 +14,7 @@ from .maelstrom import print_maelstrom_result
 from .output import Output
 from .spec.test import print_spec_test
 from .sql import print_sql_result
-from .status import Status, most_severe, status_of
+from .status import Status
 from .stress import print_stress_result
 
 if TYPE_CHECKING:
@@ -50,7 +50,9 @@ def _print_schedule(output: Output, path: Path, result: ScheduleReplayResult) ->
 
 def _report_claims(output: Output, path: Path, result: ReplayResult) -> Status:
     """Emit the JSON and return the exit status. A different digest from unchanged code is a usage error."""
-    verdict = most_severe(status_of(row.verdict) for row in result.results).name.lower()
+    from ..checkers.verdict import most_severe_name
+
+    verdict = most_severe_name(["upheld", *(row.verdict for row in result.results)])
     differs = result.is_same_code and result.expected not in {"", result.digest}
     status = output.conclude(
         "undecided" if differs and verdict == "upheld" else verdict,

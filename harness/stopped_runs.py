@@ -33,4 +33,7 @@ def check_after_stop(check: Callable[[], T], control: RunControl) -> T | None:
 
 def stopped_verdict(verdict: Verdict, control: RunControl) -> Verdict:
     """Return a refutation unchanged, and any other verdict as undecided, without the notes that assume a whole run."""
-    return verdict if isinstance(verdict, Refuted) else Undecided(control.reason, **finding_fields(verdict, notes=()))
+    if isinstance(verdict, Refuted):
+        return verdict
+    coverage = verdict.coverage if UNFINISHED in verdict.coverage else verdict.coverage.with_entries([UNFINISHED])
+    return Undecided(control.reason, **finding_fields(verdict, notes=(), coverage=coverage))

@@ -17,7 +17,7 @@ from ..harness.campaigns.options import Options
 from ..harness.campaigns.store import Store
 from ..histories.coverage import ACCEPT_ALL
 from ..histories.durations import parse_duration
-from ..histories.errors import UpheldError, UsageError
+from ..histories.errors import UpheldError, UsageError, no_such
 from ..histories.text import as_names
 from ..usercode.stopping import RunControl
 
@@ -36,7 +36,7 @@ class Keywords:
         runs: The number of runs, or None for the default. `--upheld-runs` overrides it.
         faults: A fault profile, or fault kinds as a list or separated by commas.
         expect: `upheld`, or `refuted` to show that the test catches a bug.
-        time_limit, max_time: Two names of the time limit for the whole call: seconds, or a text such as `2m`.
+        time_limit, max_time: Two names of the time limit for the whole call: seconds, or a string such as `2m`.
         jobs: The number of worker processes. With 1, runs use the test's process.
         keep_going: Whether to continue after a failure.
         accept: The names of the unchecked parts that must not make the verdict undecided, or `all`.
@@ -119,10 +119,10 @@ class CampaignFixture:
         """
         try:
             for name in given:
-                if name in refused or name not in Keywords.__annotations__:
-                    raise UsageError(
-                        f"the keyword {name} has no meaning here: {refused.get(name, 'check its spelling')}"
-                    )
+                if name in refused:
+                    raise UsageError(f"the keyword {name} has no meaning here: {refused[name]}")
+                if name not in Keywords.__annotations__:
+                    raise no_such("keyword", name, Keywords.__annotations__)
             overrides = {"runs": self._runs} if self._runs else {}
             seed = self._seed if given.get("seed") is None else given["seed"]
             keywords = Keywords(**{"store": self._store, **given, "seed": seed, **overrides}).check(expected)

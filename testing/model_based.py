@@ -24,6 +24,7 @@ _PROGRAMMING_ERROR: Final = re.compile(
 _REFUSED: Final = {
     "jobs": "the behaviors are played in order through one driver",
     "faults": "only the actions of the specification are played; model a fault as an action",
+    "keep_going": "the first failure decides the test's only verdict",
 }
 
 
@@ -61,7 +62,6 @@ class SpecTest(CampaignFixture):
                 seed=seed,
                 accept=as_names(shared.accept),
                 store=shared.store,
-                keep_going=shared.keep_going,
                 control=control,
             )
             conclude(control, _unexpected(result, shared.expect), lambda: render_spec_test(result))

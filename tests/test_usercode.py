@@ -21,6 +21,7 @@ from upheld.usercode.blame import locate
 from upheld.usercode.loading import load_object, split_source
 from upheld.usercode.naming import source_of
 from upheld.usercode.ownership import owner
+from upheld.usercode.stopping import RunControl
 from upheld.usercode.time_limits import TimeUp, time_limit
 
 HISTORY = "0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read 1"
@@ -176,7 +177,7 @@ def test_an_interrupt_in_a_finalizer_is_not_lost():
 def test_a_limit_leaves_nothing_behind(call):
     def run():
         threads = threading.active_count()
-        for limit_s in np.linspace(0, 0.002, 50):  # it expires before, while and after the block ends
+        for limit_s in np.linspace(1e-6, 0.002, 50):  # it expires before, while and after the block ends
             with suppress(TimeUp), time_limit(limit_s):
                 time.sleep(0.001)
         with time_limit(1e30):
@@ -213,3 +214,15 @@ def test_the_timer_of_the_caller_fires_inside_a_limit(alarms):
             time.sleep(0.001)
     assert alarms == [True]
     assert signal.getitimer(signal.ITIMER_REAL) == (0, 0)
+
+
+def test_a_limit_of_zero_is_no_limit():
+    with time_limit(0):
+        time.sleep(0.01)
+
+
+def test_an_error_after_a_failure_does_not_hide_it():
+    notes = []
+    with RunControl(notify=notes.append) as control, control.after_failure():
+        raise upheld.UsageError("the program does not start")
+    assert notes == ["stopped after the failure: the program does not start"]

@@ -39,6 +39,13 @@ def is_stop(error: BaseException) -> bool:
     )
 
 
+def is_allocation_failure(error: BaseException | None) -> bool:
+    """Return whether memory ran out. Code that raises `MemoryError` for its own limits gives it a message or a subclass."""
+    return isinstance(error, MemoryError) and (
+        (type(error) is MemoryError and not error.args) or _package_of(type(error)) == "numpy"
+    )
+
+
 def is_programming_error(error: BaseException, factory: object) -> bool:
     """Return whether an exception in the node or client that `factory` created is a mistake in the user's code.
 

@@ -1,4 +1,4 @@
-"""Finds and digests the user's code that a run depends on: source files, wherever they lie, and package versions.
+"""Finds and digests the user's code that a run depends on: source files, wherever they are, and package versions.
 
 The search starts at the modules under test and follows their import statements, including those inside functions. So
 the result does not depend on which runs a process has made, or on what else it has imported. For a module name that is
@@ -63,16 +63,17 @@ def find_user_code(origins: Iterable[str]) -> UserCode:
         spec = _find_module(origin)
         if spec is None or spec.origin is None:
             continue
-        if owner(spec.origin) == "user" or origin.endswith(".py"):
+        is_installed, package = owner(spec.origin) == "library", origin.partition(".")[0]
+        if owner(spec.origin) == "user" or origin.endswith(".py") or (is_installed and not _is_released(package)):
             file, sources[spec.origin] = Path(spec.origin), read_source(spec.origin)
             found.add(origin)
             entries.add(f"{spec.name} {blake2b(sources[spec.origin]).hexdigest()}")
             depth = spec.name.count(".") + (spec.submodule_search_locations is not None)
             folders.update(map(str, file.parents[depth : depth + 1]))
             pending |= {*_imports(spec, file, sources[spec.origin]), *IMPORTED_BY[spec.origin]} - visited
-        elif owner(spec.origin) == "library":
+        elif is_installed:
             found.add(origin)
-            packages.add(origin.partition(".")[0])
+            packages.add(package)
     digest = blake2b("\n".join(sorted(entries)).encode(), digest_size=16).hexdigest()
     in_order = dict.fromkeys([*filter(folders.__contains__, sys.path), *sorted(folders)])
     return UserCode(digest, frozenset(found), sources, tuple(in_order), package_versions(frozenset(packages)))
@@ -138,6 +139,13 @@ def package_versions(packages: frozenset[str]) -> dict[str, str]:
     """Return the versions of the distributions that provide these top-level packages, sorted by name."""
     names = {each.name for each in metadata.distributions() if packages & _packages_of(each)} if packages else set()
     return {name: metadata.version(name) for name in sorted(filter(None, names))}
+
+
+@cache
+def _is_released(package: str) -> bool:
+    """Return whether a version identifies an installed package. It does not after `pip install .` (PEP 610)."""
+    providers = [each for each in metadata.distributions() if package in _packages_of(each)]
+    return bool(providers) and not any('"dir_info"' in (each.read_text("direct_url.json") or "") for each in providers)
 
 
 def _packages_of(distribution: metadata.Distribution) -> set[str]:

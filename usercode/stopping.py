@@ -16,16 +16,16 @@ interrupt or the error is raised when the outer block ends, after the result has
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 from time import monotonic
 from types import TracebackType
 from typing import Final, Literal, Self
 
-from ..histories.errors import UsageError
+from ..histories.errors import UpheldError, UsageError
 from .ownership import display_path
-from .time_limits import TimeUp, time_limit
+from .time_limits import RETRY_S, TimeUp, time_limit
 
 STOP_REASONS: Final = {"time-limit": "the time limit was reached", "interrupt": "interrupted by the user"}
 
@@ -37,7 +37,7 @@ class RunControl:
     Attributes:
         time_limit_s: The wall time for the whole test, including shrinking, or None.
         notify: Called with each message that the user should see immediately.
-        stopped_by: What ended the test early, or None. A test that was stopped is never upheld.
+        stopped_by: What ended the test early, or None.
         store_error: Why a run could not be saved, or "".
     """
 
@@ -83,12 +83,22 @@ class RunControl:
                 finish. Pass False for a block that checks `should_stop` often enough.
         """
         try:
-            with time_limit(self.remaining_s if enforces_limit else None, repeat_s=0):
+            limit_s = self.remaining_s if enforces_limit else None
+            with time_limit(None if limit_s is None else max(limit_s, RETRY_S), repeat_s=0):
                 yield
         except TimeUp:
             self.stopped_by = self.stopped_by or "time-limit"
         except KeyboardInterrupt:
             self.stopped_by = "interrupt"
+
+    @contextmanager
+    def after_failure(self, *, enforces_limit: bool = True) -> Iterator[None]:
+        """Like `stoppable`, for work that follows a failure. An error only ends the block, so the failure is reported."""
+        try:
+            with self.stoppable(enforces_limit=enforces_limit):
+                yield
+        except UpheldError as error:
+            self.notify(f"stopped after the failure: {error}")
 
     @contextmanager
     def saving(self, store: Path) -> Iterator[None]:
@@ -103,3 +113,10 @@ class RunControl:
         """Report that `subject` was refuted in this run, counted from 1, before the failure is shrunk."""
         where = f"; the original run is saved in {display_path(folder)}" if folder else ""
         self.notify(f"{subject} was refuted in run {run:,}: {summary.rstrip(':.')}. Shrinking{where}")
+
+
+def controlling(control: RunControl | None, limit_s: float | None = None) -> AbstractContextManager[RunControl]:
+    """Return a context with the caller's control, or else with a new one. `limit_s` shortens its time limit."""
+    active = control or RunControl()
+    active.time_limit_s = min((each for each in (active.time_limit_s, limit_s) if each is not None), default=None)
+    return nullcontext(active) if control else active

@@ -49,11 +49,11 @@ def time_limit(seconds: float | None, *, clock: Clock = "wall", repeat_s: float 
     """Return a context that raises `TimeUp` if its block runs longer than `seconds`, even if the block catches `Stop`.
 
     Args:
-        seconds: The limit, or None for no limit.
+        seconds: The limit, or None or 0 for no limit.
         clock: `cpu` counts the CPU time of this process, which stands still in a debugger.
         repeat_s: The interval at which a block that continues is interrupted again, or 0 to interrupt it only once.
     """
-    return nullcontext() if seconds is None else _Limit(seconds, clock, repeat_s)
+    return _Limit(seconds, clock, repeat_s) if seconds else nullcontext()
 
 
 @dataclass(eq=False)

@@ -15,8 +15,9 @@ from msgspec.structs import replace
 from ...harness.campaigns.source import code_digest, load_user_code
 from ...harness.campaigns.store import Store, write_atomically
 from ...harness.exhaustive.schedule import ScheduledPlan
-from ...harness.exhaustive.search import INTERRUPTED, SearchOptions, search
+from ...harness.exhaustive.search import SearchOptions, search
 from ...harness.system import System
+from ...usercode.stopping import RunControl
 from ..digests import file_digest, implementation_digests
 from ..fingerprints import fingerprint, mutant_runs, verdicts_on
 from ..registry import BUILT_IN, Registry
@@ -101,9 +102,9 @@ def _probe(system: System, registry: Registry) -> Iterator[object]:
     for scope in SCOPES[system.name]:
         problem = resolve_scope(ScheduledPlan(system=system.name, schedule=()), registry, scope.name)
         checkers = {each.id: trials_of(each).checker for each in problem.claims}
-        explored = search(problem.plan, system, problem.bounds, checkers, SearchOptions(states_max=PROBED_STATES))
-        if explored.cut_short == INTERRUPTED:
-            raise KeyboardInterrupt
+        with RunControl() as control:  # raises if the search is interrupted
+            options = SearchOptions(states_max=PROBED_STATES, control=control)
+            explored = search(problem.plan, system, problem.bounds, checkers, options)
         yield scope.name, problem.all_bounds, problem.plan.operations, problem.plan.settings, problem.plan.claims
         yield explored.states, explored.steps, explored.depth, explored.is_refuted
 

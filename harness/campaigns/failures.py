@@ -7,22 +7,20 @@ slice, it repeats the search from the start; the search is deterministic, so the
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from time import monotonic
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 
-from ...checkers.verdict import Refuted, Verdict, describe
+from ...checkers.verdict import Refuted
 from ...histories.errors import NondeterministicRun, UpheldError
 from ...histories.evidence import Evidence
-from ...histories.formats import trace
-from ...histories.formats.json import jsonl
 from ...histories.history import History
-from ..plan import Expectation, Plan, write_plan
+from ..plan import Expectation, Plan
 from ..shrinking.failure import (
     NO_PRECONDITIONS,
     Failure,
@@ -34,11 +32,10 @@ from ..shrinking.failure import (
 )
 from ..shrinking.services import SERVICE_REPLAYS_MAX, SERVICE_STRATEGIES
 from ..shrinking.shrink import REPLAYS_MAX, STRATEGIES, ShrinkResult, ShrinkSearch
-from ..simulator.run import Run, Simulator
-from ..world import HISTORY_FILE, PLAN_FILE, TRACE_FILE
+from ..simulator.run import Run
 from .checking import apply_checker
 from .run_group import Property, RunGroup
-from .store import Store
+from .store import EncodedRun, Store
 
 SLICE_S: Final = 0.5
 """The least duration of a slice of shrinking. It goes on until it has a smaller failure to return."""
@@ -67,29 +64,6 @@ class ShrunkFailure(msgspec.Struct, frozen=True, kw_only=True):
     replays: int
     digest: str
     folder: Path | None = None
-
-
-class EncodedRun(NamedTuple):
-    """A run as a worker returns it to be saved. It is encoded there, because pickling a plan changes its JSON."""
-
-    system: str
-    name: str
-    world: str
-    files: dict[str, bytes]
-    verdicts: list[dict[str, Any]]
-
-    @classmethod
-    def of(cls, name: str, run: Run, verdicts: Mapping[str, Verdict]) -> EncodedRun:
-        files = {
-            PLAN_FILE: write_plan(run.plan),
-            HISTORY_FILE: b"".join(jsonl.write(run.evidence.history)),
-            TRACE_FILE: b"".join(trace.write(run.evidence.trace)),
-        }
-        described = [{"claim": claim, **describe(verdict)} for claim, verdict in verdicts.items()]
-        return cls(run.plan.system, name, "services" if run.plan.python else Simulator.name, files, described)
-
-    def save(self, store: Store) -> Path:
-        return store.write(self.system, self.name, self.files, world=self.world, verdicts=self.verdicts)
 
 
 class ShrinkProgress(NamedTuple):

@@ -232,7 +232,7 @@ class RunGroup:
 
     def _complete(self, run: Run, trace: Literal["notes", "full"] = "notes") -> Run:
         """Return the run, or its repetition if it was cut off. A plan that was saved from the cut-off run keeps it."""
-        if any(error.type.endswith("MemoryError") for error in run.errors):
+        if run.plan.python and any(error.type in {"MemoryError", "_ArrayMemoryError"} for error in run.errors):
             raise MemoryError  # in a machine of a service; as a crash it could refute a claim
         if not run.is_cut_off or run.digest == run.plan.expect.digest:
             return run

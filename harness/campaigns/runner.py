@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
-from tempfile import TemporaryFile
 from typing import Any, Final, TypeAlias
 from uuid import uuid4
 
@@ -15,18 +14,18 @@ import msgspec
 
 from ...histories.errors import UpheldError, UsageError
 from ...usercode.ownership import display_path
-from ...usercode.stopping import RunControl
+from ...usercode.stopping import RunControl, controlling
 from ...usercode.time_limits import Stop, TimeUp
 from ..modules import names_service, split_origin
 from . import hash_seeds
 from .campaign import Campaign, HandlerFailed
 from .determinism import check_digests
 from .executors import Job, NoWorkers, SeedResult
-from .failures import EncodedRun, ShrinkProgress, reproduce_failure, rerun_handler_error, rerun_undecided, shrink_slice
+from .failures import ShrinkProgress, reproduce_failure, rerun_handler_error, rerun_undecided, shrink_slice
 from .options import CampaignProgress, Options
 from .results_file import ResultsFile
 from .run_group import RunGroup, RunResult
-from .store import Store, clear_running
+from .store import EncodedRun, Store, clear_running
 
 GROUPS_PER_CHECK: Final = 24
 """Number of groups per determinism check. Each check starts a process, which costs more than one group's runs."""
@@ -54,12 +53,12 @@ def running(options: Options) -> Iterator[Runner]:
     Failures that were found are then still saved, without further shrinking. At the end, the executor is stopped and
     the files of unfinished runs are removed.
     """
-    with nullcontext(options.control) if options.control else RunControl() as control:
+    with controlling(options.control) as control:
         runner = Runner(replace(options, control=control))
         try:
             with control.stoppable():
                 yield runner
-            with control.stoppable(enforces_limit=False):
+            with control.after_failure(enforces_limit=False):
                 runner.save_remaining_failures()
         except HandlerFailed as error:
             runner.save_handler_error(error)
@@ -216,10 +215,7 @@ class Runner:
         self._failures_to_shrink = failures_to_shrink
         if (store := self.options.store) is not None:
             with self.control.saving(store.root):
-                for folder in dict.fromkeys(store.root / each.group.system.name for each in campaigns):
-                    folder.mkdir(parents=True, exist_ok=True)
-                    with TemporaryFile(dir=folder) as probe:
-                        probe.write(b".")
+                store.require_writable(each.group.system.name for each in campaigns)
 
     def _run_round(
         self, campaigns: Sequence[Campaign], on_failure: Callable[[FailureKey], None] = lambda _: None

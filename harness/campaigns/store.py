@@ -10,12 +10,13 @@ from __future__ import annotations
 
 import os
 import shutil
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from io import RawIOBase
 from pathlib import Path
-from typing import Any, TypeAlias
+from tempfile import TemporaryFile
+from typing import Any, NamedTuple, TypeAlias
 
 import msgspec
 from msgspec.structs import replace
@@ -62,9 +63,13 @@ class Store:
             verdicts: The verdicts on the run.
             world: The name of the world that replays the run. Default: the simulator, or that of services.
         """
-        files = {PLAN_FILE: write_plan(run.plan), TRACE_FILE: b"".join(trace.write(run.evidence.trace))}
-        world = world or ("services" if run.plan.python else Simulator.name)
-        return self.write(run.plan.system, name, files, world=world, history=run.evidence.history, verdicts=verdicts)
+        return EncodedRun.of(name, run, verdicts, world).save(self)
+
+    def require_writable(self, systems: Iterable[str]) -> None:
+        """Raise `OSError` if runs of these systems cannot be saved. No folder is created."""
+        for folder in {self.root, *(self.root / system for system in systems)}:
+            with TemporaryFile(dir=next(filter(os.path.lexists, (folder, *folder.parents)))) as probe:
+                probe.write(b".")
 
     def with_source(self, plan: Plan, name: str, origin: str) -> Plan:
         """Return the plan to save under `name`, with the system's module and the digest of its source code."""
@@ -168,6 +173,28 @@ class Store:
         temporary.replace(link)
 
 
+class EncodedRun(NamedTuple):
+    """The files of a simulated run. A worker returns a run in this form, because pickling a plan changes its JSON."""
+
+    system: str
+    name: str
+    world: str
+    files: dict[str, bytes]
+
+    @classmethod
+    def of(cls, name: str, run: Run, verdicts: Verdicts, world: str = "") -> EncodedRun:
+        files = {
+            PLAN_FILE: write_plan(run.plan),
+            HISTORY_FILE: b"".join(jsonl.write(run.evidence.history)),
+            TRACE_FILE: b"".join(trace.write(run.evidence.trace)),
+            VERDICTS_FILE: _encode_verdicts(verdicts),
+        }
+        return cls(run.plan.system, name, world or ("services" if run.plan.python else Simulator.name), files)
+
+    def save(self, store: Store) -> Path:
+        return store.write(self.system, self.name, self.files, world=self.world)
+
+
 class _Stream(HistoryBuilder):
     """A history builder that also writes each event as one line, with one system call."""
 
@@ -187,9 +214,13 @@ def encode_json(value: object) -> bytes:
 
 def write_verdicts(folder: Path, verdicts: Verdicts) -> None:
     """Write the verdicts of the run in `folder`."""
+    write_atomically(folder / VERDICTS_FILE, _encode_verdicts(verdicts))
+
+
+def _encode_verdicts(verdicts: Verdicts) -> bytes:
     if isinstance(verdicts, Mapping):
         verdicts = [{"claim": claim, **describe(verdict)} for claim, verdict in verdicts.items()]
-    write_atomically(folder / VERDICTS_FILE, encode_json(verdicts))
+    return encode_json(verdicts)
 
 
 def write_atomically(path: Path, content: bytes) -> None:

@@ -31,9 +31,8 @@ from .observers import observers_of
 from .schedule import ScheduleBounds, describe_schedule
 from .space import CONSUMABLE_BOUNDS, REFUTED, StateSpace, Transition
 
-INTERRUPTED: Final = "it was interrupted"
-STOP_REASONS: Final = {
-    "interrupt": INTERRUPTED,
+CUT_SHORT: Final = {
+    "interrupt": "it was interrupted",
     "time-limit": "the time limit was reached (a faster machine may get further); lower --bounds or raise --timeout",
 }
 
@@ -188,5 +187,5 @@ def search(
             with options.control.stoppable(enforces_limit=False):
                 result.run(bounds)
             if options.control.stopped_by and not result.is_refuted:
-                result.cut_short = STOP_REASONS[options.control.stopped_by]
+                result.cut_short = CUT_SHORT[options.control.stopped_by]
             return result

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...histories.errors import NondeterministicRun, UsageError
-from ...usercode.stopping import RunControl
+from ...usercode.stopping import RunControl, controlling
 from ..campaigns.executors import available_cores
 from ..campaigns.lookahead import Lookahead
 from ..campaigns.store import Store, clear_running
@@ -62,7 +62,7 @@ def run_campaign(
     forget_builds()
     result, outcomes = None, Counter[type[Verdict]]()
     with ExitStack() as stack:
-        control = control or stack.enter_context(RunControl())
+        control = stack.enter_context(controlling(control))
         chooser = _TimeModeChooser(list(modes), is_forced, store, progress, trace, control)
         runs = stack.enter_context(closing(_run_seeds(setup, seeds, chooser, jobs)))
         with control.stoppable():
@@ -85,7 +85,7 @@ def run_campaign(
             result = _Shrinker(result, starts_max, progress, control).shrink(outcomes.total())
         if result.checked.anomaly:
             if keep_going:
-                with control.stoppable():
+                with control.after_failure():
                     for checked in runs:
                         outcomes[type(checked.verdict)] += 1
                         _save(checked, store, control)

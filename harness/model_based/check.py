@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import shlex
 from collections.abc import Callable, Collection, Mapping, Sequence
-from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -15,7 +14,7 @@ from ...histories.errors import UpheldError, UsageError
 from ...usercode.blame import as_usage_error, is_stop, locate
 from ...usercode.loading import load_object
 from ...usercode.naming import source_of
-from ...usercode.stopping import RunControl
+from ...usercode.stopping import RunControl, controlling
 from ..stopped_runs import stopped_verdict
 from .drivers.driver import STEP_TIMEOUT_S, Driver
 from .drivers.implementation import Implementation
@@ -51,7 +50,6 @@ def check_implementation(
     store: Path | str | None = None,
     on_progress: Callable[[Progress], None] | None = None,
     control: RunControl | None = None,
-    keep_going: bool = False,
 ) -> SpecTestResult:
     """Play the behaviors of a specification against an implementation, and compare their states after each step.
 
@@ -79,14 +77,11 @@ def check_implementation(
         on_progress: Is called several times a second.
         control: Receives the announcement of a failure. An interrupt or its time limit then ends the test with the
             result so far. Without it, `KeyboardInterrupt` is raised, after a failure has been saved.
-        keep_going: Must be false, because the first failure decides the test's only verdict.
 
     Raises:
         UsageError: There is a mistake in the specification or the driver, or an argument has no effect.
         MalformedHistory: A trace or a graph cannot be read.
     """
-    if keep_going:
-        raise UsageError("keep_going has no meaning here: the first failure decides the test's only verdict")
     folder = Path(folder).absolute()
     words = _words(command, folder)
     if (driver is None) is (not words):
@@ -99,7 +94,7 @@ def check_implementation(
     kind = kind_of(given, folder)
     generation = {"paths": paths, "behaviors": behaviors, "steps": steps, "seed": seed, "states_max": states}
     chosen: dict[str, Any] = {name: value for name, value in generation.items() if value is not None}
-    options = Options(**chosen, timeout_s=timeout_s, ignore=_names(ignore), accept=_names(accept))
+    options = Options(**chosen, ignore=_names(ignore), accept=_names(accept))
     _refuse_unused(
         kind,
         options.paths,
@@ -135,7 +130,7 @@ def check_implementation(
             step_timeout_s=step_timeout_s,
             accept=_names(accept),
         )
-        with nullcontext(control) if control else RunControl() as active:
+        with controlling(control, timeout_s) as active:
             result = _play(
                 target, lambda each: run_behaviors(loaded.source, each, options, on_progress, active), active
             )

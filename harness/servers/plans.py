@@ -62,7 +62,7 @@ def convert(value: Any, kind: type[T], what: str) -> T:
 
 
 def nanoseconds(name: str, duration: float | str, *, least_ns: int = 1) -> int:
-    """Convert the argument `name` from seconds or a text such as `5ms` to nanoseconds, or raise `UsageError` if it is out of range."""
+    """Convert the argument `name` from seconds or a string such as `5ms` to nanoseconds, or raise `UsageError` if it is out of range."""
     seconds = parse_duration(duration, name) if isinstance(duration, str) else duration
     if not least_ns <= seconds * SECOND < 2**62:
         raise UsageError(f"{name} is {seconds:g}; give a number {'above' if least_ns else 'of at least'} 0")

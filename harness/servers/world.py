@@ -21,7 +21,7 @@ from ...specs.objects.registry import MODELS
 from ...usercode.loading import load_exception_class, load_object
 from ...usercode.locations import locate_source, relative_word
 from ...usercode.ownership import display_path
-from ...usercode.stopping import RunControl
+from ...usercode.stopping import RunControl, controlling
 from ..campaigns.store import Store
 from ..clients.update_results import set_aside_optional_results
 from ..plan import read_plan
@@ -95,7 +95,7 @@ class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):
         except (OSError, msgspec.DecodeError) as error:
             raise UsageError(f"{file}: {error}. This file is written by `upheld live`") from error
         folder = file.resolve().parent
-        with chdir(folder / directory), RunControl() as control:
+        with chdir(folder / directory), controlling(options.control) as control:
             sources = (*config.sources, plan.settings.get("model"))
             options.announce(
                 imports=[locate_source(each, folder) for each in sources if isinstance(each, str)],
@@ -110,7 +110,8 @@ class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):
                 options.warn,
                 control,
             )
-        assert result is not None, "an interrupt has been raised"
+        if result is None:
+            raise KeyboardInterrupt
         return result
 
     @classmethod

@@ -21,9 +21,9 @@ from ...histories.errors import UsageError
 from ...histories.files import read_history
 from ...histories.history import History
 from ...usercode.ownership import display_path
-from ...usercode.stopping import RunControl
+from ...usercode.stopping import RunControl, controlling
 from ..campaigns.store import Store, encode_json
-from ..stopped_runs import UNFINISHED, check_after_stop, stopped_verdict
+from ..stopped_runs import check_after_stop, stopped_verdict
 from ..transactions import unobserved_writes
 from ..world import ReplayOptions, Requirements, SavedRun, StoredRun, World
 from .activity import Activity, activity_entries, measure_activity
@@ -66,10 +66,11 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
     def __init__(self, url: DatabaseUrl, store: Path, warn: Callable[[str], None]) -> None:
         self._url, self._store, self._warn = url, store, warn
 
-    def run(self, plan: SqlPlan, /) -> SqlResult:
-        with RunControl() as control:
-            result = self.run_until_stopped(plan, control)
-        assert result is not None, "an interrupt has been raised"
+    def run(self, plan: SqlPlan, /, control: RunControl | None = None) -> SqlResult:
+        with controlling(control) as active:
+            result = self.run_until_stopped(plan, active)
+        if result is None:
+            raise KeyboardInterrupt
         return result
 
     def run_until_stopped(self, plan: SqlPlan, control: RunControl) -> SqlResult | None:
@@ -83,7 +84,7 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
                 raise UsageError(
                     f"--consistency: {level} is not an isolation level; use one such as isolation.snapshot"
                 )
-        folder, result, entries = None, None, [UNFINISHED]
+        folder, result, entries = None, None, list[CoverageEntry]()
         with control.stoppable(enforces_limit=False), ExitStack() as stack:
             url, settings = self._url, plan.settings
             if url.scheme == "sqlite" and not url.database:
@@ -123,7 +124,7 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
         plan = read_sql_plan(path)
         url = parse_url(plan.url)
         options.announce(command=f"transactions on {url}")
-        return cls(url, options.store, options.warn).run(msgspec.structs.replace(plan, url=str(url)))
+        return cls(url, options.store, options.warn).run(msgspec.structs.replace(plan, url=str(url)), options.control)
 
     @classmethod
     def summarize(cls, run: SavedRun, /) -> StoredRun:

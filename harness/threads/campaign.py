@@ -17,7 +17,7 @@ from ...histories.text import as_names
 from ...impl.node import Rng
 from ...specs.model import Model, model_name
 from ...usercode.naming import source_of
-from ...usercode.stopping import RunControl
+from ...usercode.stopping import RunControl, controlling
 from ..campaigns.lookahead import Lookahead
 from ..modules import resolve_model
 from .caller import SLEEP, Program
@@ -117,10 +117,8 @@ def stress(
             raise UsageError(f"{name} must be at least 1, got {number}")
     owns_control = control is None
     with ExitStack() as stack:
-        control = control or stack.enter_context(RunControl())
-        if time_limit is not None:
-            limit_s = parse_duration(time_limit, "time_limit")
-            control.time_limit_s = limit_s if control.time_limit_s is None else min(limit_s, control.time_limit_s)
+        limit_s = None if time_limit is None else parse_duration(time_limit, "time_limit")
+        control = stack.enter_context(controlling(control, limit_s))
         with control.stoppable():
             target = load(factory)
             template = partial(StressPlan, factory=source_of(factory), scheduler=2, all_clocks=True)
@@ -228,7 +226,7 @@ def search(
         result = report_failure(failure, testbed, coverage.runs, store)
     result = result or report_failure(failure, testbed, coverage.runs, None)
     if keep_going:
-        with control.stoppable():
+        with control.after_failure():
             for _ in failures:
                 pass  # the coverage counts them
         result = _with_note(result, f"{coverage.failed:,} of {coverage.runs:,} runs failed; this is the first failure")

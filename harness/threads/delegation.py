@@ -37,11 +37,11 @@ _UNTIL_EXIT: Final = ExitStack()
 
 
 class ProgramResult(NamedTuple):
-    """The statistics of the runs of one program, and what the process that made them has learned."""
+    """The statistics of the runs of one program, and what the process that made them has observed."""
 
     counts: dict[str, Any]
     outcomes: dict[str, Any]
-    facts: set[object]
+    observations: set[object]
 
 
 @dataclass
@@ -67,7 +67,11 @@ class Delegation:
             return False
         work = _Work(self._pickled, coverage.testbed.runner.baseline.spin_steps, coverage.uses_clock)
         result = self.lookahead.result(work, number)
-        if result is None or (result.counts["failed"] and not coverage.failed) or result.facts - _facts(coverage):
+        if (
+            result is None
+            or (result.counts["failed"] and not coverage.failed)
+            or result.observations - _observations(coverage)
+        ):
             return False
         if not self._is_verified:  # the code in this process may have been patched, or its file edited
             own = work.run(coverage.testbed, coverage.programs, self.new_sampler, number)
@@ -117,7 +121,7 @@ class _Work:
         if coverage.undecided or baseline.spin_steps != self.spin_steps or _expected_errors(testbed) != expected:
             return None
         return ProgramResult(
-            {name: getattr(coverage, name) for name in COUNTS}, {**coverage.outcomes}, _facts(coverage)
+            {name: getattr(coverage, name) for name in COUNTS}, {**coverage.outcomes}, _observations(coverage)
         )
 
 
@@ -131,7 +135,7 @@ def _expected_errors(testbed: Testbed) -> set[str]:
     return set(map(repr, testbed.oracle.expected_errors)) if isinstance(testbed.oracle, ModelCheck) else set()
 
 
-def _facts(coverage: Coverage) -> set[object]:
+def _observations(coverage: Coverage) -> set[object]:
     """Return what the runs have shown apart from statistics, in a form that can be compared between processes."""
     testbed, oracle = coverage.testbed, coverage.testbed.oracle
     groups: list[Iterable[object]] = [

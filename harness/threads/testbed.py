@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from ...checkers.verdict import Refuted, Undecided
+from ...usercode.blame import is_allocation_failure
 from .caller import Caller, Program
 from .control.choices import Script, script_of
 from .execution import Runner
@@ -104,9 +105,9 @@ class Testbed:
             verdict = refutation("background-exception", first, errors, self.oracle.history(run))
         elif errors and isinstance(verdict, Refuted):
             verdict = with_explanation(verdict, errors)
-        raised = {*(type(call.error) for call in run.calls), *(type(error) for _, error in run.log.errors)}
-        if isinstance(verdict, Refuted) and any(
-            issubclass(each, MemoryError) for each in raised | sequential_runs.errors
+        raised = [*(call.error for call in run.calls), *(error for _, error in run.log.errors)]
+        if isinstance(verdict, Refuted) and (
+            sequential_runs.ran_out_of_memory or any(map(is_allocation_failure, raised))
         ):
             verdict = Undecided(OUT_OF_MEMORY, checker="stress")
         if verdict is not None and verdict.checker == "stress":

@@ -13,6 +13,7 @@ import pytest
 from upheld.harness.campaigns.executors import Job, Local
 from upheld.harness.campaigns.source import code_digest, load_user_code
 from upheld.histories.errors import UsageError
+from upheld.usercode import digests
 from upheld.usercode.loading import import_code
 
 PROJECT = {
@@ -80,6 +81,23 @@ def test_an_edit_changes_the_digest_if_it_matters(start: Start, source: str, edi
     before = code_digest([start(files)])
     text = files[edited].replace("1.0", "2.0") if edited == METADATA else files[edited] + "\n# edited"
     assert (code_digest([start({**files, edited: text})]) != before) == matters
+
+
+@pytest.mark.parametrize(
+    "metadata",
+    [
+        pytest.param({}, id="copied"),
+        pytest.param(
+            {"METADATA": "Name: mine\nVersion: 1.0\n", "top_level.txt": "mine", "direct_url.json": '{"dir_info": {}}'},
+            id="installed from a folder",
+        ),
+    ],
+)
+def test_an_installed_package_without_a_release_is_the_users_code(start: Start, metadata) -> None:
+    files = {f"site-packages/mine-1.0.dist-info/{name}": text for name, text in metadata.items()}
+    files["checks/tested.py"] = "def f():\n  import mine"
+    digests._is_released.cache_clear()
+    assert len({code_digest([start({**files, "site-packages/mine.py": f"N = {n}"})]) for n in (1, 2)}) == 2
 
 
 def test_the_digest_does_not_depend_on_what_the_process_has_imported(start: Start) -> None:

@@ -10,6 +10,7 @@ import pytest
 from probing import PROBE
 
 from upheld import cluster
+from upheld.harness.sql import world as sql_world
 from upheld.harness.sql.sqlite import SqliteSession
 
 CLIENT = """
@@ -150,3 +151,19 @@ def test_an_interrupt_stops_every_job(live):
     report = json.loads(result.out)
     assert (result.status, report["verdict"], report["stopped_by"]) == (130, "refuted", "interrupt")
     assert not Path("runs/live/3").exists()
+
+
+def test_check_does_not_uphold_a_run_that_was_stopped_or_killed(upheld, monkeypatch):
+    record_run = sql_world.record_run
+
+    def record_and_interrupt(*arguments):
+        record_run(*arguments)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(sql_world, "record_run", record_and_interrupt)
+    assert upheld(*SQL, "--consistency", "isolation.serializable").status == 130
+    assert upheld("check", "latest").status == 3
+    assert upheld("check", "latest", "--follow").status == 2
+    Path("runs/latest/verdicts.json").unlink()
+    assert upheld("check", "latest").status == 3
+    assert upheld("check", "runs/latest/history.jsonl", "--consistency", "isolation.serializable").status == 0

@@ -75,8 +75,8 @@ def test_a_host_with_other_versions_refuses(packed: tuple[Job, Session]) -> None
     error = run_on_host(job, replace(session, runtime="other", code=code)).error
     assert isinstance(error, UsageError)
     assert str(error).startswith(
-        f"worker tcp://there has other code: absent is missing there and 2 here; rich is {installed} there and 0.1 here; "
-        "its upheld is another version"
+        f"worker tcp://there has different code: absent is missing there and 2 here; rich is {installed} there and 0.1 here; "
+        "it has a different version of upheld"
     )
 
 

@@ -72,3 +72,17 @@ def test_a_lack_of_memory_does_not_refute():
 def test_the_latest_failure_can_be_replayed_by_name(upheld, tmp_path):
     stress(Serial, store=tmp_path / "runs")
     assert upheld("stress", "--replay", "latest").status == 1
+
+
+class Pool:
+    def __init__(self):
+        self._used = 0
+
+    def allocate(self):
+        if self._used >= 1:
+            raise MemoryError("the pool is exhausted")
+        self._used = int(self._used) + 1
+
+
+def test_a_memory_error_of_the_objects_own_does_not_hide_a_race():
+    assert isinstance(stress(Pool).verdict, Refuted)

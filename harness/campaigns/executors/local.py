@@ -81,7 +81,6 @@ class Local:
                 worker.seeds.clear()
                 worker.close()
             self._workers.clear()
-            self._sources = {}
 
     def _dispatch(self) -> bool:
         """Give each idle worker a block, and return whether any worker is busy."""

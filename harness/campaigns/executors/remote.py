@@ -154,7 +154,7 @@ class _Child:
         self._found = self._enter(self.mirror)
 
     def _enter(self, prefix: str) -> UserCode:
-        """Take on the client's working directory and import path below `prefix`, and return the code found there."""
+        """Switch to the client's working directory and import path below `prefix`, and return the code found there."""
         with suppress(OSError):
             os.chdir(prefix + self.session.cwd)
         folders = dict.fromkeys([*(prefix + each for each in self.session.code.folders), *sys.path])
@@ -173,10 +173,10 @@ class _Child:
             f"{name} is {code.versions.get(name, 'missing')} there and {wanted.versions.get(name, 'missing')} here"
             for name in sorted({name for name, _ in code.versions.items() ^ wanted.versions.items()})
         ]
-        problems += ["its upheld is another version"] if runtime_digest() != self.session.runtime else []
+        problems += ["it has a different version of upheld"] if runtime_digest() != self.session.runtime else []
         problems += ["it imports other modules in place of yours"] if code.digest != wanted.digest else []
         if problems:
-            raise UsageError(f"worker {self.name} has other code: {'; '.join(problems)}. Install the same versions")
+            raise UsageError(f"worker {self.name} has different code: {'; '.join(problems)}. Install the same versions")
         return loads(work, self._from_client)
 
     def _from_client(self, reference: Any) -> Any:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator
-from contextlib import nullcontext
 from dataclasses import dataclass
 from typing import Any, Final, Literal, NamedTuple
 
@@ -17,7 +16,7 @@ from ....checkers.verdict import Verdict, conclude
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError
 from ....histories.text import counted
-from ....usercode.stopping import RunControl
+from ....usercode.stopping import RunControl, controlling
 from ..drivers.implementation import Implementation
 from ..sources.source import Source
 from ..values.parts import parse_parts
@@ -58,7 +57,6 @@ class Options:
         steps: The greatest number of steps in a random behavior.
         seed: The seed of the random behaviors.
         states_max: The greatest number of states that `cover` enumerates.
-        timeout_s: The time limit of the whole test, or None.
         ignore: The variables, or parts of them such as `nodes.*.log`, that the implementation need not report.
         accept: The names of other unchecked coverage entries that do not make the verdict undecided.
         shrink_steps: The approximate number of steps that shrinking may play.
@@ -70,7 +68,6 @@ class Options:
     steps: int = 50
     seed: int = 0
     states_max: int = 1_000_000
-    timeout_s: float | None = None
     ignore: Collection[str] = ()
     accept: Collection[str] = ()
     shrink_steps: int = 1_000_000
@@ -134,7 +131,7 @@ def run_behaviors(
     Raises:
         UsageError: There is a mistake in the specification, the driver or the options.
     """
-    with nullcontext(control) if control else RunControl() as active:
+    with controlling(control) as active:
         return _Test(source, implementation, options or Options(), on_progress, active).run()
 
 
@@ -152,7 +149,7 @@ class _Test:
         self._source, self._implementation, self._options = source, implementation, options
         self._on_progress, self._control = on_progress, control
         self._paths = "recorded" if source.recorded else options.paths
-        self._deadline = math.inf if options.timeout_s is None else time.monotonic() + options.timeout_s
+        self._deadline = math.inf  # of shrinking
         self._next_report = 0.0
         self._progress = Progress("enumerating")
         self._graph = Graph(source)
@@ -171,9 +168,8 @@ class _Test:
             if self._control.stopped_by:
                 limit = f"{self._control.reason} while {self._progress}"
         except DeadlinePassed:
-            limit_s = self._control.time_limit_s if self._control.stopped_by else self._options.timeout_s
             limit = (
-                f"the time limit of {limit_s:g} s was reached while {self._progress};"
+                f"the time limit of {self._control.time_limit_s:g} s was reached while {self._progress};"
                 " raise --max-time, or use smaller bounds or fewer behaviors"
             )
         except TooManyStates:
@@ -248,7 +244,7 @@ class _Test:
     def _refute(self, failed: Played) -> Result:
         options = self._options
         self._progress, self._next_report = Progress("shrinking"), 0.0
-        self._deadline = min(self._deadline, time.monotonic() + options.shrink_timeout_s)
+        self._deadline = time.monotonic() + options.shrink_timeout_s
         player = self._player(lambda: None)
         shrinker = Shrinker(self._player(self._tick), failed, options.shrink_steps)
 

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import Final, Literal, NamedTuple
 
 from ....histories.values import Value, identity
+from ....usercode.blame import is_allocation_failure
 from ..caller import Caller, describe_call
 from ..control.workers import Worker
 from ..execution import Runner, Session
@@ -94,6 +95,7 @@ class SequentialRuns:
         self.count = self._size = 0
         self.last_clock = ""
         self.errors: set[type] = set()
+        self.ran_out_of_memory = False
         self._roots: dict[Hashable, Node] = {}
         self._stack = ExitStack()
         self._session: Session | None = None
@@ -139,8 +141,12 @@ class SequentialRuns:
 
     def close(self) -> None:
         if self._session is not None:
-            self.errors.update(type(error) for _, error in self._session.scheduler.log.errors)
-            self.errors.update(type(call.error) for call in self._session.calls)
+            raised = [
+                *(error for _, error in self._session.scheduler.log.errors),
+                *(call.error for call in self._session.calls),
+            ]
+            self.errors.update(map(type, raised))
+            self.ran_out_of_memory |= any(map(is_allocation_failure, raised))
         self._session, self._position, self._waiting = None, None, {}
         self._stack.close()
 

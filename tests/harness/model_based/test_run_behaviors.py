@@ -11,6 +11,7 @@ from upheld.harness.model_based.engine.run import Options, run_behaviors
 from upheld.harness.model_based.sources.python_source import PythonSource
 from upheld.histories.errors import UsageError
 from upheld.specs.protocols import Immutable, action, replace, rules_of
+from upheld.usercode.stopping import RunControl
 
 from .graphs import Table, Walker
 
@@ -118,13 +119,18 @@ def test_a_slip_in_the_specification_is_a_usage_error_with_its_run(result, probl
         pytest.param(["shown", "hidden"], {"paths": "random"}, Upheld, "", id="random behaviors reach everything"),
         pytest.param(["shown", "hidden"], {"states_max": 3}, Undecided, "pass --paths random", id="state limit"),
         pytest.param(["shown", "hidden"], {"states_max": 4}, Upheld, "", id="at the state limit"),
-        pytest.param(["shown", "hidden"], {"timeout_s": 0}, Undecided, "time limit of 0 s", id="time limit"),
     ],
 )
 def test_the_verdict_on_a_correct_implementation(reports, options, expected, text) -> None:
     verdict = run_behaviors(CHAIN, Walker(CHAIN, reports=reports), Options(behaviors=3, **options)).verdict
     assert isinstance(verdict, expected)
     assert text in str(verdict)
+
+
+def test_the_time_limit_leaves_a_correct_implementation_undecided() -> None:
+    verdict = run_behaviors(CHAIN, Walker(CHAIN), control=RunControl(time_limit_s=0)).verdict
+    assert isinstance(verdict, Undecided)
+    assert "time limit of 0 s" in str(verdict)
 
 
 def test_a_variable_that_is_only_sometimes_reported_is_unchecked() -> None:

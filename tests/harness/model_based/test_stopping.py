@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from upheld import Refuted, Undecided, UsageError
+from upheld import Refuted, Undecided
 from upheld.model_based import check_implementation
 from upheld.specs.protocols import Immutable, action
 from upheld.usercode.stopping import RunControl
@@ -92,8 +92,3 @@ def test_the_time_limit_ends_the_shrinking(check):
 def test_a_lack_of_memory_is_not_a_failure(check):
     with pytest.raises(MemoryError):
         check(1, MemoryError)
-
-
-def test_keep_going_is_refused(check):
-    with pytest.raises(UsageError, match="keep_going has no meaning"):
-        check(0, keep_going=True)
