@@ -14,7 +14,6 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache
 from hashlib import blake2b
-from importlib import metadata
 from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import find_spec, resolve_name
 from pathlib import Path
@@ -22,6 +21,7 @@ from typing import Final
 
 from ..histories.errors import UsageError
 from .ownership import PACKAGE, display_path, owner
+from .packages import identify_package
 from .sources import IMPORTED_BY, read_source, sources_on_disk
 
 IMPORT_FUNCTIONS: Final = frozenset({"import_module", "__import__", "spec_from_file_location", "run_path"})
@@ -38,7 +38,7 @@ class UserCode:
         origins: The modules, by name or by path.
         sources: The contents of their files, by path.
         folders: The folders from which the top-level modules are imported, in the order of `sys.path`.
-        versions: The versions of the installed packages that they import, by distribution.
+        versions: The versions of the installed packages that they import, by top-level name.
     """
 
     digest: str
@@ -63,20 +63,26 @@ def find_user_code(origins: Iterable[str]) -> UserCode:
         spec = _find_module(origin)
         if spec is None or spec.origin is None:
             continue
-        is_installed, package = owner(spec.origin) == "library", origin.partition(".")[0]
-        if owner(spec.origin) == "user" or origin.endswith(".py") or (is_installed and not _is_released(package)):
+        if owner(spec.origin) == "user" or origin.endswith(".py"):
             file, sources[spec.origin] = Path(spec.origin), read_source(spec.origin)
             found.add(origin)
             entries.add(f"{spec.name} {blake2b(sources[spec.origin]).hexdigest()}")
             depth = spec.name.count(".") + (spec.submodule_search_locations is not None)
             folders.update(map(str, file.parents[depth : depth + 1]))
             pending |= {*_imports(spec, file, sources[spec.origin]), *IMPORTED_BY[spec.origin]} - visited
-        elif is_installed:
+        elif owner(spec.origin) == "library":
             found.add(origin)
-            packages.add(package)
+            packages.add(origin.partition(".")[0])
     digest = blake2b("\n".join(sorted(entries)).encode(), digest_size=16).hexdigest()
     in_order = dict.fromkeys([*filter(folders.__contains__, sys.path), *sorted(folders)])
-    return UserCode(digest, frozenset(found), sources, tuple(in_order), package_versions(frozenset(packages)))
+    versions = {name: identify_package(name, _location_of(name)) for name in sorted(packages)}
+    return UserCode(digest, frozenset(found), sources, tuple(in_order), versions)
+
+
+def _location_of(package: str) -> Path:
+    spec = _find_module(package)
+    assert spec is not None
+    return Path(next(iter(spec.submodule_search_locations or ()), spec.origin or ""))
 
 
 def _find_module(origin: str) -> ModuleSpec | None:
@@ -132,22 +138,3 @@ def _imported_names(source: bytes) -> frozenset[str]:
         is_skipped = isinstance(node, ast.If) and ast.unparse(node.test) in NEVER_TRUE
         nodes += node.orelse if isinstance(node, ast.If) and is_skipped else ast.iter_child_nodes(node)
     return frozenset(names)
-
-
-@cache
-def package_versions(packages: frozenset[str]) -> dict[str, str]:
-    """Return the versions of the distributions that provide these top-level packages, sorted by name."""
-    names = {each.name for each in metadata.distributions() if packages & _packages_of(each)} if packages else set()
-    return {name: metadata.version(name) for name in sorted(filter(None, names))}
-
-
-@cache
-def _is_released(package: str) -> bool:
-    """Return whether a version identifies an installed package. It does not after `pip install .` (PEP 610)."""
-    providers = [each for each in metadata.distributions() if package in _packages_of(each)]
-    return bool(providers) and not any('"dir_info"' in (each.read_text("direct_url.json") or "") for each in providers)
-
-
-def _packages_of(distribution: metadata.Distribution) -> set[str]:
-    lines = (distribution.read_text("top_level.txt") or distribution.read_text("RECORD") or "").splitlines()
-    return {line.partition("/")[0].partition(".")[0] for line in lines}

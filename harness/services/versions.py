@@ -6,7 +6,7 @@ import platform
 from collections.abc import Iterator, Mapping
 from importlib import metadata
 
-from ...usercode.digests import package_versions
+from ...usercode.packages import package_versions
 
 
 def versions_of(packages: frozenset[str]) -> dict[str, str]:

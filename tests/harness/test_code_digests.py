@@ -5,7 +5,9 @@ from __future__ import annotations
 import os
 import py_compile
 import sys
+from base64 import urlsafe_b64encode
 from collections.abc import Callable, Iterator, Mapping
+from hashlib import sha256
 from pathlib import Path
 
 import pytest
@@ -13,8 +15,8 @@ import pytest
 from upheld.harness.campaigns.executors import Job, Local
 from upheld.harness.campaigns.source import code_digest, load_user_code
 from upheld.histories.errors import UsageError
-from upheld.usercode import digests
 from upheld.usercode.loading import import_code
+from upheld.usercode.packages import identify_package
 
 PROJECT = {
     "checks/beside.py": "NUMBER = 1\n",
@@ -34,7 +36,7 @@ Start = Callable[[Mapping[str, str]], str]
 @pytest.fixture
 def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
     """Write the project with these changes to a new folder, forget its modules, and return its main file."""
-    from upheld.usercode.digests import package_versions
+    from upheld.usercode.packages import package_versions
 
     original_path = list(sys.path)
 
@@ -71,7 +73,7 @@ def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
         pytest.param("def f(n):\n  __import__(n)", "checks/beside.py", True, id="a name computed in a run"),
         pytest.param("import installed", METADATA, True, id="the version of a package"),
         pytest.param("", METADATA, False, id="the version of an unused package"),
-        pytest.param("import installed", "site-packages/installed/__init__.py", False, id="a file of a package"),
+        pytest.param("import installed", "site-packages/installed/__init__.py", True, id="a file of a package"),
         pytest.param("import elsewhere", "checks/beside.py", False, id="an unused neighbor"),
         pytest.param("if __name__ == '__main__':\n  import beside", "checks/beside.py", False, id="a main block"),
     ],
@@ -83,21 +85,22 @@ def test_an_edit_changes_the_digest_if_it_matters(start: Start, source: str, edi
     assert (code_digest([start({**files, edited: text})]) != before) == matters
 
 
-@pytest.mark.parametrize(
-    "metadata",
-    [
-        pytest.param({}, id="copied"),
-        pytest.param(
-            {"METADATA": "Name: mine\nVersion: 1.0\n", "top_level.txt": "mine", "direct_url.json": '{"dir_info": {}}'},
-            id="installed from a folder",
-        ),
-    ],
-)
-def test_an_installed_package_without_a_release_is_the_users_code(start: Start, metadata) -> None:
-    files = {f"site-packages/mine-1.0.dist-info/{name}": text for name, text in metadata.items()}
-    files["checks/tested.py"] = "def f():\n  import mine"
-    digests._is_released.cache_clear()
-    assert len({code_digest([start({**files, "site-packages/mine.py": f"N = {n}"})]) for n in (1, 2)}) == 2
+def test_a_package_has_the_version_whose_files_are_installed(tmp_path) -> None:
+    def identify(folder, source, *more):
+        for version in "12":
+            metadata = tmp_path / folder / f"mine-{version}.dist-info"
+            metadata.mkdir(parents=True)
+            digest = urlsafe_b64encode(sha256(f"N = {version}".encode()).digest()).decode().rstrip("=")
+            (metadata / "METADATA").write_text(f"Name: mine\nVersion: {version}\n")
+            (metadata / "RECORD").write_text(f"mine.py,sha256={digest},5\n")
+            for name in more:
+                (metadata / name).write_text("{}")
+        (tmp_path / folder / "mine.py").write_text(source)
+        return identify_package("mine", tmp_path / folder / "mine.py")
+
+    assert (identify("old", "N = 1"), identify("upgraded", "N = 2")) == ("1", "2")
+    others = {identify("edited", "N = 3"), identify("again", "N = 4"), identify("local", "N = 1", "direct_url.json")}
+    assert [each.startswith("1 or 2 with the files ") for each in others] == [True] * 3
 
 
 def test_the_digest_does_not_depend_on_what_the_process_has_imported(start: Start) -> None:
