@@ -13,6 +13,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from datetime import UTC, date, datetime, tzinfo
 from functools import partial
+from operator import is_
 from types import BuiltinMethodType, SimpleNamespace
 from typing import Any, Final, NamedTuple, Protocol, TypeAlias
 
@@ -88,7 +89,8 @@ def clock_functions(*, second: float = 1e9, is_utc: bool = False) -> Iterator[Cl
     yield _defaulting_to_now("ctime", lambda seconds: _REAL.asctime(local(seconds)))
     yield _defaulting_to_now("asctime", lambda seconds: _REAL.asctime(local(seconds)))
     yield _defaulting_to_now("strftime", lambda pattern, seconds: _REAL.strftime(pattern, local(seconds)), position=1)
-    for (name, real), virtual in zip(_METHODS.items(), (now, utcnow, today), strict=True):
+    methods: tuple[Function, ...] = (now, utcnow, today)
+    for (name, real), virtual in zip(_METHODS.items(), methods, strict=True):
         yield ClockFunction(real.__objclass__, name, real, virtual)
 
 
@@ -108,15 +110,20 @@ def _defaulting_to_now(name: str, convert: Function, position: int = 0) -> Clock
 
 
 def rebind(value: Any, substitute: Callable[[Any], Any]) -> Any:
-    """Return the replacement of a saved `datetime.now`, or of a `partial` or `staticmethod`, or else `value` itself.
+    """Return the replacement of a saved `datetime.now`, or of a tuple, `partial` or `staticmethod`, or else `value`.
 
-    The methods of `datetime` must be patched already. `substitute` returns the replacement of a wrapped function.
+    The methods of `datetime` must be patched already. `substitute` returns the replacement of a part.
     """
     kind = type(value)
     if kind is BuiltinMethodType and value.__name__ in _METHODS and isinstance(value.__self__, type):
         return getattr(value.__self__, value.__name__) if issubclass(value.__self__, date) else value
-    if kind is partial and (function := substitute(value.func)) is not value.func:
-        return partial(function, *value.args, **value.keywords)
+    if kind is tuple or (issubclass(kind, tuple) and hasattr(kind, "_fields")):
+        parts = tuple(map(substitute, value))
+        return value if all(map(is_, parts, value)) else tuple.__new__(kind, parts)
+    if kind is partial:
+        function, arguments = substitute(value.func), substitute(value.args)
+        is_same = function is value.func and arguments is value.args
+        return value if is_same else partial(function, *arguments, **value.keywords)
     if kind is staticmethod and (function := substitute(value.__func__)) is not value.__func__:
         return staticmethod(function)
     return value

@@ -150,14 +150,12 @@ def _clock_references(*modules: ModuleType) -> list[tuple[Any, Any]]:
 
 
 def _with_clock_guards(value: Any) -> Any:
-    """Return the guarded version of a clock function or of a tuple of defaults, or else `value` itself."""
-    if type(value) is tuple and any(_with_clock_guards(each) is not each for each in value):
-        return tuple(map(_with_clock_guards, value))
+    """Return the guarded version of a clock function or of a value that wraps one, or else `value` itself."""
     return _CLOCK_GUARDS.get(id(value)) or rebind(value, _with_clock_guards)
 
 
 def _patch(owner: Any, name: Any, original: Any, guard: Any) -> None:
-    write = setitem if type(owner) is dict else setattr
+    write = setitem if type(owner) in {dict, list} else setattr
     _undo.append(partial(write, owner, name, original))
     write(owner, name, guard)
 

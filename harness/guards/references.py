@@ -6,8 +6,10 @@ Patching `time` and `datetime` does not change these references, so the guards r
 from __future__ import annotations
 
 import gc
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
+from functools import partial
 from types import CellType, FunctionType, ModuleType
 from typing import Any
 
@@ -24,9 +26,11 @@ def find_references(modules: Iterable[ModuleType], substitute: Callable[[Any], A
     for holder in holders:
         with suppress(Exception):  # an object that cannot be inspected is left alone
             for key, value in list(contents_of(holder).items()):
-                if substitute(value) is not value:
-                    yield holder, key
-                elif gc.is_tracked(value) and id(value) not in seen:
+                if substitute(value) is not value and not issubclass(
+                    type(holder), tuple | partial | staticmethod | classmethod
+                ):
+                    yield holder, key  # an immutable holder is replaced as a whole
+                if gc.is_tracked(value) and id(value) not in seen:
                     seen.add(id(value))
                     holders.append(value)
 
@@ -36,6 +40,12 @@ def contents_of(holder: Any) -> Mapping[Any, Any]:
     kind = type(holder)
     if kind is dict:
         return holder  # type: ignore[no-any-return]  # mypy does not narrow through `kind`
+    if kind is list or issubclass(kind, tuple):
+        return dict(enumerate(holder))
+    if kind is defaultdict:
+        return {"default_factory": holder.default_factory}
+    if kind is partial:
+        return {"func": holder.func, "args": holder.args, "keywords": holder.keywords}
     if kind is CellType:
         return {"cell_contents": holder.cell_contents}
     if kind is ModuleType:

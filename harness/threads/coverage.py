@@ -276,6 +276,8 @@ class Coverage:
             yield f"no thread can be switched inside {' and '.join(in_c)}: that part of {name} is written in C"
         if not self.has_result:
             yield f"no call of {name} returned a value, so only exceptions and hangs were checked"
+        if self.uses_clock and not self.testbed.model:
+            yield "the clock starts years after the import, so entries made at import have expired; make them in the factory"
         if self.external_block:
             yield f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.external_block}"
 

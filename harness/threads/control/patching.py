@@ -157,17 +157,20 @@ Substitute: TypeAlias = Callable[[Any], Any]
 def make_substitute(*, all_clocks: bool) -> Substitute:
     """Return a substitution function that always maps the same object to the same replacement."""
     replacements: dict[int, tuple[Any, Any]] = {}  # holds the original, so that its id is not reused
-    by_id = REPLACEMENTS_BY_ID | {id(each.real): other for each, other in CLOCKS if all_clocks and each.owner is time}
+    clocks = {id(each.real): other for each, other in CLOCKS if each.owner is time}
+
+    def replace_clocks(value: Any) -> Any:
+        return clocks.get(id(value)) or rebind(value, replace_clocks)
 
     def substitute(value: Any) -> Any:
         # A condition holds the bound methods of its lock.
         if type(value) is BuiltinMethodType and type(value.__self__) in FACTORIES:
             owner = substitute(value.__self__)
             return value if owner is value.__self__ else getattr(owner, value.__name__)
-        if id(value) in by_id:
-            return by_id[id(value)]
+        if id(value) in REPLACEMENTS_BY_ID:
+            return REPLACEMENTS_BY_ID[id(value)]
         if type(value) not in FACTORIES or _is_in_use(value):
-            return rebind(value, substitute) if all_clocks else value
+            return replace_clocks(value) if all_clocks else value
         if id(value) not in replacements:
             replacements[id(value)] = value, FACTORIES[type(value)]()
         return replacements[id(value)][1]

@@ -9,7 +9,7 @@ from __future__ import annotations
 import dis
 import functools
 import sys
-from collections import OrderedDict, deque
+from collections import OrderedDict, defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
@@ -130,6 +130,11 @@ class SharedState:
                 self._track(functools.partial(_cell, target), functools.partial(_set_cell, target))
             case dict() | list() | set() | deque() if len(target) <= ELEMENTS_MAX:
                 self._track(functools.partial(_elements, target), functools.partial(_set_elements, target))
+                if isinstance(target, defaultdict):
+                    self._track(
+                        lambda: {"": target.default_factory},
+                        lambda saved: setattr(target, "default_factory", saved[""]),
+                    )
             case tuple():
                 self._queue += target
             case property():

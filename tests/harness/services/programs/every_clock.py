@@ -5,6 +5,7 @@
 import datetime as dt
 import pickle
 import time
+from collections import defaultdict, namedtuple
 from dataclasses import dataclass, field
 from datetime import UTC, date
 from datetime import datetime as Aliased  # noqa: N812
@@ -45,6 +46,9 @@ def by_keyword(*, clock=time.time):
     return clock()
 
 
+Settings = namedtuple("Settings", "clock")  # noqa: PYI024
+SETTINGS, CLOCKS, STAMPS = Settings(time.time), [(Aliased.now,)], defaultdict(time.time)
+
 WALL = {
     "time": lambda: time.time(),  # noqa: PLW0108  # looked up at the call
     "time_ns": lambda: time.time_ns() / 1e9,
@@ -67,6 +71,10 @@ WALL = {
     "default_factory": lambda: Entry(aware=None, seconds=0).naive,
     "partial as default_factory": lambda: Entry(naive=None, seconds=0).aware,
     "time.time as default_factory": lambda: Entry(naive=None, aware=None).seconds,
+    "named tuple": lambda: SETTINGS.clock(),  # noqa: PLW0108  # as above
+    "tuple in a list": lambda: CLOCKS[0][0](),  # noqa: PLW0108  # as above
+    "argument of a partial": partial(by_default, time.time),
+    "defaultdict": lambda: STAMPS.default_factory(),  # noqa: PLW0108  # as above
     "staticmethod": lambda: Timer.static(),  # noqa: PLW0108  # as above
     "attribute": lambda: TIMER.clock(),  # noqa: PLW0108  # as above
 }
