@@ -27,6 +27,7 @@ from ..programs.go.build import forget_builds
 from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..shrinking.failure import Failure, Preconditions, allowed_sizes, anomaly_time_ns, recovery_ns
 from ..shrinking.shrink import CHEAP_STRATEGIES, shrink
+from ..stopped_runs import check_after_stop, stopped_verdict
 from ..transactions import FRONTIER, with_levels
 from .plans import Setup, read_settings
 from .runs import ProgramRun
@@ -54,7 +55,7 @@ def run_campaign(
     """Run the plan of each seed until one fails, using the first time mode that works. Every run is saved.
 
     Unless `is_forced` is set, the program may request another time mode. If `jobs` is None, runs in virtual time use
-    all cores. Return None if `control` stopped the first run.
+    all cores. Return None if `control` stopped it before there was anything to check.
 
     Raises:
         UsageError: The setup is invalid, the program does not start, or no time mode works.
@@ -79,9 +80,12 @@ def run_campaign(
                     break
         if not keep_going:
             runs.close()  # ends the workers
+        if chooser.stopped and (prefix := _check_stopped_run(chooser.stopped[0], store, control)):
+            outcomes.update([Refuted] if prefix.checked.anomaly else [])
+            result = prefix if prefix.checked.anomaly or result is None else result
         if result is None:
             return None
-        if result.checked.anomaly and result.checked.program.time != "real":
+        if result.checked.anomaly and result.checked.program.time != "real" and not control.stopped_by:
             result = _Shrinker(result, starts_max, progress, control).shrink(outcomes.total())
         if result.checked.anomaly:
             if keep_going:
@@ -102,6 +106,15 @@ def run_campaign(
             undecided_runs=outcomes[Undecided],
             rejected_modes=tuple(chooser.rejected_modes),
         )
+
+
+def _check_stopped_run(check: Callable[[], ProgramRun], store: Store, control: RunControl) -> MaelstromResult | None:
+    """Check and save the run that was in progress when `control` stopped, or return None if that takes too long."""
+    if (checked := check_after_stop(check, control)) is None:
+        return None
+    checked = dataclasses.replace(checked, verdict=stopped_verdict(checked.verdict, control))
+    clear_running(store)
+    return MaelstromResult(checked, _save(checked, store, control), stop_reason=control.reason * bool(checked.anomaly))
 
 
 def _run_seeds(setup: Setup, seeds: range, chooser: _TimeModeChooser, jobs: int | None) -> Generator[ProgramRun]:
@@ -184,6 +197,7 @@ class _TimeModeChooser:
     trace: Literal["notes", "full"]
     control: RunControl
     rejected_modes: list[str] = dataclasses.field(default_factory=list)
+    stopped: list[Callable[[], ProgramRun]] = dataclasses.field(default_factory=list)
 
     def run(self, plan: Plan) -> ProgramRun:
         assert plan.program is not None
@@ -201,6 +215,7 @@ class _TimeModeChooser:
                     prefers_cooperative=not self.is_forced,
                     history=history,
                     progress=lambda text: self.progress(f"{title}: {text}"),
+                    on_stop=self.stopped.append,
                 )
                 checked = world.run(plan)
         except UsageError as error:

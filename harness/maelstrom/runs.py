@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Final, Literal
 from urllib.parse import quote
@@ -23,7 +23,7 @@ from ...histories.history import History, HistoryBuilder
 from ...histories.values import identity
 from ..campaigns.store import Store, write_atomically
 from ..plan import Expectation, Plan, Program
-from ..simulator.run import Run, run_plan
+from ..simulator.run import Run, Simulator
 from ..transactions import asking_for_levels, with_levels, with_transaction_counts
 from .coverage import with_gaps
 from .figures import measure_run
@@ -79,8 +79,11 @@ def run_program(
     prefers_cooperative: bool = False,
     history: HistoryBuilder | None = None,
     progress: Callable[[str], None] | None = None,
+    on_stop: Callable[[Callable[[], ProgramRun]], None] | None = None,
 ) -> ProgramRun:
     """Run a plan up to the first protocol violation and check it. The options are passed to `run_plan` and the host.
+
+    If an interrupt or a time limit ends the run, `on_stop` first receives a function that checks the run so far.
 
     Raises:
         UncontrolledTime: The plan's time mode does not work for the program.
@@ -89,14 +92,19 @@ def run_program(
     workload, settings = workload_named(plan.workload), read_settings(plan)
     system, host = build_system(plan, prefers_cooperative=prefers_cooperative)
     host.progress = progress
-    run = run_plan(
-        plan,
+
+    def check_prefix(result: Callable[[], Run]) -> ProgramRun:
+        run = dataclasses.replace(result(), digest="")  # a replay runs the whole plan
+        return ProgramRun(run, _check_prefix(run), host.logs, host.starts)
+
+    run = Simulator(
         system,
         trace=trace,
         watch=lambda note: note.kind == "misbehaved",
         history=history,
         traced_messages=TRACED_MESSAGES_MAX,
-    )
+        on_stop=on_stop and (lambda result: on_stop(partial(check_prefix, result))),
+    ).run(plan)
     verdict: Verdict | None = find_protocol_violation(run.evidence)
     if verdict is None and run.findings:
         advice = " Raise --events-max to run longer" if run.is_cut_off else ""
@@ -108,6 +116,16 @@ def run_program(
         checked = check_with_recheck(lambda: workload.check(recorded, settings.consistency))
         verdict = with_availability(checked, recorded, settings.availability, settings.accept)
     return ProgramRun(run, with_gaps(verdict, run), host.logs, host.starts)
+
+
+def _check_prefix(run: Run) -> Verdict:
+    """Check a run that was stopped. Convergence and availability cannot be checked before its end."""
+    workload, settings = workload_named(run.plan.workload), read_settings(run.plan)
+    if settings.model:
+        return _check_transactions(run.evidence.history, replace(settings, availability=0), run.plan)
+    if workload.converges:
+        return Undecided("the run has no final reads", checker=run.plan.workload)
+    return workload.check(run.evidence.history, settings.consistency)
 
 
 def _check_transactions(history: History, settings: MaelstromSettings, plan: Plan) -> Verdict:

@@ -73,6 +73,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
     prefers_cooperative: bool = False
     history: HistoryBuilder | None = None
     progress: Callable[[str], None] | None = None
+    on_stop: Callable[[Callable[[], ProgramRun]], None] | None = None
 
     def why_unsupported(self, fault: str, /) -> str:
         if fault in FAULTS and fault not in self.faults:
@@ -88,6 +89,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
             prefers_cooperative=self.prefers_cooperative,
             history=self.history,
             progress=self.progress,
+            on_stop=self.on_stop,
         )
         if line := next(filter(OUT_OF_MEMORY.search, checked.log_tail), None):
             verdict = Undecided(f"a node ran out of memory: {line.strip()}", checker="protocol")

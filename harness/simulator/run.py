@@ -7,6 +7,7 @@ from array import array
 from collections.abc import Callable, Mapping
 from contextlib import nullcontext
 from dataclasses import dataclass, field
+from functools import partial
 from hashlib import blake2b
 from itertools import groupby
 from operator import attrgetter
@@ -20,6 +21,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import Header, HistoryBuilder
 from ...histories.trace import NO_FIELDS, SERVICE_KINDS, TRANSPORT, Note, Trace
 from ...histories.values import Map, freeze, thaw
+from ...usercode.time_limits import Stop
 from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
 from ..ordered_links import with_ordered_links
@@ -170,7 +172,10 @@ def run_plan(
 
 @dataclass(frozen=True)
 class Simulator(PlanRunner[Plan, Run]):
-    """Runs plans for one system in virtual time. The fields are the arguments of `run_plan`."""
+    """Runs plans for one system in virtual time. The fields are the arguments of `run_plan`.
+
+    If an interrupt or a time limit ends a run, `on_stop` first receives a function that returns the run so far.
+    """
 
     name = "simulator"
     faults = frozenset(ACTIONS)
@@ -181,6 +186,7 @@ class Simulator(PlanRunner[Plan, Run]):
     history: HistoryBuilder | None = None
     events_max: int | None = None
     traced_messages: int = 0
+    on_stop: Callable[[Callable[[], Run]], None] | None = None
 
     def run(self, plan: Plan, /) -> Run:
         """Run `plan`, as `run_plan` does."""
@@ -200,11 +206,19 @@ class Simulator(PlanRunner[Plan, Run]):
             )
             simulation = Simulation(kernel, self.traced_messages)
             with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
-                simulation.run()
+                try:
+                    simulation.run()
+                except (KeyboardInterrupt, Stop):
+                    if self.on_stop:
+                        self.on_stop(partial(self._result, plan, effective, kernel, simulation))
+                    raise
+        return self._result(plan, effective, kernel, simulation)
+
+    def _result(self, plan: Plan, effective: Plan, kernel: Kernel, simulation: Simulation) -> Run:
         header = header_of(msgspec.structs.replace(effective, settings=kernel.settings))
         exceptions = tuple(kernel.findings[:-1] if kernel.is_cut_off else kernel.findings)
         evidence = Evidence(kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids), exceptions)
-        servers = frozenset((*plan.node_ids, *variant.services))
+        servers = frozenset((*plan.node_ids, *kernel.variant.services))
         return Run(
             plan=plan,
             evidence=evidence,

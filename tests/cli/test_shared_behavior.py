@@ -148,13 +148,30 @@ def test_a_failure_is_reported_if_the_store_cannot_be_written(run, command):
     Path("file").touch()
     result, report = run(command, "broken", "--store", "file/runs")
     assert (result.status, report["verdict"]) == (command.unsaved_status, "refuted")
-    assert "--store" in result.err + result.out
+    assert "cannot save the run" in result.err or "was not saved" in result.out
 
 
 @for_each()
 def test_the_time_limit_is_not_a_pass(run, command):
     result, report = run(command, "correct", *command.endless.split(), "--max-time", "200ms")
     assert (result.status, report["verdict"], report["stopped_by"]) == (3, "undecided", "time-limit")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("subject", "expected"), [("broken", "refuted"), ("correct", "undecided")])
+@pytest.mark.parametrize(
+    ("name", "length"),
+    [("maelstrom", "--time-limit 2m --time real"), ("live", "--seconds 2m")],
+    ids=lambda each: each[:9],
+)
+def test_a_run_in_progress_is_checked_and_saved_at_the_time_limit(run, upheld, name, length, subject, expected):
+    command = next(each for each in COMMANDS if each.name == name)
+    for limit_s in (1, 10, 60):  # a busy machine may not start the run in time
+        result, report = run(command, subject, *length.split(), "--max-time", limit_s)
+        if report.get("operations", 0) > 4:
+            break
+    assert (result.status, report["verdict"], report["stopped_by"]) == (STATUSES[expected], expected, "time-limit")
+    assert upheld("check", "latest").status == STATUSES[expected]
 
 
 @for_each()
