@@ -101,9 +101,9 @@ def _rank(frame: FrameType, fallback: str) -> int:
     file, module = frame.f_code.co_filename, str(frame.f_globals.get("__name__", ""))
     if file.startswith("<"):
         return 0
-    if owner(file) == "user":
+    if (package := module.partition(".")[0]) != PACKAGE and owner(file) == "user":
         return 3
-    if owner(file) == "library" and module.partition(".")[0] not in OWN_PACKAGES:
+    if package not in OWN_PACKAGES and owner(file) == "library":
         return 2
     return int(bool(fallback) and module.startswith(fallback))
 

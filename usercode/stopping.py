@@ -54,6 +54,8 @@ class RunControl:
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         if self.stopped_by == "interrupt" and kind is not KeyboardInterrupt:
+            if self.store_error:
+                self.notify(self.store_error)
             raise KeyboardInterrupt
         if self.store_error and error is None:
             raise UsageError(self.store_error)

@@ -163,8 +163,8 @@ def test_only_a_pinned_hash_seed_reaches_the_fresh_process(upheld, monkeypatch, 
 
 def test_notes_do_not_call_the_implementation_reference(upheld):
     result = upheld("conform", "linearizable-store", "store.py", "--claim", "linearizable", "--nodes", "3")
-    assert "store-as-linearizable-store violates" in result.err
-    assert "reference" not in result.err
+    assert "store.linearizable was refuted" in result.err
+    assert "reference" not in result.err.replace("/reference-store.", "/")  # the folder of a run has the variant's name
 
 
 @pytest.mark.slow
