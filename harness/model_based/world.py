@@ -21,8 +21,9 @@ from typing import Any, Final, Literal
 import msgspec
 
 from ...checkers.verdict import Refuted, Verdict, describe
+from ...histories.columnar.matching import READS
 from ...histories.errors import UsageError
-from ...histories.event import Kind
+from ...histories.event import MISSING, Kind
 from ...histories.history import HistoryBuilder
 from ...histories.values import freeze
 from ...usercode.loading import load_object
@@ -130,7 +131,8 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
             value = json.loads(json.dumps(_plain(step.arguments)), parse_constant=str) or None
             verdict["anomaly"]["operations"] = [history.add(0, Kind.INVOKE, step.action, value=freeze(value))]
             has_failed = step is checked.counterexample.steps[-1] and verdict["anomaly"]["kind"] != "mismatch"
-            history.add(0, Kind.FAIL if has_failed else Kind.OK, step.action)
+            result = None if step.action in READS and not has_failed else MISSING  # a history needs a value there
+            history.add(0, Kind.FAIL if has_failed else Kind.OK, step.action, value=result)
         name += f"-{blake2b(plan, digest_size=4).hexdigest()}"
         return Store(store).write(
             SYSTEM,
