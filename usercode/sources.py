@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
+import importlib.util
 import sys
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from functools import cached_property
+from functools import cached_property, wraps
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from importlib.util import MAGIC_NUMBER
 from pathlib import Path
 from traceback import walk_stack
 from types import ModuleType
-from typing import Final
+from typing import Any, Final
 
 from .ownership import PACKAGE, owner
 
@@ -22,6 +23,7 @@ CHECKED_HASH: Final = MAGIC_NUMBER + b"\x03\0\0\0"
 IMPORTED_BY: Final[defaultdict[str, set[str]]] = defaultdict(set)
 """The user's modules that each file was the first to import while it was being imported, by name or by path."""
 
+_SPEC_FROM_FILE: Final = importlib.util.spec_from_file_location
 _IMPORTED: Final[dict[str, bytes]] = {}
 _PINNED: Final[dict[str, bytes]] = {}
 _READ: Final[set[str]] = set()
@@ -48,6 +50,27 @@ def record_imports(pinned: Mapping[str, bytes] | None = None) -> None:
     _PINNED.update(pinned or {})
     if RecordingLoader not in sys.meta_path:
         sys.meta_path.insert(sys.meta_path.index(PathFinder), RecordingLoader)
+        importlib.util.spec_from_file_location = _recording_spec_from_file
+
+
+def imported_sources() -> Mapping[str, bytes]:
+    """Return the source of each of the user's files whose import this process has recorded."""
+    return _IMPORTED
+
+
+@wraps(importlib.util.spec_from_file_location)
+def _recording_spec_from_file(*arguments: Any, **keywords: Any) -> ModuleSpec | None:
+    """Record a file that the user's code loads by its path, which no finder sees."""
+    spec = _SPEC_FROM_FILE(*arguments, **keywords)
+    if spec and type(spec.loader) is SourceFileLoader and owner(spec.loader.path) == "user":
+        spec.loader = RecordingLoader(spec.name, str(Path(spec.loader.path).resolve()))
+        IMPORTED_BY[_importing_file()].add(spec.loader.path)
+    return spec
+
+
+def _importing_file() -> str:
+    files = (frame.f_code.co_filename for frame, _ in walk_stack(sys._getframe()) if frame.f_code.co_name == "<module>")  # noqa: SLF001  # no public equivalent
+    return next(files, "")
 
 
 class RecordingLoader(SourceFileLoader):
@@ -69,9 +92,8 @@ class RecordingLoader(SourceFileLoader):
 
     def exec_module(self, module: ModuleType) -> None:
         _IMPORTED[self.path] = self._source
-        files = (frame.f_code.co_filename for frame, _ in walk_stack(None) if frame.f_code.co_name == "<module>")
         has_plain_name = self.name.rpartition(".")[2] in {Path(self.path).stem, Path(self.path).parent.name}
-        IMPORTED_BY[next(files, "")].add(self.name if has_plain_name else self.path)
+        IMPORTED_BY[_importing_file()].add(self.name if has_plain_name else self.path)
         super().exec_module(module)
 
     def get_data(self, path: str) -> bytes:

@@ -14,6 +14,7 @@ import msgspec
 
 from ...histories.errors import UpheldError, UsageError
 from ...usercode.ownership import display_path
+from ...usercode.sources import imported_sources
 from ...usercode.stopping import RunControl, controlling
 from ...usercode.time_limits import Stop, TimeUp
 from ..modules import names_service, split_origin
@@ -25,6 +26,7 @@ from .failures import ShrinkProgress, reproduce_failure, rerun_handler_error, re
 from .options import CampaignProgress, Options
 from .results_file import ResultsFile
 from .run_group import RunGroup, RunResult
+from .source import load_user_code
 from .store import EncodedRun, Store, clear_running
 
 GROUPS_PER_CHECK: Final = 24
@@ -171,11 +173,13 @@ class Runner:
             UsageError: The journal was started with a system that behaved differently.
         """
         self._begin(campaigns, lambda: _failures(campaigns)[: SHRUNK_MAX if self.options.shrinks else 0])
+        digested = load_user_code(each.group.origin for each in campaigns).sources if journal else {}
+        known = frozenset({**imported_sources(), **digested}.values())
         digests = self.check_determinism([campaign.group for campaign in campaigns])
         self.finish()
         if journal is not None:
             self._resume(campaigns, journal, digests)
-        self._run_remaining_seeds(campaigns, journal)
+        self._run_remaining_seeds(campaigns, journal, known)
         self._shrink_selected()
         self.finish()
 
@@ -277,13 +281,17 @@ class Runner:
         resumed = sum(campaign.taken for campaign in campaigns)
         self._progress = msgspec.structs.replace(self._progress, resumed=resumed)
 
-    def _run_remaining_seeds(self, campaigns: Sequence[Campaign], journal: ResultsFile | None) -> None:
-        """Run all remaining seeds, and record them in order so that the journal has no gaps."""
+    def _run_remaining_seeds(
+        self, campaigns: Sequence[Campaign], journal: ResultsFile | None, known: frozenset[bytes]
+    ) -> None:
+        """Run all remaining seeds, and record them in order so that the journal has no gaps. See `_run_all`."""
         self._check_stop(campaigns)
         if self._no_workers:
             return
         first = campaigns[0]
-        work = partial(_run_all, [partial(each.group.result, each.open_claims) for each in campaigns])
+        work = partial(
+            _run_all, [partial(each.group.result, each.open_claims) for each in campaigns], known if journal else None
+        )
         self._executor.submit(Job(first.group.name, work, first.seeds[first.taken :]))
         buffered: dict[int, SeedResult] = {}
         for seed_result in self._completed():
@@ -441,8 +449,17 @@ def _check_determinism(groups: Sequence[RunGroup], hash_seed: str | None, seed: 
     return dict(zip((group.name for group in groups), check_digests(cases, hash_seed), strict=True))
 
 
-def _run_all(functions: Sequence[Callable[[int], RunResult]], seed: int) -> tuple[RunResult, ...]:
-    return tuple(work(seed) for work in functions)
+def _run_all(
+    functions: Sequence[Callable[[int], RunResult]], known: frozenset[bytes] | None, seed: int
+) -> tuple[RunResult, ...]:
+    """Run a seed for all groups. For a results file, the runs may import only the user's sources that are `known`."""
+    results = tuple(work(seed) for work in functions)
+    if known is not None and (unknown := [file for file, source in imported_sources().items() if source not in known]):
+        raise UsageError(
+            f"{display_path(min(unknown))} is found only during a run, so --results would not notice an edit to it; "
+            "import it at the top of a module"
+        )
+    return results
 
 
 def _distribute(
