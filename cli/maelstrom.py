@@ -255,6 +255,11 @@ def _print_stopped(output: Output, setup: Setup) -> Status:
     from ..checkers.verdict import Undecided, describe
     from ..reports.verdicts import render_verdict
 
-    fields = describe(Undecided(f"{output.control.reason} during the first run", checker=setup.workload))
+    fields = describe(
+        Undecided(
+            f"{output.control.reason} before the first run had a history to check; lower --time-limit or --rate",
+            checker=setup.workload,
+        )
+    )
     output.show(lambda: render_verdict(shlex.join(setup.program.command), fields))
     return output.conclude("undecided", {**fields, "workload": setup.workload, "runs": 0})

@@ -210,6 +210,7 @@ class Simulator(PlanRunner[Plan, Run]):
                     simulation.run()
                 except (KeyboardInterrupt, Stop):
                     if self.on_stop:
+                        events.discard_partial_event()
                         self.on_stop(partial(self._result, plan, effective, kernel, simulation))
                     raise
         return self._result(plan, effective, kernel, simulation)

@@ -64,6 +64,11 @@ class ColumnsBuilder:
             self._extras[index] = extra
         return index
 
+    def discard_partial_event(self) -> None:
+        """Undo a call of `add` that was interrupted, if any."""
+        for column in (self._process, self._kind, self._action, self._key, self._value, self._time, self._session):
+            del column[len(self._node) :]
+
     def extend(
         self,
         *,
