@@ -45,7 +45,7 @@ def edit(path: Path, old: str, new: str) -> None:
 
 def stale_results(package: Path) -> set[str]:
     """Return the kinds of stored result whose digests differ between the copy and the installed package."""
-    environment = os.environ | {"PYTHONPATH": str(package.parent), "PYTHONHASHSEED": "random"}
+    environment = os.environ | {"PYTHONPATH": str(package.parent), "PYTHONHASHSEED": "random", "UPHELD_ENGINE": "pure"}
     output = subprocess.check_output([sys.executable, "-c", PROGRAM], cwd=package.parent, env=environment, text=True)
     current = {"kills": kills_digest, "search": search_digest}
     pairs = zip(current, output.split(), strict=True)

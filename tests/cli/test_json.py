@@ -44,12 +44,15 @@ COMMANDS: dict[str, tuple[list[object], set[str]]] = {
     "report": (["report", "stale.txt"], {"report", "histories"}),
     "list": (["list", "models"], {"models"}),
     "runs": (["runs"], {"store", "runs"}),
-    "verify": (["verify", CELL, "--runs", "3", "--engine", "inline"], {"claims", "report"}),
+    "verify": (["verify", CELL, "--runs", "3", "--engine", "inline"], {"claims", "report", "verdict", "stopped_by"}),
     "conform": (
         ["conform", "crdt-counter", "--reference", "--runs", "1", "--claim", "converges"],
-        {"suite", "implementation", "verdict", "claims", "tiers", "notes", "not_applicable", "skipped"},
+        {"stopped_by", "suite", "implementation", "verdict", "claims", "tiers", "notes", "not_applicable", "skipped"},
     ),
-    "run": (["run", CELL, "--runs", "3", "--engine", "inline", "--variant", "as-written"], {"claims", "groups"}),
+    "run": (
+        ["run", CELL, "--runs", "3", "--engine", "inline", "--variant", "as-written"],
+        {"claims", "groups", "verdict", "stopped_by"},
+    ),
     "replay": (
         ["replay", "runs/latest/plan.json", CELL],
         {"verdict", "stopped_by", "plan", "digest", "expected", "differs_at", "claims"},

@@ -124,12 +124,14 @@ def test_no_duration_lacks_units(command):
         assert parameter.metavar not in {"S", "MS", "DURATION"}, f"declare {parameter.opts} with Option(unit=...)"
 
 
+@pytest.mark.sampled
 @for_each()
 def test_a_pass_agrees_with_its_exit_status(run, command):
     result, report = run(command, "correct")
     assert (result.status, report["verdict"], report["stopped_by"]) == (0, "upheld", None)
 
 
+@pytest.mark.sampled
 @for_each()
 def test_a_failure_agrees_with_its_exit_status_and_is_the_latest_run(run, upheld, command):
     result, report = run(command, "broken")
@@ -143,6 +145,7 @@ def test_a_failure_agrees_with_its_exit_status_and_is_the_latest_run(run, upheld
         assert again.status == STATUSES[json.loads(again.out)["verdict"]]
 
 
+@pytest.mark.sampled
 @for_each()
 def test_a_failure_is_reported_if_the_store_cannot_be_written(run, command):
     Path("file").touch()
@@ -151,6 +154,7 @@ def test_a_failure_is_reported_if_the_store_cannot_be_written(run, command):
     assert "cannot save the run" in result.err or "was not saved" in result.out
 
 
+@pytest.mark.sampled
 @for_each()
 def test_the_time_limit_is_not_a_pass(run, command):
     result, report = run(command, "correct", *command.endless.split(), "--max-time", "200ms")
@@ -174,6 +178,7 @@ def test_a_run_in_progress_is_checked_and_saved_at_the_time_limit(run, upheld, n
     assert upheld("check", "latest").status == STATUSES[expected]
 
 
+@pytest.mark.sampled
 @for_each()
 def test_a_lack_of_memory_is_not_a_verdict(run, command):
     result, report = run(command, "out-of-memory")
@@ -228,7 +233,7 @@ def launch(tmp_path):
 def test_the_result_does_not_depend_on_the_number_of_jobs(launch, command):
     reports = []
     for jobs in (1, 2):
-        out, _ = launch(command.words("--jobs", jobs, "--keep-going"), SUBJECT="broken").communicate()
+        out, _ = launch(command.words("--jobs", jobs), SUBJECT="broken").communicate()
         reports.append({**json.loads(out), "timing": None})
     assert reports[0] == reports[1]
 

@@ -143,7 +143,7 @@ def test_a_plan_that_its_object_has_outgrown_proves_nothing(tmp_path: Path) -> N
     folder = stress(f"{file}:Hits", "counter", store=tmp_path).folder
     assert folder is not None
     file.write_text(MENDED)
-    for name in [name for name in sys.modules if name.startswith("hits_")]:
+    for name in [name for name in sys.modules if name.partition("_")[0] == "hits"]:
         del sys.modules[name]
     verdict = replay(folder / "stress.json").verdict
     assert isinstance(verdict, Undecided)

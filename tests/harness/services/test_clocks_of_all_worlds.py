@@ -164,6 +164,7 @@ EXPIRY_CLOCKS = [
 ]
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("now", "lifetime"), EXPIRY_CLOCKS)
 def test_an_expiry_race_is_found_with_any_clock(now, lifetime):
     operations = [
