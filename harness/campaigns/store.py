@@ -67,7 +67,7 @@ class Store:
 
     def require_writable(self, systems: Iterable[str]) -> None:
         """Raise `OSError` if runs of these systems cannot be saved. No folder is created."""
-        for folder in {self.root, *(self.root / system for system in systems)}:
+        for folder in dict.fromkeys((self.root, *(self.root / system for system in systems))):
             with TemporaryFile(dir=next(filter(os.path.lexists, (folder, *folder.parents)))) as probe:
                 probe.write(b".")
 

@@ -276,6 +276,7 @@ ERRORS = [ValueError("no"), PanicException("no"), SystemExit(0), GeneratorExit()
 
 @pytest.mark.parametrize("error", [DiskIsCorruptError("no"), *ERRORS[1:]], ids=repr)
 @pytest.mark.parametrize("place", ["handler", "constructor", "client"])
+@pytest.mark.slow
 def test_a_deliberate_exception_in_a_node_is_a_crash_on_the_first_screen(
     define: Define, place: str, error: BaseException
 ) -> None:

@@ -71,7 +71,8 @@ def test_the_page_gives_the_defaults_of_other_options() -> None:
 
 def test_the_page_lists_every_option_that_stops_a_search() -> None:
     for command in ("check", "show", "run", "verify", "exhaust", "spec explore"):
-        for option in {"--steps", "--memory", "--timeout", "--time-limit", "--states"} & parameters_of(command).keys():
+        names = {parameter.opts[0] for parameter in parameters_of(command).values()}  # without aliases
+        for option in {"--steps", "--memory", "--timeout", "--max-time", "--states"} & names:
             assert re.search(rf"`{command}`[^|\n]*\| `{option}`", PAGE), (command, option)
 
 

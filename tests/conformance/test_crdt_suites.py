@@ -110,6 +110,7 @@ def test_a_panic_is_shrunk_explained_and_replayed(upheld) -> None:
 
 
 @pytest.mark.parametrize("is_worker", [False, True])
+@pytest.mark.slow
 def test_a_worker_discards_standard_error_before_its_first_panic(monkeypatch, capfd, *, is_worker: bool) -> None:
     def value(self):
         os.write(2, b"panicked")

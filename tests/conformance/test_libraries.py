@@ -83,6 +83,7 @@ def _store(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("seeds", [range(4), pytest.param(range(4, 60), marks=pytest.mark.long)], ids=["few", "many"])
 @pytest.mark.parametrize("suite", ["raft", "paxos", "multi-paxos", "linearizable-store", "causal-broadcast"])
+@pytest.mark.slow
 def test_ordered_links_keep_the_order_in_every_suite(suite, seeds):
     system, plan_of = counting(suite, ordered_links=True)
     for plan in (plan_of(seed=seed) for seed in seeds):

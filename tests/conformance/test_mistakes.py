@@ -72,6 +72,7 @@ def measure(suite: str, target: Any) -> None:
         pytest.param("raft", ticking(0.15, 1), "int of nanoseconds", id="seconds"),
     ],
 )
+@pytest.mark.slow
 def test_timers_that_contradict_the_settings_are_refused(suite: str, nodes: type, message: str) -> None:
     with pytest.raises(UsageError, match=message):
         measure(suite, nodes)
