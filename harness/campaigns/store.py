@@ -68,8 +68,12 @@ class Store:
     def require_writable(self, systems: Iterable[str]) -> None:
         """Raise `OSError` if runs of these systems cannot be saved. No folder is created."""
         for folder in dict.fromkeys((self.root, *(self.root / system for system in systems))):
-            with TemporaryFile(dir=next(filter(os.path.lexists, (folder, *folder.parents)))) as probe:
-                probe.write(b".")
+            existing = next(filter(os.path.lexists, (folder, *folder.parents)))
+            try:
+                with TemporaryFile(dir=existing) as probe:
+                    probe.write(b".")
+            except OSError as error:  # name the folder, not the temporary file
+                raise OSError(error.errno, error.strerror, str(existing)) from error
 
     def with_source(self, plan: Plan, name: str, origin: str) -> Plan:
         """Return the plan to save under `name`, with the system's module and the digest of its source code."""
