@@ -67,6 +67,7 @@ class Coverage:
     has_result: bool = False
     has_commit: bool = False
     uses_clock: bool = False
+    calls_clock: bool = False
     errors: dict[str, str] = field(default_factory=dict)
     external_block: str = ""
     failed: int = 0
@@ -99,6 +100,7 @@ class Coverage:
         self.overlaps += sum(later.invoked < earlier.completed for earlier, later in pairwise(run.calls))
         self.threads = max(self.threads, len({call.operation.thread for call in run.calls}))
         self.uses_clock |= run.uses_clock
+        self.calls_clock |= run.calls_clock
         self.external_block = self.external_block or run.log.external_block
         for call in run.calls:
             if call.operation.action != SLEEP:
@@ -276,7 +278,7 @@ class Coverage:
             yield f"no thread can be switched inside {' and '.join(in_c)}: that part of {name} is written in C"
         if not self.has_result:
             yield f"no call of {name} returned a value, so only exceptions and hangs were checked"
-        if self.uses_clock and not self.testbed.model:
+        if self.calls_clock and not self.testbed.model:
             yield "the clock starts years after the import, so entries made at import have expired; make them in the factory"
         if self.external_block:
             yield f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.external_block}"

@@ -138,8 +138,9 @@ def _expected_errors(testbed: Testbed) -> set[str]:
 def _observations(coverage: Coverage) -> set[object]:
     """Return what the runs have shown apart from statistics, in a form that can be compared between processes."""
     testbed, oracle = coverage.testbed, coverage.testbed.oracle
+    flags = ("has_result", "has_commit", "uses_clock", "calls_clock", "external_block")
     groups: list[Iterable[object]] = [
-        (name for name in ("has_result", "has_commit", "uses_clock", "external_block") if getattr(coverage, name)),
+        (name for name in flags if getattr(coverage, name)),
         range(coverage.threads),
         coverage.entered,
         coverage.by_identity,

@@ -98,7 +98,8 @@ class Runner:
             scheduler.script = None
             stuck = [] if is_finished else session.workers.describe_stuck()
             session.finish_background_work()
-        return StressRun(argument, session.calls, scheduler.log, stuck, session.noun, scheduler.clock.is_used)
+        clock = scheduler.clock
+        return StressRun(argument, session.calls, scheduler.log, stuck, session.noun, clock.is_used, clock.is_called)
 
     def track_shared_state(self, caller: Caller, program: Sequence[ThreadOperation]) -> object:
         """Return a new object, and track the state of its class. A singleton is tracked itself."""

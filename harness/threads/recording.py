@@ -75,6 +75,7 @@ class StressRun:
         stuck: The position of each worker, if none could continue.
         noun: `thread` or `task`.
         uses_clock: Whether the object read the clock or set a timer.
+        calls_clock: Whether it called a function of `time` or `datetime` that reads the clock.
     """
 
     argument: Value
@@ -83,6 +84,7 @@ class StressRun:
     stuck: Sequence[Stuck]
     noun: str
     uses_clock: bool
+    calls_clock: bool = False
 
     def describe_error(self, call: CallRecord) -> str:
         assert call.error is not None

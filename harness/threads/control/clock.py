@@ -32,12 +32,13 @@ class Clock:
         now_us: The time since the start of the run.
         reads: The number of readings since an operation last completed.
         is_used: Whether the object has read the clock or set a timer.
+        is_called: Whether its own code, or a library, has called a clock function.
         readings: For each thread or task, by name, the times that its current operation has read.
         replayed: For a thread or task, the times to which its next readings set the clock.
     """
 
     def __init__(self, *, is_frozen: bool) -> None:
-        self.is_frozen, self.is_used = is_frozen, False
+        self.is_frozen, self.is_used, self.is_called = is_frozen, False, False
         self.now_us = self.reads = 0
         self.readings: dict[str, list[int]] = {}
         self.replayed: dict[str, Iterator[int]] = {}

@@ -20,6 +20,7 @@ from types import BuiltinMethodType, ModuleType, SimpleNamespace
 from typing import Any, Final, TypeAlias
 
 from ....usercode.clocks import clock_functions, patch_methods, rebind
+from ....usercode.ownership import is_user_file
 from .locks import REAL_LOCK, REAL_START, WAITERS, VisibleLock, Waiter, launch
 from .loop import ControlledLoop
 
@@ -58,6 +59,8 @@ class _ThreadClock:
 
 
 def _read_clock(virtual: Callable[..., Any], waiter: Waiter, *arguments: Any, **keywords: Any) -> Any:
+    caller = sys._getframe(2)  # noqa: SLF001  # the frame that called the `_Replacement`
+    waiter.clock.is_called |= is_user_file(caller.f_code.co_filename)  # the standard library reads it for timeouts
     return virtual(_ThreadClock(waiter), *arguments, **keywords)
 
 
