@@ -63,6 +63,7 @@ class Suite:
         is_implementation: Returns whether an object in the user's module could be the implementation.
         features: The description of each optional feature, by name.
         not_simulated: The main thing that the runs cannot show, for the output of a pass.
+        notes: The class of typed notes, whose methods a program calls by name.
     """
 
     name: str
@@ -74,6 +75,7 @@ class Suite:
     is_implementation: Callable[[Any], bool] = field(default=lambda value: is_node_implementation(value))  # noqa: PLW0108  # defined below
     features: Mapping[str, str] = field(default_factory=dict)
     not_simulated: str = HANDLER_RACES
+    notes: type[Any] | None = None
 
     def prepare(self, target: Any) -> Any:
         """Return the argument for `build`. A node class becomes an `Implementation`.
