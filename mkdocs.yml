@@ -62,6 +62,7 @@ nav:
           - suites/causal-broadcast.md
           - suites/crdts.md
       - Other languages: languages.md
+      - Real libraries: libraries.md
       - Services: services.md
       - Threads: stress.md
       - Maelstrom: maelstrom.md
