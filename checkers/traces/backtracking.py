@@ -1,18 +1,22 @@
-"""The complete search for unlogged steps, which decides a log after the validator has rejected it.
+"""The depth-first search for one run, which decides a log at which the validator has stopped without a final result.
 
-The validator inserts unlogged steps only before an event that does not match without them. But a later event may need
-such a step to have happened before an earlier one. This search tries every placement. Its nodes are a position in the
-log, the next event and a state. It prefers nodes that are far into the log and follow few consecutive unlogged steps,
-so it backs up gradually, and an endless supply of unlogged steps at one event does not starve the earlier ones.
+The validator stops when a log omits so many arguments that it cannot track all possible states, although one run would
+be enough. It also inserts unlogged steps only before an event that does not match without them, although a later event
+may need such a step to have happened before an earlier one.
 
-Cost: at most `unlogged-states` nodes (`checkers.limits`), and `NODES_PER_EVENT` more for each event that it gets past.
+This search tries every choice and every placement. Its nodes are a position in the log, the next event and a state. It
+prefers nodes that are far into the log and follow few consecutive unlogged steps, so it backs up gradually, and an
+endless supply of unlogged steps at one event does not starve the earlier ones.
+
+Cost: at most `unlogged-states` nodes (`checkers.limits`), or a multiple of `trace-states` if all steps are logged. Each
+event that it gets past allows `NODES_PER_EVENT` more, besides the choices for that event.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from heapq import heappop, heappush
-from itertools import count
+from itertools import chain, count
 from typing import Any, Final, NamedTuple
 
 from ..limits import search_limit
@@ -24,6 +28,8 @@ from .relation import Steps
 from .validator import Trail, Validator, limit_reason, run_of_trail, unlink
 
 NODES_PER_EVENT: Final = 100
+
+NODES_PER_TRACE_STATE: Final = 20
 
 LATE_SEARCH_DIVISOR: Final = 10
 """The factor by which the budget shrinks if the validator has already used up its own."""
@@ -38,12 +44,14 @@ class LongestRun:
         positions: The number of them in each chain.
         order: The events, as a linked list of (earlier, last entry) pairs.
         undecided_reason: The reason why a longer run may exist, or "" if there is none.
+        has_too_many_states: Whether the search ended because the validator could not track all possible states.
     """
 
     validator: Validator
     positions: Positions
     order: tuple[Any, Entry] | None = None
     undecided_reason: str = ""
+    has_too_many_states: bool = field(default=False, kw_only=True)
 
     @property
     def entries(self) -> list[Entry]:
@@ -65,10 +73,14 @@ class _Node(NamedTuple):
 def search_with_backtracking(
     start: Validator, order: EventOrder, progress: Progress, *, is_late: bool = False
 ) -> LongestRun:
-    """Return a run with all events of `order`, or else the longest one. `start` is a validator before the first event."""
-    progress.start("searching for unlogged steps")
-    nodes_max = search_limit("unlogged-states") // (LATE_SEARCH_DIVISOR if is_late else 1)
-    found = _Search(start, order, progress).run(nodes_max)
+    """Return a run with all events of `order`, or else the longest one. `start` is a validator before its first event."""
+    if start.relation.unlogged_steps is None:
+        progress.start("searching depth first")
+        limit, nodes_max = "trace-states", search_limit("trace-states") * NODES_PER_TRACE_STATE
+    else:
+        progress.start("searching for unlogged steps")
+        limit, nodes_max = "unlogged-states", search_limit("unlogged-states") // (LATE_SEARCH_DIVISOR if is_late else 1)
+    found = _Search(start, order, progress).run(nodes_max, limit)
     progress.start("")
     return found
 
@@ -84,18 +96,20 @@ class _Search:
         self.candidates: dict[Positions, Candidates] = {}
         self.best, self.best_order, self.best_states = order.start, None, dict(start.states)
 
-    def run(self, nodes_max: int) -> LongestRun:
+    def run(self, nodes_max: int, limit: str) -> LongestRun:
         for state, trail in self.start.states.items():
             self._arrive(self.order.start, state, trail, None)
         nodes_max += len(self.depths)
         while self.queue and self.candidates[self.best]:
-            if len(self.depths) > nodes_max + NODES_PER_EVENT * sum(self.best):
-                return self._result("unlogged-states")
+            if len(self.depths) > nodes_max + NODES_PER_EVENT * (sum(self.best) - self.start.events):
+                return self._result(limit)
             *_, is_tried, node = heappop(self.queue)
             try:
                 arrivals = self._expand(node) if is_tried else self._try(node)
             except Exception as error:  # noqa: BLE001  # the user's code may raise anything
                 raise located_error(error, node.entry.place(), node.entry.event)  # noqa: B904  # the cause is set
+            if sum(node.following) > sum(self.best):
+                nodes_max += len(arrivals)
             for state, trail in arrivals:
                 self._arrive(node.following, state, trail, (node.order, node.entry))
         is_cut = self.candidates[self.best] and any(key not in self.depths for key in self.too_deep)
@@ -129,7 +143,8 @@ class _Search:
 
     def _try(self, node: _Node) -> list[tuple[Any, Trail]]:
         """Return the states after the node's event, and leave the node's unlogged steps for later."""
-        self._enqueue(node, is_tried=True)
+        if self.relation.unlogged_steps is not None:
+            self._enqueue(node, is_tried=True)
         states: dict[Any, Trail] = {}
         for after, steps, _ in self.relation.matches(node.entry.event, node.state):
             if not (self.relation.has_skips and after in states):
@@ -144,10 +159,11 @@ class _Search:
 
     def _result(self, limit: str) -> LongestRun:
         """Return the longest run, with a validator that has counted its events."""
-        validator = replace(self.start.fork(), states=self.best_states)
+        validator = replace(self.start.fork(), states=self.best_states, has_all_states=False, stop_reason=None)
         found = LongestRun(validator, self.best, self.best_order, limit and limit_reason(limit))
         state, steps = run_of_trail(validator)
-        for entry, each in zip(found.entries, steps, strict=True):
+        state = self.relation.apply(state, chain.from_iterable(steps[: self.start.events]))
+        for entry, each in zip(found.entries, steps[self.start.events :], strict=True):
             state = self.relation.apply(state, each)
             validator.record(entry.event, self.relation.expected_fields(entry.event, state))
         return found

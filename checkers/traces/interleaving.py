@@ -68,15 +68,22 @@ def find_interleaving(
         order = PartialOrder(prepared, get_clock or get_vector_clock(mapping), get_time(mapping), window_s)
         start = new_validator(mapping)
         best = _longest(start, order, progress)
-        if best.validator.events < order.total and start.relation.unlogged_steps is not None:
+        if best.validator.events < order.total and start.relation.unlogged_steps and not best.has_too_many_states:
             if is_independent(mapping):
                 other = _longest(replace(start, is_thorough=True), order, progress)
             else:
                 other = search_with_backtracking(start, order, progress, is_late=bool(best.undecided_reason))
-            longer = max(other, best, key=lambda each: each.validator.events)
-            best = replace(longer, undecided_reason=other.undecided_reason)
+            best = _after_second_search(best, other)
+        if best.has_too_many_states:
+            best = _after_second_search(best, search_with_backtracking(start, order, progress))
     blocked = [entry for entry, _ in order.candidates(best.positions)]
     return InterleavingResult(best.validator, best.positions, best.order, best.undecided_reason, prepared, blocked)
+
+
+def _after_second_search(first: LongestRun, second: LongestRun) -> LongestRun:
+    """Return the longer of two runs. Only the second search knows whether a still longer one may exist."""
+    longer = max(second, first, key=lambda each: each.validator.events)
+    return replace(longer, undecided_reason=second.undecided_reason, has_too_many_states=second.has_too_many_states)
 
 
 def _longest(start: Validator, order: PartialOrder, progress: Progress) -> LongestRun:
@@ -112,6 +119,8 @@ def _longest(start: Validator, order: PartialOrder, progress: Progress) -> Longe
             progress.reach(best.validator.events, entry)
         validator = try_entry(current.validator, entry)
         if validator.stop_reason is not None:
+            if validator.stop_reason.limit == "trace-states":
+                return replace(best, has_too_many_states=True)
             undecided_reason = undecided_reason or validator.stop_reason.undecided_reason
         elif (key := (positions, frozenset(validator.states))) not in seen:
             seen.add(key)

@@ -65,7 +65,7 @@ def run_mutations(
                 noticed += 1
             else:
                 missed[position] = mutation.description
-        if not validator.follow(event):  # it needs an unlogged step before an earlier event
+        if not validator.follow(event):  # only the depth-first search gets past it
             validator = validate(mapping, events[: position + 1])
     places = {position: place_of(position) for position in missed}
     return MutationResult(noticed, tuple(text + f" ({places[at]})" * bool(places[at]) for at, text in missed.items()))
@@ -75,10 +75,12 @@ def _is_detected(validator: Validator, events: Sequence[Event], position: int, m
     """Return whether the mutated log would not be upheld. `validator` has followed the events before `position`."""
     rest = [*mutation.after, *events[position + len(mutation.before) :]]
     try:
-        if all(map(validator.fork().follow, rest)):
+        fork = validator.fork()
+        if all(map(fork.follow, rest)):
             return False
-        has_unlogged = validator.relation.unlogged_steps is not None
-        return not has_unlogged or validate(validator.mapping, [*events[:position], *rest]).stop_reason is not None
+        assert fork.stop_reason is not None
+        is_final = fork.relation.unlogged_steps is None and fork.has_all_states and not fork.stop_reason.limit
+        return is_final or validate(validator.mapping, [*events[:position], *rest]).stop_reason is not None
     except MappingError:
         return True
 

@@ -30,20 +30,24 @@ class EventOrder(Protocol):
 
 
 class LineOrder:
-    """The order of one log, which is read no further than needed. `events` are those that were already read."""
+    """The order of one log, which is read no further than needed.
 
-    def __init__(self, log: PreparedLog, events: list[Event]) -> None:
-        self.start: Positions = (0,)
+    It starts at the position `first`. `events` are those from there on that were already read.
+    """
+
+    def __init__(self, log: PreparedLog, events: list[Event], first: int = 0) -> None:
+        self.start: Positions = (first,)
         self._log, self._events = log, events
 
     def candidates(self, positions: Positions, /) -> Candidates:
         (position,) = positions
-        if position == len(self._events):
+        index = position - self.start[0]
+        if index == len(self._events):
             event = next(self._log, None)
             if event is None:
                 return []
             self._events.append(event)
-        return [(Entry(self._events[position], self._log, position), (position + 1,))]
+        return [(Entry(self._events[index], self._log, position), (position + 1,))]
 
 
 class PartialOrder:

@@ -68,7 +68,10 @@ class Relation:
         return matches
 
     def find_matches(self, event: Event, state: Any) -> list[Match]:
-        """Return the matches of `event` in `state`. One that skips an offered step comes last."""
+        """Return the matches of `event` in `state`, in the order in which a depth-first search tries them.
+
+        An event usually changes the state, so matches that do come first. One that skips an offered step comes last.
+        """
         matches, interpretations = [], self.interpretations(event, state)
         if len(interpretations) > 1 and not self.is_built_in and any(interpretations) and not all(interpretations):
             offered = list(filter(None, interpretations))
@@ -84,6 +87,8 @@ class Relation:
                             break
                 else:
                     matches.append((after, steps, expected))
+        if len(matches) > 1:
+            matches.sort(key=lambda match: match[0] == state)
         return matches
 
     def expected_fields(self, event: Event, state: Any) -> Mapping[str, Any]:

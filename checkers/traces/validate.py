@@ -14,7 +14,7 @@ from .fields import agrees
 from .lines import Event
 from .mapping import TraceMapping, get_expected_fields
 from .orders import LineOrder
-from .prepared import Entry, PreparedLog, as_prepared
+from .prepared import Entry, as_prepared
 from .progress import Progress
 from .validator import StopReason, Validator, new_validator
 
@@ -43,18 +43,17 @@ def validate(mapping: TraceMapping, events: Iterable[Event], progress: Progress 
                 error.at(log.place(position, event) or f"event {position + 1:,}")
                 raise
         stop = validator.stop_reason
-        if stop is None or not has_unlogged or stop.limit == "trace-states":
+        if stop is None or not (has_unlogged or stop.limit):
             return validator
-        return _reconsider(start, validator, log, kept, progress)
+        if has_unlogged:
+            return _reconsider(start, validator, LineOrder(log, kept), progress)
+        return _reconsider(validator, validator, LineOrder(log, [stop.event], validator.events), progress)
 
 
-def _reconsider(
-    start: Validator, stopped: Validator, log: PreparedLog, events: list[Event], progress: Progress
-) -> Validator:
-    """Decide a log in which the validator `stopped`, by trying every placement of unlogged steps."""
+def _reconsider(start: Validator, stopped: Validator, order: LineOrder, progress: Progress) -> Validator:
+    """Decide a log in which the validator `stopped`, by a depth-first search from `start`."""
     assert stopped.stop_reason is not None
-    order, limit = LineOrder(log, events), stopped.stop_reason.limit
-    found = search_with_backtracking(start, order, progress, is_late=limit == "unlogged-states")
+    found = search_with_backtracking(start, order, progress, is_late=stopped.stop_reason.limit == "unlogged-states")
     if found.validator.events < stopped.events:
         validator, stop = stopped, stopped.stop_reason
     else:

@@ -4,7 +4,8 @@ An event leads from each state to the results of its steps that agree with the e
 unlogged steps are inserted breadth first, as few as possible. That can miss a run, so a rejection is final only if the
 mapping has no unlogged steps or the validator is thorough. Otherwise `backtracking` decides.
 
-Cost: linear in the events times the possible states, of which there are at most `trace-states` (`checkers.limits`).
+Cost: linear in the events times the possible states. Beyond `trace-states` of them (`checkers.limits`), `backtracking`
+takes over too.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeAlias
+from typing import Any, Final, TypeAlias
 
 from ...specs.protocols.rules import Rules
 from ..limits import search_limit
@@ -21,6 +22,9 @@ from .lines import Event
 from .mapping import TraceMapping
 from .prepared import PreparedLog
 from .relation import Relation, Steps
+
+MATCHES_PER_STATE: Final = 4
+"""By this factor an event's matches may exceed `trace-states` before those that violate an invariant are removed."""
 
 Trail: TypeAlias = "tuple[Trail, Steps] | int | None"
 """A linked list: the trail of the earlier events, and the steps of the last event including preceding unlogged steps.
@@ -56,6 +60,7 @@ class Validator:
     Attributes:
         states: The states that the protocol may be in, each with a trail that leads to it.
         is_thorough: Whether unlogged steps are also inserted before an event that matches without them.
+        has_all_states: False if a depth-first search chose `states`, so that others may be possible.
         log: The origin of the events, if they are those of one log in order.
         events: The number of events accepted.
         peak_states: The largest number of states that were possible at once.
@@ -69,6 +74,7 @@ class Validator:
     relation: Relation
     states: Mapping[Any, Trail]
     is_thorough: bool = False
+    has_all_states: bool = True
     log: PreparedLog | None = None
     events: int = 0
     peak_states: int = 1
@@ -107,6 +113,8 @@ class Validator:
                 for after, steps, expected in self.relation.matches(event, state):
                     if not (self.relation.has_skips and after in matches):  # the first trail skips latest
                         matches[after] = (trail, steps), expected
+                if len(matches) > 1 and len(matches) > MATCHES_PER_STATE * search_limit("trace-states"):
+                    return self._stop_at_limit(event, "trace-states")
             if (self.is_thorough or not matches) and (limit := self._insert_unlogged(event, matches)):
                 return self._stop_at_limit(event, limit)
             return self._advance(event, matches)

@@ -115,8 +115,10 @@ def _explain_stop(validator: Validator, stop: StopReason) -> tuple[Anomaly, str,
     else:
         head = f"Event {number} matches no enabled step of the protocol:"
         anomaly = Anomaly(kind=REJECTED, explanation=(head, quoted, f"  {problem}"))
-    details = [quoted] if stop.limit == "trace-states" else [quoted, f"  without more unlogged steps: {problem}"]
-    reason = stop.undecided_reason and "\n".join((f"{stop.undecided_reason}, at event {number}:", *details))
+    case = (
+        "in the states that were tried" if validator.relation.unlogged_steps is None else "without more unlogged steps"
+    )
+    reason = stop.undecided_reason and f"{stop.undecided_reason}, at event {number}:\n{quoted}\n  {case}: {problem}"
     return anomaly, reason, [place]
 
 

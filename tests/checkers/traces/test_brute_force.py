@@ -10,10 +10,12 @@ from typing import Any
 
 import pytest
 
+from upheld.checkers.limits import search_limits
 from upheld.checkers.traces import validate, verify_witness
+from upheld.checkers.traces.mutations import run_mutations
 from upheld.checkers.traces.runs import check_logs
 from upheld.checkers.traces.validate import new_validator
-from upheld.checkers.verdict import Refuted, Upheld, is_vacuous
+from upheld.checkers.verdict import Refuted, Undecided, Upheld, is_vacuous
 from upheld.specs.protocols import SpecStep, action, invariant, step
 
 Event = Mapping[str, Any]
@@ -119,6 +121,70 @@ def compare(kind: str, seed: int) -> str:
         if expected and not all(map(new_validator(mapping).follow, events)):
             return "valid only with an earlier unlogged step"
     return "valid" if expected else "invalid"
+
+
+class LoggedWalks(Walks):
+    unlogged_steps = None
+
+
+@pytest.mark.parametrize("logs", [1, NODES])
+@pytest.mark.parametrize("walks", [Walks, LoggedWalks])
+def test_depth_first_search_agrees_with_brute_force(walks: type[Walks], logs: int) -> None:
+    outcomes = Counter[tuple[bool, bool]]()
+    for seed in range(150):
+        rng = Random(seed)
+        graph = Graph(rng)
+        events = [event | {"did": rng.choice(["ab", "bc", "abc"])} for event in random_events(rng, rng.randint(1, 5))]
+        if walks is LoggedWalks:
+            events = [event | {"after": ""} for event in events]
+        parts = {f"n{log}": [event for event in events if event["node"] % logs == log] for log in range(logs)}
+        orders = (
+            order
+            for order in permutations(events)
+            if all([event for event in order if event in part] == part for part in parts.values())
+        )
+        expected = any(is_run(graph, order) for order in orders)
+        with search_limits({"trace-states": 1}):
+            verdict = check_logs(walks(graph), parts)
+            outcomes[expected, validate(walks(graph), events).has_all_states] += 1
+        assert isinstance(verdict, Upheld) or is_vacuous(verdict) if expected else isinstance(verdict, Refuted), seed
+        if logs == 1 and isinstance(verdict, Upheld):
+            assert verify_witness(walks(graph), events, verdict.witness), seed
+    assert min(outcomes[True, False], outcomes[False, False]) >= 5
+
+
+class Seats:
+    """Guests take seats, and the log does not say which. A guest may also sit down again."""
+
+    def __init__(self, count: int) -> None:
+        self.protocol, self.seats = self, range(count)
+
+    def initial(self) -> frozenset[int]:
+        return frozenset()
+
+    @action("seats")
+    def sit(self, state: frozenset[int], seat: int) -> frozenset[int]:
+        return state | {seat}
+
+    def steps(self, _event: Event, _state: frozenset[int]) -> Iterable[SpecStep]:
+        return [step("sit", seat) for seat in self.seats]
+
+    def expected_fields(self, _event: Event, state: frozenset[int]) -> Event:
+        return {"taken": len(state)}
+
+
+def test_one_valid_choice_of_omitted_arguments_is_enough() -> None:
+    with search_limits({"trace-states": 20}):
+        assert isinstance(check_logs(Seats(150), {"log": [{}] * 149 + [{"taken": 150}]}), Upheld)
+        verdict = check_logs(Seats(30), {"log": [{}] * 20 + [{"taken": 22}]})
+    assert isinstance(verdict, Undecided)
+    assert "at event 21" in verdict.reason
+
+
+def test_a_mutation_that_the_depth_first_search_accepts_is_not_detected() -> None:
+    with search_limits({"trace-states": 3}):
+        result = run_mutations(Seats(8), [{}] * 5, count=5)
+    assert (result.noticed, bool(result.missed)) == (0, True)
 
 
 @pytest.mark.parametrize("seeds", [150, pytest.param(5_000, marks=pytest.mark.long)])
