@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from typing import Any, Final
 
 import networkx as nx
@@ -12,9 +12,11 @@ from rich.console import RenderableType
 from rich.text import Text
 
 from ..checkers.exploration.graph import Graph, TooManyStates, build_graph
+from ..checkers.exploration.refinement import REFINES
 from ..checkers.exploration.slips import checked, showing_run
 from ..histories.text import counted, escape
 from ..specs.protocols import Rules, Specification
+from ..specs.protocols.refutations import Refutation, refutations_of
 from ..specs.protocols.values import format_value
 from .rows import Rows
 from .text import indented
@@ -37,8 +39,8 @@ def protocol_row(specification: Specification) -> dict[str, Any]:
 
 
 def protocol_table(rows: Iterable[Mapping[str, Any]]) -> RenderableType:
-    """Return a table that fits one screen. `upheld spec show` has the bounds and sources."""
-    cells = [(row["protocol"], ", ".join(row["variants"]), row["what"].partition(" (")[0]) for row in rows]
+    """Return a table that fits one screen. `upheld spec show` has the bounds, mutants and sources."""
+    cells = [(row["protocol"], str(len(row["variants"])), row["what"].partition(" (")[0]) for row in rows]
     return Rows(("protocol", "mutants", "description"), cells)
 
 
@@ -85,6 +87,10 @@ class ProtocolDescription:
             ],
             "initial_states": len(rules.initial_states),
             "final_states": None if rules.is_final is None else summary_line(rules.is_final),
+            "starts": {name: list(map(str, steps)) for name, steps in self.specification.starts.items()},
+            "refutations": [
+                {"variant": name, **asdict(each)} for name, each in refutations_of(self.specification).items()
+            ],
         }
 
     def __rich_console__(self, *_: Any) -> Iterator[RenderableType]:
@@ -107,13 +113,24 @@ class ProtocolDescription:
                 if fields["final_states"] is None
                 else [(getattr(self.rules.is_final, "__name__", ""), fields["final_states"])],
             ),
-            ("Mutants", [(name, summary_line(each)) for name, each in self.specification.broken.items()]),
+            ("Starting states", [(name, counted(len(steps), "step")) for name, steps in fields["starts"].items()]),
         ):
             if rows:
                 yield Text(f"\n{heading}", style="bold")
                 yield indented([f"{name}: {what}" if what else name for name, what in rows])
+        yield from self._mutant_lines()
         yield Text("\nStates", style="bold")
         yield from (Text(f"    {escape(line)}", no_wrap=True, overflow="ellipsis") for line in self.states)
+
+    def _mutant_lines(self) -> Iterator[RenderableType]:
+        """Yield the description of each mutant, and the recorded search that refutes it."""
+        refutations = refutations_of(self.specification)
+        if self.specification.broken:
+            yield Text("\nMutants", style="bold")
+        for name, mutant in self.specification.broken.items():
+            yield indented([f"{name}: {summary_line(mutant)}".removesuffix(": ")])
+            if name in refutations:
+                yield indented(_format_refutation(self.specification, name, refutations[name]), "dim")
 
     def _initial_lines(self) -> list[str]:
         """Return the first few initial states, if there are several."""
@@ -133,6 +150,18 @@ def draw_states(rules: Rules) -> list[str]:
         return [f"There are more than {DRAWN_MAX} states, too many to draw. Try lower --bounds."]
     head = f"{counted(len(graph), 'state')}; each is drawn below the state from which it was first reached."
     return [head, "An arrow lists further successors.", *nx.generate_network_text(graph, sources=list(states.initial))]
+
+
+def _format_refutation(specification: Specification, mutant: str, found: Refutation) -> list[str]:
+    """Return the command that refutes a mutant, and the results for the mutant and the original."""
+    command = f"upheld spec explore {specification.name} --mutant {mutant} --bounds {format_bounds(found.bounds)}"
+    command += f" --start {found.start}" if found.start else ""
+    command += " --refinement" if found.invariant == REFINES else ""
+    if found.states is None:
+        original = "only a scripted start reaches this, and the original has too many states to check there"
+    else:
+        original = f"the original is upheld in {counted(found.states, 'state')}"
+    return [f"  {command}", f"  refuted in {counted(found.steps, 'step')}; {original}"]
 
 
 def _format_fairness(fairness: str) -> str:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from ...specs.protocols.initial import TooManyInitialStates
-from ...specs.protocols.rules import Rules, rules_of
+from ...specs.protocols.rules import Rules, SpecStep, rules_of
 from ...usercode.time_limits import TimeUp, time_limit
 from ..verdict import Refuted, Undecided, Upheld, Verdict
 from .coverage import remarks_on, remarks_on_skipped
@@ -18,6 +18,7 @@ from .refinement import with_refinement_check
 from .result import DEADLOCK_DESCRIPTION
 from .run import Behavior
 from .simulate import Simulation, simulate
+from .start import remark_on_start, start_after
 from .verdicts import CHECKER, evidence_of, invariant_verdict, with_remarks
 
 
@@ -36,6 +37,7 @@ class CheckOptions:
         deadlock: Whether a deadlock refutes. By default it does if the protocol has final states.
         simulation: The random runs to take instead of visiting all states, or None.
         accept: The names of the unchecked coverage entries that the user accepts.
+        start: The steps to the state in which the search begins. `rules_within_limits` replays them.
     """
 
     refinement: bool = False
@@ -48,6 +50,7 @@ class CheckOptions:
     deadlock: bool | None = None
     simulation: Simulation | None = None
     accept: tuple[str, ...] = ()
+    start: Sequence[SpecStep] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -74,7 +77,7 @@ def rules_within_limits(protocol: Any, options: CheckOptions) -> Rules | Propert
     """Return the rules of a protocol, or an undecided result if listing its initial states reaches a limit."""
     try:
         with time_limit(options.timeout_s):
-            return rules_of(protocol, states_max=options.states_max)
+            return start_after(rules_of(protocol, states_max=options.states_max), options.start)
     except TooManyInitialStates:
         advice = "" if options.simulation else ", or raise --states"
         reason = f"there are more than {options.states_max:,} initial states; lower --bounds{advice}"
@@ -111,6 +114,8 @@ def check(rules: Rules, options: CheckOptions, on_progress: ProgressCallback | N
         skipped[:0] = remarks_on(rules, explored)
     if isinstance(safety.verdict, Refuted):
         skipped = [each._replace(note="") for each in skipped]
+    if options.start:
+        skipped.append(remark_on_start(options.start))
     yield replace(safety, verdict=with_remarks(safety.verdict, skipped, accept=options.accept))
     yield from others
 

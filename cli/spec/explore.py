@@ -69,6 +69,9 @@ def explore(
     *,
     bounds: BoundsOption = None,
     mutant: MutantOption = "",
+    start: Annotated[
+        str, Option(metavar="NAME", help="Begin in a starting state; `upheld spec show` lists them.")
+    ] = "",
     liveness: Annotated[bool, Option("--liveness", help="Also check liveness properties.")] = False,
     refinement: Annotated[
         bool, Option("--refinement", help="Also check that the protocol refines its abstraction.")
@@ -99,6 +102,8 @@ def explore(
 
     if deadlock and no_deadlock:
         raise UsageError("--deadlock and --no-deadlock contradict each other; omit one")
+    if start and liveness:
+        raise UsageError("--liveness checks whole runs, so it cannot begin at --start; omit one")
     exhaustive = {
         "--liveness": liveness,
         "--symmetry": symmetry,
@@ -122,10 +127,12 @@ def explore(
         deadlock=deadlock if deadlock or no_deadlock else None,
         simulation=simulation,
         accept=tuple(filter(None, map(str.strip, (sampling.accept or "").split(",")))),
+        start=specification.steps_to(start),
     )
     subject = " ".join(
         [specification.name, *([mutant] if mutant else []), *(f"{name}={bound}" for name, bound in all_bounds.items())]
     )
+    subject += f" from {start}" if start else ""
     results = []
     with (
         output.control.stoppable(),
@@ -147,6 +154,7 @@ def explore(
                 output.show(partial(_render_property, subject, rules, result, details=details))
     _write_counterexample(itf, results)
     header = {"protocol": specification.name, "variant": mutant, "bounds": all_bounds}
+    header |= {"start": start} if start else {}
     return _finish(output, header | ({"simulation": asdict(simulation)} if simulation else {}), results)
 
 

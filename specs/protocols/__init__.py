@@ -1,5 +1,6 @@
 """Protocol specifications as transition systems: actions, invariants and liveness properties."""
 
+from .mutations import without
 from .protocol import (
     Immutable,
     action,
@@ -33,4 +34,5 @@ __all__ = [
     "step",
     "strong_fairness",
     "weak_fairness",
+    "without",
 ]

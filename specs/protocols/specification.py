@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from ...histories.errors import UsageError, no_such
 from ...usercode.signatures import signature_of
+from .steps import SpecStep
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -20,15 +21,17 @@ class Specification:
         broken: The mutants by name: subclasses with one changed rule, each of which violates an invariant or
             refinement.
         minimums: The least value of each bound for which zero is meaningless.
+        starts: The starting states by name, each as the steps that lead to it from the initial state.
 
     Raises:
-        UsageError: The protocol or a mutant is not a class, or a bound has no integer default.
+        UsageError: The protocol or a mutant is not a class, a bound has no integer default, or a start is no list of steps.
     """
 
     name: str
     protocol: type[Any]
     broken: Mapping[str, type[Any]] = field(default_factory=dict)
     minimums: Mapping[str, int] = field(default_factory=dict)
+    starts: Mapping[str, Sequence[SpecStep]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         if not isinstance(self.broken, Mapping):
@@ -45,6 +48,8 @@ class Specification:
         for name, bound in self.bounds.items():
             if type(bound) is not int:
                 raise UsageError(f"the bound {name} of {self.name} needs an integer default")
+        if not isinstance(self.starts, Mapping) or not all(map(_is_list_of_steps, self.starts.values())):
+            raise UsageError(f'starts= of {self.name} must map names to steps, such as {{"held": [step("take", 0)]}}')
 
     @property
     def bounds(self) -> dict[str, int]:
@@ -66,6 +71,16 @@ class Specification:
                 raise UsageError(f"{self.name} with {name}={bound}: this bound must be at least {minimum}")
         return (self.broken[variant] if variant else self.protocol)(**(bounds or {}))
 
+    def steps_to(self, start: str) -> Sequence[SpecStep]:
+        """Return the steps to the starting state `start`, or none for "". Raise `UsageError` if it is unknown."""
+        if start and start not in self.starts:
+            raise no_such("start", start, self.starts, of=self.name)
+        return self.starts.get(start, ())
+
     def built(self, variant: str = "", bounds: Mapping[str, int] | None = None) -> Any:
         """Return `build(variant, bounds)`; this is its former name."""
         return self.build(variant, bounds)
+
+
+def _is_list_of_steps(steps: Any) -> bool:
+    return isinstance(steps, Sequence) and all(isinstance(each, SpecStep) for each in steps)
